@@ -375,7 +375,7 @@ public final class CapstanClient implements AutoCloseable {
     }
 
     /** Replaces the timer threads, for tests that drive time together with the {@link #ticker}. */
-    Builder timers(Timers timers) {
+    public Builder timers(Timers timers) {
       this.timers = Optional.of(timers);
       return this;
     }

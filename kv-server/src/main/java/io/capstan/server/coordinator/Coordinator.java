@@ -66,7 +66,7 @@ public final class Coordinator {
   private final RequestRates rates;
   private final RequestAccounting accounting;
   private final StrongOperations strong;
-  private final EventualOperations eventual;
+  private final EventualPath eventual;
   private final Ticker ticker;
 
   /** Created once, because a bound method reference is an allocation. */
@@ -80,7 +80,7 @@ public final class Coordinator {
       RequestRates rates,
       RequestAccounting accounting,
       StrongOperations strong,
-      EventualOperations eventual,
+      EventualPath eventual,
       Ticker ticker) {
     this.cluster = cluster;
     this.placements = placements;

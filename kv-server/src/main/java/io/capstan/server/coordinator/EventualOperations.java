@@ -43,7 +43,7 @@ import java.util.function.Function;
  * The coordinator of EVENTUAL operations on slices that this node replicates. It reserves their
  * memory, and dispatches them to the code for plain rows or for CRDTs. Thread-safe.
  */
-public final class EventualOperations {
+public final class EventualOperations implements EventualPath {
   /** The largest write budget, of which one keyspace's share fits in a link to a replica. */
   private static final long WRITE_BYTES_MAX = 72L << 20;
 
@@ -95,7 +95,7 @@ public final class EventualOperations {
     this.scans = new EventualScans(quorum, siblings.pages(), skew, ticker, turns);
   }
 
-  /** Executes one operation. The stage fails if it is rejected or its outcome is unknown. */
+  @Override
   public CompletionStage<OperationResponse> execute(
       ClusterState state, Keyspace keyspace, OperationRequest request) {
     return UnstampedWrite.matches(request)
@@ -104,7 +104,7 @@ public final class EventualOperations {
         : run(state, keyspace, request);
   }
 
-  /** Executes packed gets. See {@link Coordinator#getAll}. */
+  @Override
   public CompletionStage<PackedGetsResponse> getAll(
       ClusterState state, Keyspace keyspace, OperationRequest first, List<ByteString> keys) {
     if (!PackingRules.allowsGets(keyspace, first.header())) {
@@ -116,7 +116,7 @@ public final class EventualOperations {
         context -> packedGets.getAll(context, keys));
   }
 
-  /** Executes packed puts. See {@link Coordinator#putAll}. */
+  @Override
   public CompletionStage<PackedPutsResponse> putAll(
       ClusterState state, Keyspace keyspace, OperationRequest first, PackedPuts puts) {
     if (!PackingRules.allowsPuts(keyspace, first.header(), puts)) {

@@ -4,6 +4,7 @@ import io.capstan.error.CapstanException;
 import io.capstan.log.v1.ClusterMetadata;
 import io.capstan.peer.v1.ReplicaAnswer;
 import io.capstan.peer.v1.ReplicaRequest;
+import io.capstan.runtime.Blocking;
 import io.capstan.runtime.Ticker;
 import io.capstan.server.cluster.clock.PeerClocks;
 import io.capstan.server.cluster.metadata.ClusterState;
@@ -18,7 +19,6 @@ import io.capstan.server.eventual.ingest.SliceSource;
 import io.capstan.server.eventual.merkle.KeyspaceSlice;
 import io.capstan.server.eventual.merkle.MerkleTree;
 import io.capstan.server.eventual.merkle.TreeFile;
-import io.capstan.server.eventual.quorum.PeerTimeout;
 import io.capstan.server.eventual.remote.ReplicaRequests;
 import io.capstan.server.eventual.replica.ClosedStamps;
 import io.capstan.server.eventual.replica.Completeness;
@@ -86,7 +86,7 @@ public final class EventualNode {
       ReplicaRuntime runtime,
       int writers,
       ScheduledExecutorService threads,
-      PeerTimeout.Waiting waiting) {}
+      Blocking waiting) {}
 
   public EventualNode(
       ServerConfig config, Machine machine, ClusterMetadata cluster, Substitutes substitutes) {

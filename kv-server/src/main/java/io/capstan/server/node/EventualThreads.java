@@ -1,9 +1,9 @@
 package io.capstan.server.node;
 
+import io.capstan.runtime.Blocking;
 import io.capstan.runtime.Threads;
 import io.capstan.server.cluster.placement.ArrivingSlices;
 import io.capstan.server.eventual.antientropy.Rebuild;
-import io.capstan.server.eventual.quorum.PeerTimeout;
 import io.capstan.server.eventual.replica.WriterThreads;
 import io.capstan.server.node.scheduling.ThreadCounts;
 import java.util.List;
@@ -38,7 +38,7 @@ record EventualThreads(
     ExecutorService transferring,
     ExecutorService merging,
     ExecutorService purging,
-    PeerTimeout.Waiting waiting)
+    Blocking waiting)
     implements AutoCloseable {
 
   static EventualThreads start() {
@@ -55,7 +55,7 @@ record EventualThreads(
         NodeThreads.fixed("capstan-slices", 1),
         Threads.fixed("capstan-merge", ArrivingSlices.AT_ONCE),
         NodeThreads.fixed("capstan-eventual-purge", 1),
-        PeerTimeout.BLOCKING);
+        Blocking.THREAD);
   }
 
   @Override

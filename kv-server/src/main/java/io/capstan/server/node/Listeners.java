@@ -113,7 +113,7 @@ final class Listeners {
                 ::answer,
             request ->
                 request.hasShardCommand()
-                    ? parts.transactions.leaders().answer(request)
+                    ? parts.transactions.answer(request)
                     : parts.eventual.requests().answer(request),
             request ->
                 parts.strong.snapshots().answer(request).toBuilder()
@@ -176,16 +176,7 @@ final class Listeners {
 
   private KeyValueService data() {
     KeyValueService service =
-        new KeyValueService(
-            requests.coordinator(),
-            requests.operations(),
-            requests.gateway(),
-            requests.clients(),
-            parts.threads.workers(),
-            parts.runtime.ticker(),
-            parts.config.timeouts(),
-            parts.config.limits().streamOperations(),
-            parts.seams.substitutes()::newFrames);
+        requests.newService(parts.config, parts.runtime, parts.seams.substitutes());
     data = service;
     parts.metrics.count(Metric.FRAMES_DROPPED, service::droppedFrames);
     return service;

@@ -110,7 +110,7 @@ public final class Node implements AutoCloseable {
         .threads
         .purging()
         .execute(() -> parts.bulk.exports().expire(!parts.storage.disk().writesAllowed()));
-    parts.threads.workers().execute(parts.transactions.resolver()::sweep);
+    parts.threads.workers().execute(parts.transactions::sweep);
   }
 
   private void follow(ClusterState state) {

@@ -105,7 +105,8 @@ final class NodeComponents {
         StrongShards.open(config, seams, storage, cluster, connections, bulk, runtime, threads);
     LocalShards shards = strong.local();
     ReplicaLinks links = cluster.openLinks(config, channels, runtime);
-    transactions = Transactions.of(seams, cluster, shards, links, storage.disk(), runtime, threads);
+    transactions =
+        Transactions.of(seams, cluster.id(), view, shards, links, storage.disk(), runtime);
     resharding =
         Resharding.of(
             config,

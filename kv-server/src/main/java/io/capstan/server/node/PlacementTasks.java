@@ -58,6 +58,7 @@ final class PlacementTasks {
             peers,
             cluster.changes(),
             seams.ticker()),
-        new LeaderBalance(id, view, shards::logs, peers, seams.ticker(), threads.moving()));
+        new LeaderBalance(
+            id, view, shards::logs, strong.raft(), peers, seams.ticker(), threads.moving()));
   }
 }

@@ -8,43 +8,83 @@ import io.capstan.server.coordinator.admission.RequestAccounting;
 import io.capstan.server.coordinator.admission.SlowRequests;
 import io.capstan.server.coordinator.gateway.Dispatcher;
 import io.capstan.server.coordinator.gateway.Gateway;
-import io.capstan.server.coordinator.strong.StrongOperations;
 import io.capstan.server.frontend.grpc.CheckedOperations;
+import io.capstan.server.frontend.grpc.KeyValueService;
+import io.capstan.server.node.config.ServerConfig;
 import io.capstan.server.observability.metrics.ClientMeters;
 import io.capstan.server.observability.metrics.Metric;
+import io.capstan.server.security.Access;
+import io.capstan.server.strong.log.ReplicaRuntime;
 import io.capstan.server.transport.Forwarder;
 import io.capstan.server.transport.ForwardingLinks;
 import io.capstan.v1.RequestContext;
 import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
 
 /** The components between a node's ports and its replicas, which all front ends share. */
 record RequestPath(
-    Coordinator coordinator, CheckedOperations operations, Gateway gateway, ClientMeters clients) {
+    Coordinator coordinator,
+    CheckedOperations operations,
+    Dispatcher nodes,
+    Gateway gateway,
+    ClientMeters clients) {
   /** Wires the components. The gateway rejects requests until {@code started} returns true. */
   static RequestPath of(NodeComponents parts, BooleanSupplier started) {
-    Coordinator coordinator = coordinator(parts);
-    CheckedOperations operations = new CheckedOperations(coordinator, parts.access);
+    RequestPath path =
+        of(
+            parts.config,
+            () -> stateIfStarted(parts, started),
+            coordinator(parts),
+            parts.access,
+            forwarder(parts),
+            parts.transactions,
+            parts.metrics.newClientMeters(name -> parts.view.get().hasKeyspace(name)),
+            parts.runtime);
+    parts.metrics.count(Metric.REQUEST_FORWARDED, path.nodes::forwarded);
+    parts.metrics.count(Metric.REQUEST_RELAYED, path.gateway::relayed);
+    return path;
+  }
+
+  static RequestPath of(
+      ServerConfig config,
+      Supplier<ClusterState> cluster,
+      Coordinator coordinator,
+      Access access,
+      Forwarder forwarder,
+      Transactions transactions,
+      ClientMeters clients,
+      ReplicaRuntime runtime) {
+    CheckedOperations operations = new CheckedOperations(coordinator, access);
     Dispatcher nodes =
         new Dispatcher(
-            parts.self.getId(),
+            config.node().id(),
             operations,
-            parts.threads.workers(),
-            forwarder(parts),
-            parts.transactions.leaders().cache());
-    parts.metrics.count(Metric.REQUEST_FORWARDED, nodes::forwarded);
+            runtime.replies(),
+            forwarder,
+            transactions.leaders().cache());
     Gateway gateway =
         new Gateway(
-            () -> stateIfStarted(parts, started),
+            cluster,
             nodes,
-            parts.transactions.leaders()::call,
-            parts.config.timeouts(),
-            parts.config.limits().inFlightBytes(),
-            parts.runtime.ticker(),
-            parts.threads.timer());
-    parts.metrics.count(Metric.REQUEST_RELAYED, gateway::relayed);
-    ClientMeters clients =
-        parts.metrics.newClientMeters(name -> parts.view.get().hasKeyspace(name));
-    return new RequestPath(coordinator, operations, gateway, clients);
+            transactions.leaders()::call,
+            config.timeouts(),
+            config.limits().inFlightBytes(),
+            runtime.ticker(),
+            runtime.timers());
+    return new RequestPath(coordinator, operations, nodes, gateway, clients);
+  }
+
+  KeyValueService newService(ServerConfig config, ReplicaRuntime runtime, Substitutes substitutes) {
+    return new KeyValueService(
+        coordinator,
+        operations,
+        gateway,
+        clients,
+        runtime.replies(),
+        runtime.ticker(),
+        config.timeouts(),
+        config.limits().streamOperations(),
+        substitutes::newFrames);
   }
 
   /** The admin port opens before the stale-disk check, until which no row may be served. */
@@ -90,13 +130,7 @@ record RequestPath(
                 parts.config.log().slowRequests(), parts.eventual.replicaTimes()::longest),
             parts.tracing,
             parts.runtime.ticker()),
-        new StrongOperations(
-            parts.self.getId(),
-            parts.strong.local()::replica,
-            parts.transactions.reads(),
-            parts.transactions.lockWaits(),
-            parts.transactions.coordinator(),
-            parts.runtime.ticker()),
+        parts.transactions.operations(),
         parts.eventual.operations(),
         parts.runtime.ticker());
   }

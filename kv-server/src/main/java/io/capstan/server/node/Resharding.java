@@ -1,5 +1,6 @@
 package io.capstan.server.node;
 
+import io.capstan.runtime.Blocking;
 import io.capstan.server.cluster.resharding.EarlierClientDetector;
 import io.capstan.server.cluster.resharding.ShardChanges;
 import io.capstan.server.cluster.resharding.ShardPolicyTask;
@@ -8,6 +9,7 @@ import io.capstan.server.observability.metrics.Metric;
 import io.capstan.server.observability.metrics.Metrics;
 import io.capstan.server.observability.progress.LongOperations;
 import io.capstan.server.storage.RowStore;
+import io.capstan.server.strong.migration.MigrationMetadata;
 import io.capstan.server.strong.migration.Migrations;
 import io.capstan.server.strong.migration.ScanProgress;
 import io.capstan.v1.GetNodeStatusRequest;
@@ -38,8 +40,7 @@ record Resharding(
     Migrations migrations =
         new Migrations(
             cluster.view(),
-            cluster.metadata(),
-            cluster.peers(),
+            MigrationMetadata.of(cluster.metadata(), cluster.peers()),
             strong.local(),
             transactions.leaders()::call,
             transactions.lockWaits(),
@@ -48,6 +49,7 @@ record Resharding(
             seams.ticker(),
             seams.timers(),
             threads.migrating(),
+            Blocking.THREAD,
             new ScanProgress(cluster.view(), rows, operations, seams.ticker()));
     ShardChanges shardChanges =
         new ShardChanges(cluster.view(), cluster.metadata(), cluster.peers(), threads.workers());

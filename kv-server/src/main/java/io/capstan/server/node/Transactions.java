@@ -1,5 +1,9 @@
 package io.capstan.server.node;
 
+import io.capstan.peer.v1.ReplicaAnswer;
+import io.capstan.peer.v1.ReplicaRequest;
+import io.capstan.server.cluster.metadata.MembershipView;
+import io.capstan.server.coordinator.strong.StrongOperations;
 import io.capstan.server.coordinator.strong.StrongReads;
 import io.capstan.server.coordinator.transaction.Leaders;
 import io.capstan.server.coordinator.transaction.Participant;
@@ -13,9 +17,11 @@ import io.capstan.server.strong.log.ReplicaRuntime;
 import io.capstan.server.strong.request.LockWaits;
 import io.capstan.server.strong.shard.LeaderCalls;
 import io.capstan.server.strong.shard.LocalShards;
-import io.capstan.server.transport.ReplicaLinks;
+import io.capstan.server.transport.ReplicaPeers;
 import java.time.Instant;
 import java.time.InstantSource;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.Executor;
 
 /**
  * The wiring of transactions across STRONG shards, and of the reads that wait for their locks.
@@ -28,35 +34,27 @@ record Transactions(
     StrongReads reads,
     LeaderCalls leaders,
     Resolver resolver,
-    TransactionCoordinator coordinator) {
+    TransactionCoordinator coordinator,
+    StrongOperations operations) {
   static Transactions of(
       Seams seams,
-      Membership cluster,
+      String id,
+      MembershipView view,
       LocalShards shards,
-      ReplicaLinks links,
+      ReplicaPeers links,
       DiskGuard disk,
-      ReplicaRuntime runtime,
-      NodeThreads threads) {
+      ReplicaRuntime runtime) {
+    Executor workers = runtime.replies();
     InstantSource shardTime = () -> Instant.ofEpochMilli(runtime.shardClock().millis());
-    LockWaits lockWaits = new LockWaits(seams.ticker(), seams.timers(), threads.workers());
-    StrongReads reads =
-        new StrongReads(cluster.id(), threads.workers(), shardTime, seams.timers(), lockWaits);
-    Leaders known = new Leaders(cluster.id(), shards::leader);
+    LockWaits lockWaits = new LockWaits(seams.ticker(), seams.timers(), workers);
+    StrongReads reads = new StrongReads(id, workers, shardTime, seams.timers(), lockWaits);
+    Leaders known = new Leaders(id, shards::leader);
     RunningAttempts running = new RunningAttempts();
     Participant participant =
         new Participant(
-            shards::replica,
-            known,
-            running,
-            lockWaits,
-            disk,
-            shardTime,
-            seams.timers(),
-            threads.workers());
-    LeaderCalls leaders =
-        new LeaderCalls(cluster.id(), cluster.view(), shards::leader, participant, links, runtime);
-    Resolver resolver =
-        new Resolver(cluster.view(), shards::replica, known, leaders, seams.ticker());
+            shards::replica, known, running, lockWaits, disk, shardTime, seams.timers(), workers);
+    LeaderCalls leaders = new LeaderCalls(id, view, shards::leader, participant, links, runtime);
+    Resolver resolver = new Resolver(view, shards::replica, known, leaders, seams.ticker());
     TransactionCoordinator coordinator =
         new TransactionCoordinator(
             known,
@@ -66,7 +64,19 @@ record Transactions(
             lockWaits,
             seams.ticker(),
             seams.random().nextLong());
-    return new Transactions(lockWaits, reads, leaders, resolver, coordinator);
+    var operations =
+        new StrongOperations(id, shards::replica, reads, lockWaits, coordinator, seams.ticker());
+    return new Transactions(lockWaits, reads, leaders, resolver, coordinator, operations);
+  }
+
+  /** Executes a request from another node. The stage never fails. */
+  CompletionStage<ReplicaAnswer> answer(ReplicaRequest request) {
+    return leaders.answer(request);
+  }
+
+  /** Cleans up after failed requests. Called every second, on a worker. */
+  void sweep() {
+    resolver.sweep();
   }
 
   void watch(Metrics metrics) {

@@ -1,6 +1,6 @@
 package io.capstan.sim;
 
-import io.capstan.server.eventual.quorum.PeerTimeout;
+import io.capstan.runtime.Blocking;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.AbstractExecutorService;
@@ -20,7 +20,7 @@ import java.util.random.RandomGenerator;
  * events until it can continue. No task runs after the process is killed.
  */
 final class SimulatedProcess extends AbstractExecutorService
-    implements ScheduledExecutorService, PeerTimeout.Waiting {
+    implements ScheduledExecutorService, Blocking {
   private static final int SWITCH_NANOS_MAX = 20_000;
 
   private final Events events;

@@ -10,7 +10,9 @@ import io.capstan.runtime.Ticker;
 import io.capstan.server.cluster.metadata.ClusterState;
 import io.capstan.server.cluster.metadata.Hellos;
 import io.capstan.server.cluster.metadata.MembershipView;
+import io.capstan.server.strong.raft.GroupReplica;
 import io.capstan.server.strong.raft.RaftGroup;
+import io.capstan.server.strong.raft.host.RaftHost;
 import io.capstan.server.strong.request.StrongShard;
 import io.capstan.server.transport.PeerClient;
 import io.capstan.v1.Node;
@@ -47,6 +49,7 @@ public final class LeaderBalance {
   private final String self;
   private final MembershipView view;
   private final Supplier<Collection<StrongShard>> shards;
+  private final RaftHost host;
   private final PeerClient peers;
   private final Ticker ticker;
   private final Executor blocking;
@@ -62,12 +65,14 @@ public final class LeaderBalance {
       String self,
       MembershipView view,
       Supplier<Collection<StrongShard>> shards,
+      RaftHost host,
       PeerClient peers,
       Ticker ticker,
       Executor blocking) {
     this.self = self;
     this.view = view;
     this.shards = shards;
+    this.host = host;
     this.peers = peers;
     this.ticker = ticker;
     this.blocking = blocking;
@@ -78,8 +83,8 @@ public final class LeaderBalance {
   public static List<Long> led(Collection<StrongShard> shards) {
     return shards.stream()
         .map(StrongShard::group)
-        .filter(RaftGroup::leads)
-        .map(RaftGroup::lineage)
+        .filter(GroupReplica::leads)
+        .map(GroupReplica::lineage)
         .sorted()
         .toList();
   }
@@ -156,6 +161,6 @@ public final class LeaderBalance {
   }
 
   private Stream<RaftGroup> groups() {
-    return shards.get().stream().map(StrongShard::group);
+    return shards.get().stream().flatMap(shard -> host.group(shard.group().lineage()).stream());
   }
 }

@@ -1,10 +1,10 @@
 package io.capstan.server.eventual.quorum;
 
+import io.capstan.runtime.Blocking;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ExecutionException;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 
 /**
@@ -13,27 +13,12 @@ import java.util.concurrent.TimeoutException;
  * @param limit the timeout of each response
  * @param waiting the wait strategy, which blocks the thread or, in a simulation, runs other events
  */
-public record PeerTimeout(Duration limit, Waiting waiting) {
+public record PeerTimeout(Duration limit, Blocking waiting) {
   private static final Duration FOREVER = Duration.ofDays(10_000);
-
-  public interface Waiting {
-    /** Waits up to {@code limit} for the future and returns its result. */
-    <T> T await(CompletableFuture<T> future, Duration limit)
-        throws ExecutionException, TimeoutException, InterruptedException;
-  }
-
-  public static final Waiting BLOCKING =
-      new Waiting() {
-        @Override
-        public <T> T await(CompletableFuture<T> future, Duration limit)
-            throws ExecutionException, TimeoutException, InterruptedException {
-          return future.get(limit.toMillis(), TimeUnit.MILLISECONDS);
-        }
-      };
 
   /** Returns an instance that blocks the calling thread. */
   public static PeerTimeout of(Duration limit) {
-    return new PeerTimeout(limit, BLOCKING);
+    return new PeerTimeout(limit, Blocking.THREAD);
   }
 
   <T> T await(CompletionStage<T> answer)

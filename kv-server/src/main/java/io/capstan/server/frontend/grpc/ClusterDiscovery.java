@@ -9,15 +9,18 @@ import io.capstan.server.cluster.metadata.MetadataGroup;
 import io.capstan.server.cluster.resharding.EarlierClientDetector;
 import io.capstan.v1.GetClusterRequest;
 import io.capstan.v1.GetClusterResponse;
+import io.capstan.v1.Node;
 import io.capstan.v1.Shard;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
+import java.util.function.IntFunction;
 import java.util.function.Supplier;
+import java.util.function.UnaryOperator;
 
 /** The handler of GetCluster, from which clients learn the members and placement. Thread-safe. */
-record ClusterDiscovery(
+public record ClusterDiscovery(
     String self,
     Supplier<ClusterState> cluster,
     MetadataGroup metadata,
@@ -30,7 +33,7 @@ record ClusterDiscovery(
             : CompletableFuture.completedFuture(cluster.get());
     earlierClients.inspect(request);
     return state
-        .thenApply(this::response)
+        .thenApply(known -> describe(self, known, local::leader, local::located))
         .thenApply(full -> request.getKnowsEventualTags() ? full : withoutTags(full, request));
   }
 
@@ -42,18 +45,25 @@ record ClusterDiscovery(
     return request.getLatest() ? EventualTags.hideForBackup(full) : EventualTags.hide(full);
   }
 
-  private GetClusterResponse response(ClusterState state) {
+  /**
+   * Returns a node's view of the cluster.
+   *
+   * @param leaders returns a shard's leader, or an empty string
+   * @param located returns a member with its latest addresses
+   */
+  public static GetClusterResponse describe(
+      String self, ClusterState state, IntFunction<String> leaders, UnaryOperator<Node> located) {
     if (!state.formed()) {
       // Clients recognize this text.
       throw CapstanException.of(
           Failure.UNAVAILABLE, "this node has not formed or joined a cluster yet; try again");
     }
     Function<Shard, Shard> withLeader =
-        shard -> shard.toBuilder().setLeader(local.leader(shard.getId())).build();
+        shard -> shard.toBuilder().setLeader(leaders.apply(shard.getId())).build();
     return GetClusterResponse.newBuilder()
         .setClusterId(state.clusterId())
         .setEpoch(state.epoch())
-        .addAllNodes(state.nodes().stream().map(local::located).toList())
+        .addAllNodes(state.nodes().stream().map(located).toList())
         .addAllKeyspaces(state.metadata().getKeyspacesList())
         .addAllShards(state.layout().initialShards().stream().map(withLeader).toList())
         .addAllCurrentShards(

@@ -8,11 +8,10 @@ import io.capstan.log.v1.MigrationStep;
 import io.capstan.log.v1.ShardChange;
 import io.capstan.log.v1.WriteOutcome;
 import io.capstan.ring.SliceRanges;
+import io.capstan.runtime.Blocking;
 import io.capstan.runtime.Ticker;
 import io.capstan.runtime.Timers;
 import io.capstan.server.cluster.metadata.ClusterState;
-import io.capstan.server.cluster.metadata.Hellos;
-import io.capstan.server.cluster.metadata.MetadataGroup;
 import io.capstan.server.core.migration.MigrationRun;
 import io.capstan.server.node.scheduling.WorkerLagProbe;
 import io.capstan.server.storage.RowKey;
@@ -22,7 +21,6 @@ import io.capstan.server.strong.request.LockWaits;
 import io.capstan.server.strong.shard.LeaderCalls;
 import io.capstan.server.strong.shard.LocalShard;
 import io.capstan.server.strong.shard.LocalShards;
-import io.capstan.server.transport.PeerClient;
 import io.capstan.v1.Migration;
 import io.capstan.v1.MigrationProgress;
 import java.time.Duration;
@@ -50,8 +48,7 @@ public final class Migrations {
   private static final Duration PAUSE_MAX = Duration.ofMillis(50);
 
   private final Supplier<ClusterState> cluster;
-  private final MetadataGroup metadata;
-  private final PeerClient peers;
+  private final MigrationMetadata metadata;
   private final LocalShards shards;
   private final ShardWriter leaders;
   private final LockWaits waits;
@@ -60,6 +57,7 @@ public final class Migrations {
   private final Ticker ticker;
   private final Timers timers;
   private final Executor thread;
+  private final Blocking blocking;
   private final ScanProgress scans;
   private final AtomicBoolean running = new AtomicBoolean();
   private final LongAdder copiedBytes = new LongAdder();
@@ -75,8 +73,7 @@ public final class Migrations {
    */
   public Migrations(
       Supplier<ClusterState> cluster,
-      MetadataGroup metadata,
-      PeerClient peers,
+      MigrationMetadata metadata,
       LocalShards shards,
       ShardWriter leaders,
       LockWaits waits,
@@ -85,10 +82,10 @@ public final class Migrations {
       Ticker ticker,
       Timers timers,
       Executor thread,
+      Blocking blocking,
       ScanProgress scans) {
     this.cluster = cluster;
     this.metadata = metadata;
-    this.peers = peers;
     this.shards = shards;
     this.leaders = leaders;
     this.waits = waits;
@@ -97,6 +94,7 @@ public final class Migrations {
     this.ticker = ticker;
     this.timers = timers;
     this.thread = thread;
+    this.blocking = blocking;
     this.scans = scans;
   }
 
@@ -195,11 +193,9 @@ public final class Migrations {
     run();
   }
 
-  private static <T> T await(CompletionStage<T> stage) {
+  private <T> T await(CompletionStage<T> stage) {
     try {
-      return stage
-          .toCompletableFuture()
-          .get(2 * LeaderCalls.TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
+      return blocking.await(stage.toCompletableFuture(), LeaderCalls.TIMEOUT.multipliedBy(2));
     } catch (ExecutionException e) {
       throw CapstanException.from(Objects.requireNonNullElse(e.getCause(), e));
     } catch (TimeoutException e) {
@@ -274,7 +270,7 @@ public final class Migrations {
     public boolean allKnow(ClusterState state) {
       // Only the floors of removed shards can be dropped, so there is no need to ask without any.
       return state.nextShard() > state.shards().size()
-          && await(Hellos.epochs(peers, state.nodes())).values().stream()
+          && await(metadata.epochs(state.nodes())).values().stream()
                   .filter(epoch -> epoch >= state.epoch())
                   .count()
               == state.nodes().size();

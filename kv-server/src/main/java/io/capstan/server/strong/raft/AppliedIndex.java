@@ -50,22 +50,22 @@ public final class AppliedIndex {
     this.waitersMax = waitersMax;
   }
 
-  LogPosition get() {
+  public LogPosition get() {
     return applied;
   }
 
   /** Returns the highest index whose effects a read may have observed. */
-  long visible() {
+  public long visible() {
     return visible;
   }
 
   /** Records that the effects of the entry at {@code index} may be visible from now on. */
-  void begin(long index) {
+  public void begin(long index) {
     visible = index;
   }
 
   /** Records that entries up to {@code last} may have been applied before the restart. */
-  void regain(LogPosition last) {
+  public void regain(LogPosition last) {
     synchronized (lock) {
       missing = hasReapplied(last) ? null : last;
       regainTargetSet = true;
@@ -87,7 +87,7 @@ public final class AppliedIndex {
   }
 
   /** Returns NOT_CAUGHT_UP if the rows may be older than those served before a restart, or null. */
-  @Nullable CapstanException catchUpError() {
+  public @Nullable CapstanException catchUpError() {
     LogPosition last = missing;
     return last == null ? null : behindError(last);
   }
@@ -99,7 +99,7 @@ public final class AppliedIndex {
    * @return the applied position; fails with NOT_CAUGHT_UP at the deadline, with OVERLOADED, or
    *     with the reason passed to {@link #stop}
    */
-  CompletionStage<LogPosition> await(long index, long deadlineNanos) {
+  public CompletionStage<LogPosition> await(long index, long deadlineNanos) {
     CapstanException failure = stopped;
     if (failure != null) {
       return CompletableFuture.failedFuture(failure);
@@ -137,7 +137,7 @@ public final class AppliedIndex {
   }
 
   /** Sets the applied position and completes the waiters that it satisfies. */
-  void advance(LogPosition position) {
+  public void advance(LogPosition position) {
     List<Waiter> reached = new ArrayList<>();
     synchronized (lock) {
       applied = position;
@@ -153,7 +153,7 @@ public final class AppliedIndex {
   }
 
   /** Fails all current and future waiters. Future waiters receive the first reason given. */
-  void stop(CapstanException reason) {
+  public void stop(CapstanException reason) {
     List<Waiter> remaining;
     synchronized (lock) {
       if (stopped == null) {

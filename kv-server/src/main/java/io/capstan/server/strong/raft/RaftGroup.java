@@ -4,7 +4,6 @@ import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.runtime.Threads;
 import io.capstan.server.node.scheduling.DiskStalls;
-import io.capstan.server.strong.log.EntryLog;
 import io.capstan.server.strong.log.LogPosition;
 import io.capstan.server.strong.log.LogSize;
 import io.capstan.server.strong.raft.appender.GroupAppenders;
@@ -36,7 +35,7 @@ import org.apache.ratis.util.LifeCycle;
 import org.jspecify.annotations.Nullable;
 
 /** A handle to this node's replica of one Raft group. Thread-safe. */
-public final class RaftGroup implements EntryLog {
+public final class RaftGroup implements GroupReplica {
   /** An allowance for Ratis's framing around an entry's payload. */
   private static final int ENTRY_OVERHEAD_BYTES = 1024;
 
@@ -75,7 +74,7 @@ public final class RaftGroup implements EntryLog {
     this.submitter = new EntrySubmitter(lineage, division);
   }
 
-  /** Returns the group's id in the cluster. */
+  @Override
   public long lineage() {
     return lineage;
   }
@@ -84,11 +83,12 @@ public final class RaftGroup implements EntryLog {
     return division;
   }
 
+  @Override
   public String nodeId() {
     return RaftPeerSpec.nodeIdOf(peerId());
   }
 
-  /** Returns the applied position. Rows read after this call reflect at least this position. */
+  @Override
   public LogPosition applied() {
     return machine.applied().get();
   }
@@ -127,7 +127,7 @@ public final class RaftGroup implements EntryLog {
         && division.getRaftLog().getLastCommittedIndex() - applied().index() <= APPLY_LAG_MAX;
   }
 
-  /** Returns an error that sends the caller elsewhere if this replica stands aside, or null. */
+  @Override
   public @Nullable CapstanException stallError(Failure failure) {
     if (!campaigns.standsAside()) {
       return null;
@@ -137,6 +137,7 @@ public final class RaftGroup implements EntryLog {
         .withTryNode(leader.equals(nodeId()) ? "" : leader);
   }
 
+  @Override
   public Readers readers() {
     return readers;
   }
@@ -156,18 +157,12 @@ public final class RaftGroup implements EntryLog {
     return running() && applied().index() >= division.getRaftLog().getLastCommittedIndex();
   }
 
-  /**
-   * Returns the highest index whose effects a completed read may have observed, for use as a
-   * session's floor. It is ahead of {@link #applied} while an entry is being applied.
-   */
+  @Override
   public long visibleIndex() {
     return machine.applied().visible();
   }
 
-  /**
-   * Assumes that the commands now in the log may have been applied before the restart. Until they
-   * are reapplied, {@link #catchUpError} returns an error and {@link #awaitApplied} waits.
-   */
+  @Override
   public void regainLog() {
     LogPosition last = machine.isComplete() ? LogPosition.NOTHING : lastUnreadCommand();
     if (running()) { // a closing replica does not report its log
@@ -175,17 +170,12 @@ public final class RaftGroup implements EntryLog {
     }
   }
 
-  /** See {@link AppliedIndex#catchUpError}. */
+  @Override
   public @Nullable CapstanException catchUpError() {
     return machine.applied().catchUpError();
   }
 
-  /**
-   * Waits asynchronously until this replica has applied the entry at {@code index}.
-   *
-   * @return the applied position; fails with NOT_CAUGHT_UP at the deadline, or with REPLICA_FAILED
-   *     or UNAVAILABLE if the replica stops
-   */
+  @Override
   public CompletionStage<LogPosition> awaitApplied(long index, long deadlineNanos) {
     readers.recordRead();
     return machine.applied().await(index, deadlineNanos);
@@ -226,7 +216,7 @@ public final class RaftGroup implements EntryLog {
     return submitter.submit(entry);
   }
 
-  /** Returns the reason why this replica cannot serve as the leader, or null if it can. */
+  @Override
   public @Nullable CapstanException refusal() {
     CapstanException stopped = stopped();
     if (stopped != null) {
@@ -250,7 +240,7 @@ public final class RaftGroup implements EntryLog {
             Failure.UNAVAILABLE, "the new leader of group " + lineage + " is not ready yet");
   }
 
-  /** Returns the reason why this replica cannot serve local reads, or null if it is running. */
+  @Override
   public @Nullable CapstanException stopped() {
     String failure = machine.failure();
     if (failure != null) {
@@ -264,6 +254,7 @@ public final class RaftGroup implements EntryLog {
             "the replica of group " + lineage + " is " + division.getInfo().getLifeCycleState());
   }
 
+  @Override
   public boolean running() {
     return division.getInfo().getLifeCycleState() == LifeCycle.State.RUNNING
         && machine.failure() == null;
@@ -452,20 +443,17 @@ public final class RaftGroup implements EntryLog {
     }
   }
 
+  @Override
   public String peerId() {
     return division.getId().toString();
   }
 
+  @Override
   public long term() {
     return division.getInfo().getCurrentTerm();
   }
 
-  /**
-   * Returns this leader's state, read in the order required by reads.md R1.
-   *
-   * @throws CapstanException the {@link #refusal}, or UNAVAILABLE if the term changes during the
-   *     call
-   */
+  @Override
   public Leadership leadership() {
     long term = term();
     CapstanException refusal = refusal();
@@ -483,23 +471,23 @@ public final class RaftGroup implements EntryLog {
     return leadership;
   }
 
-  /** Returns true if this replica is the leader in exactly the given term. */
+  @Override
   public boolean leads(long term) {
     return running() && term() == term && division.getInfo().isLeader() && term() == term;
   }
 
-  /** Returns true if this replica is the leader and is ready to serve. */
+  @Override
   public boolean leads() {
     return running() && division.getInfo().isLeader() && division.getInfo().isLeaderReady();
   }
 
-  /** Returns the node id of the known leader, or an empty string. */
+  @Override
   public String leaderNodeId() {
     RaftPeerId leader = running() ? division.getInfo().getLeaderId() : null;
     return leader == null ? "" : RaftPeerSpec.nodeIdOf(leader.toString());
   }
 
-  /** Returns the replica's status for operators. Reads the log size from disk. */
+  @Override
   public GroupStatus status() {
     boolean leader = running() && division.getInfo().isLeader();
     return new GroupStatus(

@@ -9,8 +9,8 @@ import io.capstan.server.strong.log.LogPosition;
 import io.capstan.server.strong.log.ReadMode;
 import io.capstan.server.strong.log.ReplicaRuntime;
 import io.capstan.server.strong.log.ShardSettings;
+import io.capstan.server.strong.raft.GroupReplica;
 import io.capstan.server.strong.raft.Leadership;
-import io.capstan.server.strong.raft.RaftGroup;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.OptionalLong;
@@ -43,7 +43,7 @@ public final class LeaderReads {
    */
   private static final long CHOICE_PERIOD_NANOS = TimeUnit.SECONDS.toNanos(1);
 
-  private final RaftGroup group;
+  private final GroupReplica group;
   private final WriteBatcher batcher;
   private final PeerTerms peers;
   private final String clusterId;
@@ -60,7 +60,7 @@ public final class LeaderReads {
   private long choicePeriod;
 
   public LeaderReads(
-      RaftGroup group,
+      GroupReplica group,
       WriteBatcher batcher,
       PeerTerms peers,
       String clusterId,

@@ -5,8 +5,8 @@ import io.capstan.error.Failure;
 import io.capstan.log.v1.Command;
 import io.capstan.server.strong.log.ReplicaRuntime;
 import io.capstan.server.strong.log.ShardSettings;
+import io.capstan.server.strong.raft.GroupReplica;
 import io.capstan.server.strong.raft.GroupStatus;
-import io.capstan.server.strong.raft.RaftGroup;
 import io.capstan.v1.Level;
 import java.time.Duration;
 import java.util.List;
@@ -27,7 +27,7 @@ public final class StrongShard implements ShardLog, AutoCloseable {
   /** The longest wait after idleness for a bound that only its receipt needs. */
   private static final Duration RECEIPT_WAIT_MAX = Duration.ofMillis(250);
 
-  private final RaftGroup group;
+  private final GroupReplica group;
   private final WriteBatcher batcher;
   private final LeaderReads reads;
   private final Staleness staleness;
@@ -36,7 +36,7 @@ public final class StrongShard implements ShardLog, AutoCloseable {
   private final ReplicaRuntime runtime;
 
   private StrongShard(
-      RaftGroup group,
+      GroupReplica group,
       WriteBatcher batcher,
       LeaderReads reads,
       ShardSettings settings,
@@ -55,7 +55,7 @@ public final class StrongShard implements ShardLog, AutoCloseable {
    * local reads until it has caught up with its state from before the restart (reads.md R13).
    */
   public static StrongShard start(
-      RaftGroup group,
+      GroupReplica group,
       PeerTerms peers,
       String clusterId,
       ShardSettings settings,
@@ -220,7 +220,7 @@ public final class StrongShard implements ShardLog, AutoCloseable {
   }
 
   /** Returns the underlying Raft group, which is closed by its host. */
-  public RaftGroup group() {
+  public GroupReplica group() {
     return group;
   }
 

@@ -3,15 +3,15 @@ package io.capstan.server.strong.request;
 import io.capstan.peer.v1.TermCheckRequest;
 import io.capstan.peer.v1.TermCheckResponse;
 import io.capstan.peer.v1.TermCheckResponse.GroupTerm;
-import io.capstan.server.strong.raft.RaftGroup;
-import io.capstan.server.strong.raft.host.RaftHost;
+import io.capstan.server.strong.raft.GroupReplica;
+import io.capstan.server.strong.raft.host.GroupHost;
 
 /** The handler for a leader's term check. Thread-safe; never blocks. */
 public final class TermCheckHandler {
-  private final RaftHost host;
+  private final GroupHost host;
   private final String clusterId;
 
-  public TermCheckHandler(RaftHost host, String clusterId) {
+  public TermCheckHandler(GroupHost host, String clusterId) {
     this.host = host;
     this.clusterId = clusterId;
   }
@@ -31,7 +31,7 @@ public final class TermCheckHandler {
         .orElseGet(() -> GroupTerm.newBuilder().setGroup(lineage).build());
   }
 
-  private static GroupTerm term(RaftGroup group) {
+  private static GroupTerm term(GroupReplica group) {
     return GroupTerm.newBuilder()
         .setGroup(group.lineage())
         .setTerm(group.running() ? group.term() : 0)

@@ -1,5 +1,6 @@
 package io.capstan.server.strong.scheduling;
 
+import io.capstan.runtime.Flushes;
 import io.capstan.runtime.Ticker;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ScheduledExecutorService;
@@ -26,5 +27,16 @@ public record ShardScheduler(
         new Completions(workers),
         SubmitExecutor.forNode(),
         new ShardTurns(rounds, saturated, alarms, ticker));
+  }
+
+  /** Creates schedulers that start no threads and ignore the machine's load, for simulations. */
+  public static ShardScheduler confinedTo(
+      Ticker ticker, ScheduledExecutorService timers, Executor workers) {
+    SharedTimeouts alarms = new SharedTimeouts(ticker, timers);
+    return new ShardScheduler(
+        alarms,
+        new Completions(workers),
+        Flushes.hereOr(workers),
+        new ShardTurns(1, () -> false, alarms, ticker));
   }
 }

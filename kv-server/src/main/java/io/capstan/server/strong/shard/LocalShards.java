@@ -5,10 +5,10 @@ import io.capstan.server.cluster.metadata.FoundingVoters;
 import io.capstan.server.coordinator.strong.ShardReplica;
 import io.capstan.server.strong.log.ReplicaRuntime;
 import io.capstan.server.strong.log.ShardSettings;
+import io.capstan.server.strong.raft.GroupReplica;
 import io.capstan.server.strong.raft.GroupStatus;
-import io.capstan.server.strong.raft.RaftGroup;
+import io.capstan.server.strong.raft.host.GroupHost;
 import io.capstan.server.strong.raft.host.GroupSpec;
-import io.capstan.server.strong.raft.host.RaftHost;
 import io.capstan.server.strong.request.PeerTerms;
 import io.capstan.server.strong.request.StrongShard;
 import io.capstan.v1.Shard;
@@ -40,7 +40,7 @@ public final class LocalShards implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(LocalShards.class);
 
   private final String self;
-  private final RaftHost host;
+  private final GroupHost host;
   private final ReplicaStates states;
   private final PeerTerms peers;
   private final ShardSettings settings;
@@ -59,7 +59,7 @@ public final class LocalShards implements AutoCloseable {
    */
   public LocalShards(
       String self,
-      RaftHost host,
+      GroupHost host,
       ReplicaStates states,
       PeerTerms peers,
       ShardSettings settings,
@@ -170,7 +170,7 @@ public final class LocalShards implements AutoCloseable {
     }
   }
 
-  private void serve(ClusterState state, Shard shard, RaftGroup group) {
+  private void serve(ClusterState state, Shard shard, GroupReplica group) {
     ReplicaStates.Parts parts = states.parts(shard.getId());
     StrongShard log = StrongShard.start(group, peers, state.clusterId(), settings, runtime);
     log.onFreshnessDemand(() -> freshnessListener.accept(log));
@@ -291,7 +291,7 @@ public final class LocalShards implements AutoCloseable {
     return Optional.empty();
   }
 
-  private boolean hasReadyLeader(RaftGroup group) {
+  private boolean hasReadyLeader(GroupReplica group) {
     String leader = group.leaderNodeId(); // empty unless the replica is running
     return leader.equals(self) ? group.leads() : !leader.isEmpty();
   }

@@ -2,6 +2,7 @@ package io.capstan.server.eventual.antientropy;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import io.capstan.runtime.Blocking;
 import io.capstan.server.eventual.quorum.PeerTimeout;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
@@ -12,8 +13,8 @@ import org.junit.jupiter.api.Test;
 class RepairBudgetTest {
   private final AtomicLong nanos = new AtomicLong();
   private final AtomicLong bytes = new AtomicLong();
-  private final PeerTimeout.Waiting waiting =
-      new PeerTimeout.Waiting() {
+  private final Blocking waiting =
+      new Blocking() {
         @Override
         public <T> T await(CompletableFuture<T> future, Duration limit) throws TimeoutException {
           nanos.addAndGet(limit.toNanos());

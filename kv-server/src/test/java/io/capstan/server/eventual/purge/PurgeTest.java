@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import com.google.protobuf.ByteString;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
+import io.capstan.runtime.Blocking;
 import io.capstan.runtime.Ticker;
 import io.capstan.server.core.Row;
 import io.capstan.server.core.quorum.ExpiryMark;
@@ -124,7 +125,7 @@ class PurgeTest {
     if (!future.isDone()) {
       purgeWaits.complete(null);
     }
-    return PeerTimeout.BLOCKING.await(future, limit);
+    return Blocking.THREAD.await(future, limit);
   }
 
   @AfterEach

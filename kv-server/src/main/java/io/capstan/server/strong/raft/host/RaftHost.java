@@ -35,7 +35,7 @@ import java.util.function.Supplier;
  * the reason. {@link #reopen} restarts groups after transient failures. Thread-safe. {@link
  * #start}, {@link #open}, {@link #reopen} and {@link #close} block.
  */
-public final class RaftHost implements AutoCloseable {
+public final class RaftHost implements GroupHost, AutoCloseable {
   private final RaftDirectory directory;
   private final LogAppliers appliers;
   private final DiskStalls diskStalls;
@@ -117,27 +117,18 @@ public final class RaftHost implements AutoCloseable {
     return server.open(spec);
   }
 
-  /**
-   * Opens several groups in parallel, each as {@link #open} does.
-   *
-   * @return the exceptions of the groups that cannot be opened
-   */
+  @Override
   public synchronized Map<GroupSpec, Exception> openAll(Collection<GroupSpec> specs) {
     // The lock is held until all threads finish.
     return server.openAll(specs);
   }
 
-  /**
-   * Opens a replica that the group's leader can add as a voter, unless one is already open. The
-   * replica starts with an empty configuration.
-   *
-   * @throws IOException with a message for the operator, if the replica cannot be opened
-   */
+  @Override
   public synchronized RaftGroup openToJoin(long lineage) throws IOException {
     return server.openToJoin(lineage);
   }
 
-  /** Returns true if this node has left the group and not rejoined it. */
+  @Override
   public boolean hasLeft(long lineage) {
     return directory.hasLeft(lineage);
   }
@@ -249,6 +240,7 @@ public final class RaftHost implements AutoCloseable {
     return diskStalls;
   }
 
+  @Override
   public Optional<RaftGroup> group(long lineage) {
     return server.group(lineage);
   }

@@ -1,0 +1,27 @@
+package io.capstan.server.coordinator;
+
+import com.google.protobuf.ByteString;
+import io.capstan.server.cluster.metadata.ClusterState;
+import io.capstan.server.coordinator.request.OperationRequest;
+import io.capstan.server.coordinator.request.OperationResponse;
+import io.capstan.server.coordinator.request.PackedGetsResponse;
+import io.capstan.server.coordinator.request.PackedPutsResponse;
+import io.capstan.v1.Keyspace;
+import io.capstan.v1.PackedPuts;
+import java.util.List;
+import java.util.concurrent.CompletionStage;
+
+/** The operations that the {@link Coordinator} passes to EVENTUAL keyspaces. Thread-safe. */
+public interface EventualPath {
+  /** Executes one operation. The stage fails if it is rejected or its outcome is unknown. */
+  CompletionStage<OperationResponse> execute(
+      ClusterState state, Keyspace keyspace, OperationRequest request);
+
+  /** Executes packed gets. See {@link Coordinator#getAll}. */
+  CompletionStage<PackedGetsResponse> getAll(
+      ClusterState state, Keyspace keyspace, OperationRequest first, List<ByteString> keys);
+
+  /** Executes packed puts. See {@link Coordinator#putAll}. */
+  CompletionStage<PackedPutsResponse> putAll(
+      ClusterState state, Keyspace keyspace, OperationRequest first, PackedPuts puts);
+}

@@ -1,0 +1,247 @@
+package io.capstan.server.node;
+
+import com.google.protobuf.ByteString;
+import io.capstan.error.CapstanException;
+import io.capstan.error.Failure;
+import io.capstan.peer.v1.ReplicaAnswer;
+import io.capstan.peer.v1.ReplicaRequest;
+import io.capstan.runtime.Blocking;
+import io.capstan.runtime.Ticker;
+import io.capstan.server.cluster.metadata.ClusterState;
+import io.capstan.server.cluster.metadata.MembershipView;
+import io.capstan.server.cluster.metadata.StagedMetadataSnapshot;
+import io.capstan.server.coordinator.Coordinator;
+import io.capstan.server.coordinator.EventualPath;
+import io.capstan.server.coordinator.admission.InFlight;
+import io.capstan.server.coordinator.admission.RequestAccounting;
+import io.capstan.server.coordinator.admission.RequestRates;
+import io.capstan.server.coordinator.admission.SlowRequests;
+import io.capstan.server.coordinator.request.OperationRequest;
+import io.capstan.server.coordinator.request.OperationResponse;
+import io.capstan.server.coordinator.request.PackedGetsResponse;
+import io.capstan.server.coordinator.request.PackedPutsResponse;
+import io.capstan.server.coordinator.request.Placements;
+import io.capstan.server.frontend.grpc.ClusterDiscovery;
+import io.capstan.server.frontend.grpc.KeyValueService;
+import io.capstan.server.node.config.Limits;
+import io.capstan.server.node.config.ServerConfig;
+import io.capstan.server.node.scheduling.BackgroundScans;
+import io.capstan.server.node.scheduling.WorkerLagProbe;
+import io.capstan.server.observability.metrics.Metrics;
+import io.capstan.server.observability.progress.LongOperations;
+import io.capstan.server.observability.tracing.Tracing;
+import io.capstan.server.security.Access;
+import io.capstan.server.storage.RowStore;
+import io.capstan.server.storage.files.DiskGuard;
+import io.capstan.server.storage.files.DiskReserve;
+import io.capstan.server.storage.files.FileOps;
+import io.capstan.server.strong.apply.SideloadedFiles;
+import io.capstan.server.strong.log.LogAppliers;
+import io.capstan.server.strong.log.ReplicaRuntime;
+import io.capstan.server.strong.log.ShardSettings;
+import io.capstan.server.strong.migration.MigrationMetadata;
+import io.capstan.server.strong.migration.Migrations;
+import io.capstan.server.strong.migration.ScanProgress;
+import io.capstan.server.strong.raft.host.GroupHost;
+import io.capstan.server.strong.request.PeerTerms;
+import io.capstan.server.strong.request.SharedTermChecks;
+import io.capstan.server.strong.shard.LocalShards;
+import io.capstan.server.strong.shard.ReplicaStates;
+import io.capstan.server.strong.shard.ShardHousekeeping;
+import io.capstan.server.strong.shard.StagedSnapshots;
+import io.capstan.server.transport.Forwarder;
+import io.capstan.server.transport.ReplicaPeers;
+import io.capstan.v1.GetClusterResponse;
+import io.capstan.v1.Keyspace;
+import io.capstan.v1.PackedPuts;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.Executor;
+import java.util.function.Function;
+import java.util.function.UnaryOperator;
+
+/**
+ * The part of a node that serves STRONG keyspaces, for use in simulations. It is wired as in {@link
+ * Node}, but runs on a machine and on replicated logs that the caller supplies.
+ *
+ * <p>Thread safety: determined by the machine's threads.
+ */
+public final class StrongNode {
+  private static final Path DIRECTORY = Path.of("node");
+
+  private final String id;
+  private final MembershipView view;
+  private final LocalShards shards;
+  private final Transactions transactions;
+  private final ShardHousekeeping housekeeping;
+  private final Migrations migrations;
+  private final KeyValueService data;
+
+  /**
+   * The simulated environment of a node.
+   *
+   * @param logs creates the host of the replicated logs, given their state machines
+   * @param migrating runs migrations, which wait through {@code blocking}
+   */
+  public record Machine(
+      Seams seams,
+      ReplicaRuntime runtime,
+      RowStore rows,
+      Function<LogAppliers, GroupHost> logs,
+      Executor migrating,
+      Blocking blocking,
+      Metrics metrics) {}
+
+  /** A node's simulated connections to the others. */
+  public interface Peers extends ReplicaPeers, Forwarder, PeerTerms, MigrationMetadata {}
+
+  public StrongNode(ServerConfig config, MembershipView view, Machine machine, Peers peers) {
+    this.id = config.node().id();
+    this.view = view;
+    Seams seams = machine.seams();
+    ReplicaRuntime runtime = machine.runtime();
+    ReplicaStates states = states(machine);
+    shards =
+        new LocalShards(
+            id,
+            machine.logs().apply(states),
+            states,
+            new SharedTermChecks(peers),
+            ShardSettings.defaults(),
+            runtime,
+            seams.substitutes()::strongReplica);
+    var disk =
+        new DiskGuard(
+            seams.files(),
+            DIRECTORY,
+            new DiskReserve(0, 0),
+            Duration.ofMinutes(1),
+            seams.ticker(),
+            runtime.timers());
+    transactions = Transactions.of(seams, id, view, shards, peers, disk, runtime);
+    housekeeping = new ShardHousekeeping(shards, runtime);
+    migrations = migrations(machine, peers);
+    data =
+        RequestPath.of(
+                config,
+                view,
+                coordinator(config.limits(), machine, disk),
+                new Access(view, seams.clock()),
+                peers,
+                transactions,
+                machine.metrics().newClientMeters(name -> false),
+                runtime)
+            .newService(config, runtime, seams.substitutes());
+  }
+
+  private ReplicaStates states(Machine machine) {
+    FileOps files = machine.seams().files();
+    return new ReplicaStates(
+        view.get().clusterId(),
+        machine::rows,
+        new StagedSnapshots(files, DIRECTORY),
+        new StagedMetadataSnapshot(files, DIRECTORY),
+        SideloadedFiles.none(),
+        shard -> {},
+        view,
+        () -> true,
+        BackgroundScans.unlimited(machine.runtime().replies()));
+  }
+
+  private Migrations migrations(Machine machine, MigrationMetadata metadata) {
+    Seams seams = machine.seams();
+    return new Migrations(
+        view,
+        metadata,
+        shards,
+        transactions.leaders()::call,
+        transactions.lockWaits(),
+        seams.substitutes()::migrationSteps,
+        new WorkerLagProbe(machine.runtime().replies(), seams.ticker()),
+        seams.ticker(),
+        seams.timers(),
+        machine.migrating(),
+        machine.blocking(),
+        new ScanProgress(view, machine::rows, new LongOperations(seams.ticker()), seams.ticker()));
+  }
+
+  private Coordinator coordinator(Limits limits, Machine machine, DiskGuard disk) {
+    ReplicaRuntime runtime = machine.runtime();
+    Ticker ticker = runtime.ticker();
+    var rates =
+        new RequestRates(limits.keyRate(), limits.keyspaceRates(), ticker, (keyspace, key) -> {});
+    return new Coordinator(
+        view,
+        new Placements(view, runtime.replies(), runtime.diskStalls(), machine.seams().timers()),
+        disk,
+        rates,
+        new RequestAccounting(
+            view,
+            new InFlight(limits.inFlightBytes(), limits.latency(), ticker),
+            rates,
+            machine.metrics(),
+            new SlowRequests(Duration.ZERO, Map::of),
+            Tracing.OFF,
+            ticker),
+        transactions.operations(),
+        new NoEventualKeyspaces(),
+        ticker);
+  }
+
+  /** Opens new shards and continues migrations. Call this when the metadata changes. */
+  public void followMetadata() {
+    shards.open(view.get());
+    migrations.run();
+  }
+
+  /** Runs the tasks that a node runs every second. */
+  public void runPeriodicTasks() {
+    followMetadata();
+    housekeeping.replicateDrops(view.get());
+    housekeeping.tick();
+    transactions.sweep();
+  }
+
+  public KeyValueService data() {
+    return data;
+  }
+
+  public LocalShards shards() {
+    return shards;
+  }
+
+  /** Returns the cluster view for a client. */
+  public GetClusterResponse cluster() {
+    return ClusterDiscovery.describe(id, view.get(), shards::leader, UnaryOperator.identity());
+  }
+
+  /** Executes a request from another node. */
+  public CompletionStage<ReplicaAnswer> answer(ReplicaRequest request) {
+    return transactions.answer(request);
+  }
+
+  private static final class NoEventualKeyspaces implements EventualPath {
+    @Override
+    public CompletionStage<OperationResponse> execute(
+        ClusterState state, Keyspace keyspace, OperationRequest request) {
+      throw CapstanException.of(
+          Failure.OPERATION_UNSUPPORTED, "this node serves only STRONG keyspaces");
+    }
+
+    @Override
+    public CompletionStage<PackedGetsResponse> getAll(
+        ClusterState state, Keyspace keyspace, OperationRequest first, List<ByteString> keys) {
+      return CompletableFuture.completedFuture(PackedGetsResponse.ALL_DEFERRED);
+    }
+
+    @Override
+    public CompletionStage<PackedPutsResponse> putAll(
+        ClusterState state, Keyspace keyspace, OperationRequest first, PackedPuts puts) {
+      return CompletableFuture.completedFuture(PackedPutsResponse.Deferred.UNSENT);
+    }
+  }
+}
