@@ -58,6 +58,9 @@ public final class Limits {
   /** The maximum number of rows that a transaction may compare or delete through ranges. */
   public static final int TRANSACTION_ROWS_MAX = 10_000;
 
+  /** The maximum size of one shard's keys and values in the ranges of a transaction that writes. */
+  public static final int TRANSACTION_RANGE_BYTES_MAX = 16 << 20;
+
   /** The maximum value size in bytes in a large history write, which the etcd API uses. */
   public static final int LARGE_VALUE_BYTES_MAX = 3 << 19;
 
@@ -102,6 +105,12 @@ public final class Limits {
           "the ttl is " + millis + " ms; it must be from 0 (no expiry) to " + TTL_MILLIS_MAX);
     }
     checkAtMost("ttl milliseconds", millis, "TTL_MILLIS_MAX", TTL_MILLIS_MAX);
+  }
+
+  /** Checks the number of rows in all ranges of a transaction that writes. */
+  public static void checkRangeRows(int rows) {
+    checkAtMost(
+        "rows in the transaction's ranges", rows, "TRANSACTION_ROWS_MAX", TRANSACTION_ROWS_MAX);
   }
 
   public static void checkBatch(int operations) {

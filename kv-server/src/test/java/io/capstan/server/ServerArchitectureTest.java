@@ -12,6 +12,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import com.tngtech.archunit.base.DescribedPredicate;
 import com.tngtech.archunit.core.domain.JavaClass;
 import com.tngtech.archunit.lang.ArchCondition;
+import io.capstan.server.core.transaction.RangeDigest;
 import io.capstan.server.node.config.Help;
 import io.capstan.testing.ModuleRules;
 import io.capstan.util.Sha256;
@@ -116,8 +117,9 @@ class ServerArchitectureTest extends ModuleRules {
             .or(type(IOException.class)); // Protocol Buffers declares it for byte arrays too.
     var arithmetic =
         resideInAnyPackage("java.math").or(type(MessageDigest.class)).or(type(Sha256.class));
-    forbid(in("core").and(not(in("core.crdt"))), not(pure));
-    forbid(in("core.crdt"), not(pure.or(arithmetic)));
+    var hashing = in("core.crdt").or(type(RangeDigest.class));
+    forbid(in("core").and(not(hashing)), not(pure));
+    forbid(hashing, not(pure.or(arithmetic)));
   }
 
   @Test

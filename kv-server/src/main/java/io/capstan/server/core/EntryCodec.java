@@ -6,6 +6,7 @@ import io.capstan.log.v1.Batch;
 import io.capstan.log.v1.Command;
 import io.capstan.log.v1.LoadStep;
 import io.capstan.log.v1.ShardEntry;
+import io.capstan.log.v1.TransactionCommand;
 import io.capstan.log.v1.Write;
 import io.capstan.v1.LoadFile;
 import java.io.IOException;
@@ -24,8 +25,8 @@ public final class EntryCodec {
   private static final int FORMAT_2 = 2;
 
   /**
-   * The format that adds kept and repeated expiries, loads, and copies of idempotency records. It
-   * stops release 3.
+   * The format that adds kept and repeated expiries, loads, commit times, range locks, bounded
+   * increments, and copies of idempotency records. It stops release 3.
    */
   public static final int FORMAT_MAX = 3;
 
@@ -39,14 +40,22 @@ public final class EntryCodec {
     return entry.hasLeaderAgeMillis();
   }
 
-  private static int formatOf(ShardEntry entry) {
+  /** Returns true if release 3 cannot apply the entry, which may therefore store newer fields. */
+  static boolean isFormat3(ShardEntry entry) {
     if (entry.getRepeatsExpiry()) {
-      return FORMAT_MAX;
+      return true;
     }
     for (int i = 0; i < entry.getCommandsCount(); i++) {
       if (needsFormat3(entry.getCommands(i))) {
-        return FORMAT_MAX;
+        return true;
       }
+    }
+    return false;
+  }
+
+  private static int formatOf(ShardEntry entry) {
+    if (isFormat3(entry)) {
+      return FORMAT_MAX;
     }
     return isFormat2(entry) ? FORMAT_2 : FORMAT;
   }
@@ -63,11 +72,19 @@ public final class EntryCodec {
               : command.getHistory().getWrite().getKeepExpiry();
       case TRANSACTION ->
           command.getIdempotency().getCopyKeyspacesCount() > 0
-              || command.getTransaction().getStepsList().stream()
-                  .anyMatch(step -> step.getWrite().getKeepExpiry());
+              || needsFormat3(command.getTransaction());
       case LOAD -> true;
       default -> false;
     };
+  }
+
+  /** A time comes from an entry of format 3 in some shard, so the upgrade has been finished. */
+  private static boolean needsFormat3(TransactionCommand message) {
+    return message.getTimeMillis() != 0
+        || message.getDecide().getPrepared().getTimeMillis() != 0
+        || message.getStepsList().stream()
+            .anyMatch(
+                step -> step.getWrite().getKeepExpiry() || step.hasRange() || step.hasBounds());
   }
 
   private static boolean keepsExpiry(Batch batch) {

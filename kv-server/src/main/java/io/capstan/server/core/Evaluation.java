@@ -2,10 +2,14 @@ package io.capstan.server.core;
 
 import io.capstan.log.v1.Intent;
 import io.capstan.log.v1.TransactionStep;
+import io.capstan.log.v1.Write;
 import io.capstan.log.v1.WriteOutcome;
+import io.capstan.server.core.transaction.Claim;
 import io.capstan.server.core.transaction.Steps;
+import io.capstan.version.LogVersion;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.OptionalLong;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
@@ -13,26 +17,54 @@ import org.jspecify.annotations.Nullable;
  * The result of evaluating one shard's steps of a transaction, without changing any row.
  *
  * @param outcome a part for each step, or the transaction's outcome if a step failed
- * @param locks the lock and effect of each step; empty if a step failed
+ * @param locks the lock and effect of each key; empty if a step failed
  */
 public record Evaluation(WriteOutcome outcome, List<Intent.Lock> locks) {
   /**
+   * The state of the shard apart from its rows.
+   *
+   * @param format3 true if locks may have the fields that release 3 would not store
+   */
+  record Context(ShardTime time, LogVersion version, Escrow escrow, boolean format3) {}
+
+  /**
    * Evaluates steps with distinct keys at a shard time. Writes get the version {@link
    * Steps#UNDECIDED}.
+   *
+   * <p>Ranges are assumed to hold, and pending additions are ignored. With a range or bounds, the
+   * result is therefore only a prediction.
    */
   public static Evaluation of(
       List<TransactionStep> steps, Function<TransactionStep, @Nullable Row> rows, long nowMillis) {
+    return of(
+        steps,
+        rows,
+        new Context(new ShardTime(nowMillis, 0, 0), Steps.UNDECIDED, new Escrow(), true));
+  }
 
+  /** Evaluates all steps but the ranges, which are left to {@link RangeScans}. */
+  static Evaluation of(
+      List<TransactionStep> steps, Function<TransactionStep, @Nullable Row> rows, Context at) {
     WriteOutcome.Builder outcome = Outcomes.DONE.toBuilder();
     List<Intent.Lock> locks = new ArrayList<>(steps.size());
     for (TransactionStep step : steps) {
-      Row current = Transition.readsCurrent(step.getWrite()) ? rows.apply(step) : null;
-      AppliedWrite applied = Transition.apply(step.getWrite(), current, Steps.UNDECIDED, nowMillis);
-      if (!applied.outcome().getApplied()) {
-        return failed(step, applied.outcome());
+      WriteOutcome part = Outcomes.DONE;
+      if (!step.hasRange()) {
+        Row current = Transition.readsCurrent(step.getWrite()) ? rows.apply(step) : null;
+        var lock =
+            Intent.Lock.newBuilder()
+                .setKeyspaceIncarnation(step.getKeyspaceIncarnation())
+                .setKey(step.getWrite().getKey());
+        part =
+            step.hasBounds()
+                ? boundedIncrement(step, current, at, lock)
+                : plain(step, current, at, lock);
+        locks.add(lock.build());
       }
-      outcome.addParts(applied.outcome());
-      locks.add(lock(step, current != null && current.expiryMillis() != 0, applied.effect()));
+      if (!part.getApplied()) {
+        return failed(step, part);
+      }
+      outcome.addParts(part);
     }
     return new Evaluation(outcome.build(), locks);
   }
@@ -41,18 +73,53 @@ public record Evaluation(WriteOutcome outcome, List<Intent.Lock> locks) {
     return new Evaluation(Steps.failedAt(step, failure), List.of());
   }
 
-  private static Intent.Lock lock(TransactionStep step, boolean expires, Effect effect) {
-    Intent.Lock.Builder lock =
-        Intent.Lock.newBuilder()
-            .setKeyspaceIncarnation(step.getKeyspaceIncarnation())
-            .setKey(step.getWrite().getKey())
-            // No reader may see a validated row expire before the commit point.
-            .setExclusive(Steps.writes(step) || expires);
-    if (effect instanceof Effect.Store store) {
+  /** Evaluates a step regardless of its bounds, and fills in its lock. */
+  private static WriteOutcome plain(
+      TransactionStep step, @Nullable Row current, Context at, Intent.Lock.Builder lock) {
+    AppliedWrite applied =
+        Transition.apply(step.getWrite(), current, Steps.UNDECIDED, at.time.millis());
+    // No reader may see a validated row expire before the commit point.
+    lock.setExclusive(Steps.writes(step) || (current != null && current.expiryMillis() != 0));
+    if (applied.effect() instanceof Effect.Store store) {
       lock.setPut(store.row().payload()).setExpiryMillis(store.row().expiryMillis());
-    } else if (effect instanceof Effect.Remove) {
+    } else if (applied.effect() instanceof Effect.Remove) {
       lock.setDelete(true);
     }
-    return lock.build();
+    if (at.format3) {
+      Row live = live(current, at);
+      lock.setReadExpiryMillis(live == null ? 0 : live.expiryMillis());
+      if (lock.getExpiryMillis() != 0 && (live == null || !keepsExpiry(step.getWrite()))) {
+        lock.setTtlStartMillis(at.time.toWall(at.time.millis()));
+      }
+    }
+    return applied.outcome();
+  }
+
+  /** Evaluates a bounded increment, which shares its lock if the row exists and has no TTL. */
+  private static WriteOutcome boundedIncrement(
+      TransactionStep step, @Nullable Row current, Context at, Intent.Lock.Builder lock) {
+    Row live = live(current, at);
+    OptionalLong stored = live == null ? OptionalLong.of(0) : DecimalNumber.parse(live.payload());
+    if (stored.isEmpty()) {
+      return plain(step, live, at, lock); // NOT_A_NUMBER
+    }
+    Write write = step.getWrite();
+    long delta = write.hasIncrement() ? write.getIncrement() : write.getIncrementOrBegin();
+    Claim.Key key = Claim.Key.of(step);
+    Intent.Addition addition = at.escrow.addition(key, delta, step.getBounds(), at.version);
+    if (live != null && live.expiryMillis() == 0) {
+      lock.setAddition(addition);
+    } else {
+      var unused = plain(step, live, at, lock);
+    }
+    return at.escrow.test(key, stored.getAsLong(), addition);
+  }
+
+  private static @Nullable Row live(@Nullable Row row, Context at) {
+    return row != null && row.isLiveAt(at.time.millis()) ? row : null;
+  }
+
+  private static boolean keepsExpiry(Write write) {
+    return write.getKeepExpiry() || write.hasIncrement() || write.hasIncrementOrBegin();
   }
 }

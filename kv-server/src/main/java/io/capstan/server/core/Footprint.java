@@ -1,6 +1,7 @@
 package io.capstan.server.core;
 
 import io.capstan.log.v1.Command;
+import io.capstan.log.v1.TransactionStep;
 import io.capstan.log.v1.Write;
 import io.capstan.ring.ShardLayout;
 import io.capstan.ring.SliceRanges;
@@ -18,7 +19,12 @@ final class Footprint {
 
   static BitSet of(Command command) {
     BitSet slices = ofRequestId(command);
-    command.getTransaction().getStepsList().forEach(step -> slices.set(step.getSlice()));
+    for (TransactionStep step : command.getTransaction().getStepsList()) {
+      slices.set(step.getSlice());
+      if (step.hasRange() && step.getSlice() != PINNED) {
+        slices.or(of(step.getRange().getSlices()));
+      }
+    }
     return slices;
   }
 

@@ -3,6 +3,7 @@ package io.capstan.server.core;
 import com.google.protobuf.ByteString;
 import io.capstan.log.v1.DeleteRange;
 import io.capstan.server.core.history.Records;
+import io.capstan.v1.KeyRange;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
@@ -10,6 +11,20 @@ import org.jspecify.annotations.Nullable;
 public interface MutableRows {
   /** Returns the row, or null if there is none. */
   @Nullable Row get(int keyspaceIncarnation, ByteString key);
+
+  /** Visits a range's rows in ascending key order, including expired ones. */
+  void scan(int keyspaceIncarnation, KeyRange range, Visitor visitor);
+
+  /** The receiver of a scan's rows, which must not change any. */
+  interface Visitor {
+    /**
+     * Returns false to end the scan.
+     *
+     * @param row null if the entry has removed the row
+     * @param storedBytes the size of the value that was read from the store
+     */
+    boolean visit(ByteString key, @Nullable Row row, int storedBytes);
+  }
 
   void change(int keyspaceIncarnation, ByteString key, Effect effect);
 

@@ -63,6 +63,12 @@ public final class ShardLoads {
     return true;
   }
 
+  /** Returns true if files may still add rows to the keyspace. */
+  boolean isLoading(int keyspace) {
+    return !records.isEmpty()
+        && isOpen(records.getOrDefault(keyspace, LoadRecord.getDefaultInstance()));
+  }
+
   private static boolean isOpen(LoadRecord load) {
     return load.hasPosition() && !load.getPosition().getComplete();
   }

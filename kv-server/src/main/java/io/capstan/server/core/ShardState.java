@@ -56,6 +56,8 @@ public final class ShardState {
   private int rangeRowsMax;
   // Whether outcomes of the entry being applied may have fields that release 2 would not record.
   private boolean format2;
+  // The same for the records of transactions, and release 3.
+  private boolean format3;
   private long entryIndex;
   private final ShardSessions sessions = new ShardSessions();
   private final Histories histories = new Histories();
@@ -199,6 +201,8 @@ public final class ShardState {
     histories.begin(time.leaseMillis(), index + versionOffset, rows);
     rangeRowsMax = rangeRowsMax(entry);
     format2 = EntryCodec.isFormat2(entry);
+    format3 = EntryCodec.isFormat3(entry);
+    transactions.beginEntry();
     entryIndex = index;
     List<WriteOutcome> outcomes = new ArrayList<>(entry.getCommandsCount());
     for (int position = 0; position < entry.getCommandsCount(); position++) {
@@ -239,10 +243,7 @@ public final class ShardState {
         yield Outcomes.DONE;
       }
       case RAISE_VERSIONS -> raiseVersions(command.getRaiseVersions(), at, rows);
-      case LOAD ->
-          droppedKeyspaces.contains(command.getKeyspaceIncarnation())
-              ? Outcomes.dropped(command.getKeyspaceIncarnation())
-              : loads.apply(command.getLoad(), at, time);
+      case LOAD -> load(command, at);
       case MARK -> Outcomes.DONE;
       case FIND_OUTCOME -> sessions.once(command, time.millis(), () -> Outcomes.FENCED);
       case TRANSACTION ->
@@ -262,10 +263,20 @@ public final class ShardState {
     return new TransactionTable.At(
         entryIndex,
         at,
-        time.millis(),
+        time,
+        format3,
         rows,
         droppedKeyspaces,
+        loads,
         decided -> versionOffset = decided.index() + 1 - entryIndex);
+  }
+
+  /** Ingested files bypass locks, so a load begins only when its keyspace has none. */
+  private WriteOutcome load(Command command, LogVersion at) {
+    if (droppedKeyspaces.contains(command.getKeyspaceIncarnation())) {
+      return Outcomes.dropped(command.getKeyspaceIncarnation());
+    }
+    return transactions.blocks(command) ? Steps.CONFLICT : loads.apply(command.getLoad(), at, time);
   }
 
   /** Intents do not migrate, and a shard that will be removed must first finish its commits. */

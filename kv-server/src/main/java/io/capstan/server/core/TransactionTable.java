@@ -17,6 +17,7 @@ import io.capstan.version.Version;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Consumer;
@@ -42,24 +43,32 @@ public final class TransactionTable {
    * The context in which a command is applied.
    *
    * @param index the entry's log index, which can differ from the index in its versions
+   * @param format3 true if records may have the fields that release 3 would not store
    * @param dropped the incarnations of the dropped keyspaces
    * @param raiseVersions makes the shard's later versions higher than the given one
    */
   record At(
       long index,
       LogVersion version,
-      long nowMillis,
+      ShardTime time,
+      boolean format3,
       MutableRows rows,
       Set<Integer> dropped,
+      ShardLoads loads,
       Consumer<LogVersion> raiseVersions) {
-    WriteOutcome.Builder withVersion(WriteOutcome outcome) {
-      return outcome.toBuilder().setVersion(ByteString.copyFrom(version.toBytes()));
+    /** Adds the lowest version and commit time that this shard allows. */
+    WriteOutcome.Builder withProposal(WriteOutcome outcome) {
+      return outcome.toBuilder()
+          .setVersion(ByteString.copyFrom(version.toBytes()))
+          .setTimeMillis(format3 ? time.toWall(time.millis()) : 0);
     }
   }
 
   private final Map<AttemptId, Intent> intents = new HashMap<>();
   private final Map<AttemptId, CommitRecord> commits = new HashMap<>();
   private final ClaimIndex<AttemptId> locks = new ClaimIndex<>();
+  private final Escrow escrow = new Escrow();
+  private final RangeScans ranges = new RangeScans();
   private Changes changes = new Changes(new HashMap<>(), new HashMap<>());
   private long abortedBelow;
   private long lastIntent;
@@ -73,10 +82,15 @@ public final class TransactionTable {
     row.setAbortedBelow(abortedBelow).setLastIntent(lastIntent);
   }
 
+  void beginEntry() {
+    ranges.beginEntry();
+  }
+
   /** Adds a new or stored intent. */
   public void add(Intent intent) {
     intents.put(intent.getAttempt(), intent);
     locks.add(intent.getAttempt(), Claim.of(intent));
+    escrow.add(intent);
     changes.intents.put(intent.getAttempt(), Optional.of(intent));
   }
 
@@ -124,14 +138,30 @@ public final class TransactionTable {
     message.getForgetList().forEach(this::forget);
     return switch (message.getKindCase()) {
       case PREPARE ->
-          blocks(command) || intents.containsKey(attempt) ? Steps.CONFLICT : prepare(message, at);
+          blocks(command) || intents.containsKey(attempt)
+              ? conflict(message)
+              : prepare(message, at);
       case DECIDE -> withCommit(decideOnce.get(), attempt);
       case INQUIRE -> inquire(attempt, at);
-      case RESOLVE -> resolve(attempt, message.getResolve(), message.getVersion(), at);
+      case RESOLVE -> resolve(message, at);
       case CLEAN_UP -> Outcomes.DONE;
       case READ, PAUSE, KIND_NOT_SET ->
           throw new UnknownCommandException("unknown kind of transaction command");
     };
+  }
+
+  /** Increments of a row with a TTL never share its lock, so they must queue instead of racing. */
+  private WriteOutcome conflict(TransactionCommand prepare) {
+    Claim increments =
+        Claim.of(prepare.getStepsList().stream().filter(TransactionStep::hasBounds).toList());
+    boolean expires =
+        locks.conflicts(increments).stream()
+            .flatMap(holder -> Objects.requireNonNull(intents.get(holder)).getLocksList().stream())
+            .anyMatch(
+                lock ->
+                    lock.getExpiryMillis() != 0
+                        && increments.keys().containsKey(Claim.Key.of(lock)));
+    return expires ? Steps.ESCALATE : Steps.CONFLICT;
   }
 
   private WriteOutcome prepare(TransactionCommand message, At at) {
@@ -139,16 +169,20 @@ public final class TransactionTable {
     if (!steps.outcome().getApplied()) {
       return steps.outcome();
     }
-    add(
-        Intent.newBuilder()
-            .setAttempt(message.getAttempt())
-            .setIndex(at.index)
-            .addAllLocks(steps.locks())
-            .build());
+    Intent.Builder intent = Intent.newBuilder().setAttempt(message.getAttempt()).setIndex(at.index);
+    for (TransactionStep step : message.getStepsList()) {
+      if (step.hasRange()) {
+        intent
+            .addRangesBuilder()
+            .setKeyspaceIncarnation(step.getKeyspaceIncarnation())
+            .setKeys(step.getRange().getKeys());
+      }
+    }
+    add(intent.addAllLocks(steps.locks()).build());
     if (Steps.anyWrites(message.getStepsList())) {
       lastIntent = at.index;
     }
-    return at.withVersion(steps.outcome()).setNumber(at.index).build();
+    return at.withProposal(steps.outcome()).setNumber(at.index).build();
   }
 
   /** Decides an attempt of a request that has no outcome yet, and whose keys are not locked. */
@@ -166,14 +200,15 @@ public final class TransactionTable {
     }
     WriteOutcome outcome =
         Steps.merge(
-            decide.getPrepared(), message.getStepsList(), at.withVersion(steps.outcome()).build());
-    write(steps.locks(), outcome.getVersion(), at);
+            decide.getPrepared(), message.getStepsList(), at.withProposal(steps.outcome()).build());
+    write(steps.locks(), outcome.getVersion(), outcome.getTimeMillis(), at);
     if (decide.getIntentsCount() > 0) {
       lastIntent = lastIntent == 0 ? at.index : lastIntent;
       add(
           CommitRecord.newBuilder()
               .setAttempt(message.getAttempt())
               .setVersion(outcome.getVersion())
+              .setTimeMillis(outcome.getTimeMillis())
               .addAllIntents(decide.getIntentsList())
               .build());
     }
@@ -193,13 +228,15 @@ public final class TransactionTable {
     return commit == null ? outcome : outcome.toBuilder().setCommit(commit).build();
   }
 
-  private WriteOutcome resolve(AttemptId attempt, long committedIndex, ByteString version, At at) {
+  private WriteOutcome resolve(TransactionCommand message, At at) {
+    AttemptId attempt = message.getAttempt();
     Intent intent = intents.remove(attempt);
     if (intent != null) {
       locks.remove(attempt, Claim.of(intent));
+      escrow.remove(intent);
       changes.intents.put(attempt, Optional.empty());
-      if (intent.getIndex() == committedIndex) {
-        write(intent.getLocksList(), version, at);
+      if (intent.getIndex() == message.getResolve()) {
+        write(intent.getLocksList(), message.getVersion(), message.getTimeMillis(), at);
       }
     }
     return Outcomes.DONE;
@@ -211,34 +248,50 @@ public final class TransactionTable {
     }
   }
 
-  private static Evaluation evaluate(TransactionCommand message, At at) {
-    for (TransactionStep step : message.getStepsList()) {
+  private Evaluation evaluate(TransactionCommand message, At at) {
+    List<TransactionStep> steps = message.getStepsList();
+    boolean hasRanges = false;
+    for (TransactionStep step : steps) {
       if (at.dropped.contains(step.getKeyspaceIncarnation())) {
         return Evaluation.failed(step, Outcomes.dropped(step.getKeyspaceIncarnation()));
       }
+      if (at.loads.isLoading(step.getKeyspaceIncarnation())) {
+        return Evaluation.failed(step, Steps.CONFLICT);
+      }
+      hasRanges |= step.hasRange();
     }
-    return Evaluation.of(
-        message.getStepsList(),
-        step -> at.rows.get(step.getKeyspaceIncarnation(), step.getWrite().getKey()),
-        at.nowMillis);
+    Evaluation keys =
+        Evaluation.of(
+            steps,
+            step -> at.rows.get(step.getKeyspaceIncarnation(), step.getWrite().getKey()),
+            new Evaluation.Context(at.time, at.version, escrow, at.format3));
+    return hasRanges && keys.outcome().getApplied()
+        ? ranges.validate(steps, keys, at.rows, at.time.millis())
+        : keys;
   }
 
-  private static void write(List<Intent.Lock> locks, ByteString decided, At at) {
+  /** Applies committed locks. The commit time never moves shard time, which would expire rows. */
+  private void write(List<Intent.Lock> committed, ByteString decided, long commitMillis, At at) {
     LogVersion version = (LogVersion) Version.parse(decided.toByteArray());
-    if (version.compareTo(at.version) > 0) {
-      at.raiseVersions.accept(version);
-    }
-    for (Intent.Lock lock : locks) {
-      Effect effect =
-          switch (lock.getEffectCase()) {
-            case PUT ->
-                new Effect.Store(new Row(0, lock.getExpiryMillis(), version, lock.getPut()));
-            case DELETE -> Effect.REMOVE;
-            case EFFECT_NOT_SET -> Effect.NONE;
-          };
-      if (!at.dropped.contains(lock.getKeyspaceIncarnation())) {
-        at.rows.change(lock.getKeyspaceIncarnation(), lock.getKey(), effect);
+    LogVersion highest = version;
+    for (Intent.Lock lock : committed) {
+      int keyspace = lock.getKeyspaceIncarnation();
+      if (at.dropped.contains(keyspace)) {
+        continue;
       }
+      Effect effect =
+          lock.hasAddition()
+              ? escrow.commit(lock, at.rows.get(keyspace, lock.getKey()), at.version)
+              : IntentEffects.replacement(lock, version, commitMillis);
+      at.rows.change(keyspace, lock.getKey(), effect);
+      if (effect instanceof Effect.Store store
+          && store.row().version() instanceof LogVersion own
+          && own.compareTo(highest) > 0) {
+        highest = own;
+      }
+    }
+    if (highest.compareTo(at.version) > 0) {
+      at.raiseVersions.accept(highest);
     }
   }
 }

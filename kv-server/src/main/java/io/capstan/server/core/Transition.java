@@ -196,7 +196,7 @@ public final class Transition {
   }
 
   /** Returns true if the sum's sign differs from that of both operands (Hacker's Delight, 2-13). */
-  private static boolean overflows(long a, long b, long sum) {
+  static boolean overflows(long a, long b, long sum) {
     return ((a ^ sum) & (b ^ sum)) < 0;
   }
 

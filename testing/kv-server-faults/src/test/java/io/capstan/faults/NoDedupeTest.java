@@ -15,6 +15,7 @@ import io.capstan.server.core.Row;
 import io.capstan.server.core.SessionTable;
 import io.capstan.server.core.ShardState;
 import io.capstan.server.core.history.Records;
+import io.capstan.v1.KeyRange;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -72,6 +73,11 @@ class NoDedupeTest {
       if (effect instanceof Effect.Store store) {
         rows.put(key, store.row());
       }
+    }
+
+    @Override
+    public void scan(int keyspaceIncarnation, KeyRange range, Visitor visitor) {
+      throw new AssertionError("no test checks a range");
     }
 
     @Override

@@ -18,6 +18,7 @@ import io.capstan.v1.LoadFile;
 import io.capstan.v1.LoadPosition;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Supplier;
 
@@ -28,21 +29,30 @@ public record ShardLoader(
     LeaderCalls leaders,
     Supplier<RowStore> store,
     Ticker ticker) {
-  private static final Duration COMPACTION_POLL = Duration.ofMillis(100);
+  private static final Duration POLL = Duration.ofMillis(100);
   private static final Duration COMPACTION_WAIT = Duration.ofSeconds(20);
+
+  /** The wait for the intents in a closed keyspace, which suffices to recover abandoned ones. */
+  private static final Duration LOCK_WAIT = Duration.ofSeconds(5);
 
   /** Begins the load in a shard if necessary, and returns its position. */
   LoadPosition position(LoadFile shard) {
-    return positionIn(
-        leaders.call(shard.getShard(), command(shard, LoadStep.newBuilder().setBegin(true))));
+    Command begin = command(shard, LoadStep.newBuilder().setBegin(true));
+    long start = ticker.nanos();
+    CompletableFuture<WriteOutcome> begun;
+    do {
+      begun = leaders.call(shard.getShard(), begin).toCompletableFuture();
+    } while (begun.join().getConflict()
+        && ticker.nanos() - start < LOCK_WAIT.toNanos()
+        && new Poll(ticker, POLL).pause());
+    return positionIn(begun);
   }
 
   void seal(RowCheck check, long size) throws IOException {
     files.seal(check.file(), size, check::of);
     // The apply thread cannot wait for compaction, so the sender does.
     try (Staging probe = store.get().stage()) {
-      var unused =
-          new Poll(ticker, COMPACTION_POLL).until(COMPACTION_WAIT, () -> !probe.shouldWait());
+      var unused = new Poll(ticker, POLL).until(COMPACTION_WAIT, () -> !probe.shouldWait());
     }
   }
 
@@ -86,7 +96,9 @@ public record ShardLoader(
   private static LoadPosition positionIn(CompletionStage<WriteOutcome> written) {
     WriteOutcome outcome = written.toCompletableFuture().join();
     if (!outcome.getApplied()) {
-      throw CapstanException.of(Failure.KEYSPACE_GONE, outcome.getMessage());
+      throw CapstanException.of(
+          outcome.getConflict() ? Failure.UNAVAILABLE : Failure.KEYSPACE_GONE,
+          outcome.getMessage());
     }
     return outcome.hasLoad()
         ? outcome.getLoad()

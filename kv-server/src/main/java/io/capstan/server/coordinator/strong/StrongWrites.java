@@ -105,7 +105,7 @@ public final class StrongWrites {
     return Write.newBuilder().setKey(key).setDelete(true).build();
   }
 
-  private static Write increment(io.capstan.v1.Increment increment) {
+  static Write increment(io.capstan.v1.Increment increment) {
     Write.Builder write = Write.newBuilder().setKey(increment.getKey());
     return increment.getTtlMillis() == 0
         ? write.setIncrement(increment.getDelta()).build()
@@ -283,7 +283,10 @@ public final class StrongWrites {
           operation.getTransact().getStepsList().stream()
               .anyMatch(
                   step ->
-                      step.hasPut() || step.hasIncrement() || step.getCompareAndSet().hasValue());
+                      step.hasPut()
+                          || step.hasIncrement()
+                          || step.hasBoundedIncrement()
+                          || step.getCompareAndSet().hasValue());
       case OPEN_SESSION, FIND_OUTCOME -> false;
       default -> true;
     };

@@ -3,6 +3,8 @@ package io.capstan.server.coordinator.strong;
 import com.google.protobuf.ByteString;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
+import io.capstan.limits.Limits;
+import io.capstan.log.v1.Bounds;
 import io.capstan.log.v1.Command;
 import io.capstan.log.v1.TransactionStep;
 import io.capstan.log.v1.Write;
@@ -17,6 +19,7 @@ import io.capstan.server.coordinator.request.OperationRequest;
 import io.capstan.server.coordinator.request.Routing;
 import io.capstan.server.core.transaction.Plan;
 import io.capstan.server.core.transaction.Steps;
+import io.capstan.v1.BoundedIncrement;
 import io.capstan.v1.Check;
 import io.capstan.v1.CompareAndSet;
 import io.capstan.v1.Keyspace;
@@ -30,6 +33,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.function.BiConsumer;
 
 /**
  * Conversions between the API and the {@link Plan} of a transaction, or of a batch that spans
@@ -103,24 +107,17 @@ public final class TransactionRequests {
    */
   static Plan plan(ClusterState state, Keyspace first, Part primary, OperationRequest request) {
     Operation operation = request.operation();
-    List<Write> writes = logSteps(operation);
     SortedMap<Integer, List<TransactionStep>> parts = new TreeMap<>();
-    for (int i = 0; i < writes.size(); i++) {
-      Keyspace keyspace =
-          operation.hasTransact()
-              ? resolve(state, request.header(), operation.getTransact().getSteps(i))
-              : first;
-      int slice = ShardLayout.sliceOf(keyspace.getHashTags(), writes.get(i).getKey().toByteArray());
-      var step =
-          TransactionStep.newBuilder()
-              .setPosition(i)
-              .setKeyspaceIncarnation(keyspace.getIncarnation())
-              .setSlice(keyspace.getPinned() ? Steps.PINNED_SLICE : slice)
-              .setWrite(writes.get(i));
-      parts
-          .computeIfAbsent(
-              state.layout().shardOf(keyspace, slice).getId(), shard -> new ArrayList<>())
-          .add(step.build());
+    BiConsumer<Integer, TransactionStep> add =
+        (shard, step) -> parts.computeIfAbsent(shard, unused -> new ArrayList<>()).add(step);
+    if (operation.hasTransact()) {
+      placeSteps(state, request.header(), operation.getTransact().getStepsList(), add);
+    } else {
+      List<Write> writes = batchWrites(operation);
+      for (int i = 0; i < writes.size(); i++) {
+        place(
+            state, first, TransactionStep.newBuilder().setPosition(i).setWrite(writes.get(i)), add);
+      }
     }
     Command.Builder identity =
         StrongWrites.isWrite(operation)
@@ -134,16 +131,62 @@ public final class TransactionRequests {
     return new Plan(primary.shard().getId(), identity.build(), parts);
   }
 
-  private static List<Write> logSteps(Operation operation) {
-    return switch (operation.getKindCase()) {
-      case BATCH_GET ->
-          operation.getBatchGet().getKeysList().stream().map(TransactionRequests::get).toList();
-      case BATCH_WRITE -> StrongWrites.batch(operation.getBatchWrite()).getWritesList();
-      default ->
-          operation.getTransact().getStepsList().stream()
-              .map(TransactionRequests::logStep)
-              .toList();
-    };
+  private static void placeSteps(
+      ClusterState state,
+      OperationHeader header,
+      List<Transact.Step> steps,
+      BiConsumer<Integer, TransactionStep> add) {
+    int rangeRows = 0;
+    for (int i = 0; i < steps.size(); i++) {
+      Transact.Step step = steps.get(i);
+      Keyspace keyspace = resolve(state, header, step);
+      if (step.hasCheckRange()) {
+        state.require(Feature.RANGE_LOCKS);
+        rangeRows += step.getCheckRange().getRowsCount();
+        RangeSteps.of(state.layout(), keyspace, i, step.getCheckRange()).forEach(add);
+      } else if (step.hasBoundedIncrement()) {
+        state.require(Feature.BOUNDED_INCREMENTS);
+        place(state, keyspace, bounded(step.getBoundedIncrement()).setPosition(i), add);
+      } else {
+        place(
+            state,
+            keyspace,
+            TransactionStep.newBuilder().setPosition(i).setWrite(logStep(step)),
+            add);
+      }
+    }
+    Limits.checkRangeRows(rangeRows);
+  }
+
+  /** Adds a step to the shard of its key. */
+  private static void place(
+      ClusterState state,
+      Keyspace keyspace,
+      TransactionStep.Builder step,
+      BiConsumer<Integer, TransactionStep> add) {
+    int slice = ShardLayout.sliceOf(keyspace.getHashTags(), step.getWrite().getKey().toByteArray());
+    step.setKeyspaceIncarnation(keyspace.getIncarnation())
+        .setSlice(keyspace.getPinned() ? Steps.PINNED_SLICE : slice);
+    add.accept(state.layout().shardOf(keyspace, slice).getId(), step.build());
+  }
+
+  private static List<Write> batchWrites(Operation batch) {
+    return batch.hasBatchGet()
+        ? batch.getBatchGet().getKeysList().stream().map(TransactionRequests::get).toList()
+        : StrongWrites.batch(batch.getBatchWrite()).getWritesList();
+  }
+
+  private static TransactionStep.Builder bounded(BoundedIncrement request) {
+    Bounds.Builder bounds = Bounds.newBuilder();
+    if (request.hasMin()) {
+      bounds.setMin(request.getMin());
+    }
+    if (request.hasMax()) {
+      bounds.setMax(request.getMax());
+    }
+    return TransactionStep.newBuilder()
+        .setWrite(StrongWrites.increment(request.getIncrement()))
+        .setBounds(bounds);
   }
 
   private static Write logStep(Transact.Step step) {

@@ -1,72 +1,60 @@
 package io.capstan.server.core.transaction;
 
 import java.util.HashMap;
-import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
 import java.util.Map;
 import java.util.Set;
 
-/** A set of holders that can be searched for conflicting claims. Not thread-safe. */
+/** A set of holders, each with one claim, that can be searched for conflicts. Not thread-safe. */
 public final class ClaimIndex<T> {
-  private final Map<Claim.Key, Map<T, Boolean>> byKey = new HashMap<>();
-  private final Map<T, Claim.Range> ranges = new HashMap<>();
+  private final Map<Claim.Key, Map<T, Claim.Mode>> byKey = new HashMap<>();
+  private final Map<T, Claim> withRanges = new LinkedHashMap<>();
 
   public void add(T holder, Claim claim) {
-    if (claim instanceof Claim.Keys keys) {
-      keys.exclusive()
-          .forEach(
-              (key, mode) ->
-                  byKey.computeIfAbsent(key, unused -> new HashMap<>(2)).put(holder, mode));
-    } else {
-      ranges.put(holder, (Claim.Range) claim);
+    claim
+        .keys()
+        .forEach(
+            (key, mode) ->
+                byKey.computeIfAbsent(key, unused -> new LinkedHashMap<>(2)).put(holder, mode));
+    if (!claim.ranges().isEmpty()) {
+      withRanges.put(holder, claim);
     }
   }
 
   /** Removes a holder, if it was added with this claim. */
   public void remove(T holder, Claim claim) {
-    if (claim instanceof Claim.Keys keys) {
-      for (Claim.Key key : keys.exclusive().keySet()) {
-        Map<T, Boolean> holders = byKey.get(key);
-        if (holders != null && holders.remove(holder) != null && holders.isEmpty()) {
-          byKey.remove(key);
-        }
+    for (Claim.Key key : claim.keys().keySet()) {
+      Map<T, Claim.Mode> holders = byKey.get(key);
+      if (holders != null && holders.remove(holder) != null && holders.isEmpty()) {
+        byKey.remove(key);
       }
-    } else {
-      ranges.remove(holder);
     }
+    withRanges.remove(holder);
   }
 
-  /** Returns the holders whose claims conflict with the given one. */
+  /** Returns the holders whose claims conflict with the given one, in a reproducible order. */
   public Set<T> conflicts(Claim claim) {
-    Set<T> found = new HashSet<>();
-    if (claim instanceof Claim.Keys keys) {
-      keys.exclusive()
-          .forEach(
-              (key, mode) -> {
-                addHolders(key, mode, found);
-                addRanges(key, mode, found);
-              });
-    } else if (claim instanceof Claim.Range range) {
+    Set<T> found = new LinkedHashSet<>();
+    claim.keys().forEach((key, mode) -> addHolders(key, mode, found));
+    for (Claim.Range range : claim.ranges()) {
       byKey.keySet().stream()
-          .filter(range.contains())
-          .forEach(key -> addHolders(key, range.exclusive(), found));
+          .filter(range::contains)
+          .forEach(key -> addHolders(key, range.mode(), found));
+    }
+    for (var held : withRanges.entrySet()) {
+      if (held.getValue().rangesConflictWith(claim)) {
+        found.add(held.getKey());
+      }
     }
     return found;
   }
 
-  private void addHolders(Claim.Key key, boolean exclusive, Set<T> found) {
+  private void addHolders(Claim.Key key, Claim.Mode mode, Set<T> found) {
     for (var held : byKey.getOrDefault(key, Map.of()).entrySet()) {
-      if (exclusive || held.getValue()) {
+      if (mode.conflictsWith(held.getValue())) {
         found.add(held.getKey());
       }
     }
-  }
-
-  private void addRanges(Claim.Key key, boolean exclusive, Set<T> found) {
-    ranges.forEach(
-        (holder, range) -> {
-          if ((exclusive || range.exclusive()) && range.contains().test(key)) {
-            found.add(holder);
-          }
-        });
   }
 }

@@ -88,7 +88,8 @@ public record CommitRun(
               shard ->
                   message()
                       .setResolve(intents.getOrDefault(shard, 0L))
-                      .setVersion(outcome.getCommit().getVersion()));
+                      .setVersion(outcome.getCommit().getVersion())
+                      .setTimeMillis(outcome.getCommit().getTimeMillis()));
       case FORGET ->
           to(List.of(plan.primary()), shard -> message().setCleanUp(true).addForget(attempt));
       case DONE -> Map.of();

@@ -28,6 +28,12 @@ public final class Steps {
           .setConflict(true)
           .build();
 
+  /**
+   * The conflict of a bounded increment that cannot share its lock. The request must queue with its
+   * {@link Claim#escalated} claim, so that the pending increments drain.
+   */
+  public static final WriteOutcome ESCALATE = CONFLICT.toBuilder().setEscalate(true).build();
+
   /** The placeholder for the version of a transaction's writes, until the decision chooses it. */
   public static final LogVersion UNDECIDED = new LogVersion(0, 0);
 
@@ -45,9 +51,9 @@ public final class Steps {
           INCREMENT_OR_BEGIN,
           TOUCH,
           GET_AND_SET,
-          GET_AND_DELETE,
-          KIND_NOT_SET ->
+          GET_AND_DELETE ->
           true;
+      case KIND_NOT_SET -> !step.hasRange();
     };
   }
 
@@ -55,19 +61,25 @@ public final class Steps {
     return steps.stream().anyMatch(Steps::writes);
   }
 
-  /** Returns true if the rows themselves made a step fail, so that the outcome is final. */
+  /**
+   * Returns true if the rows themselves made a step fail, so that the outcome is final. An error
+   * with a part is such a failure, whatever its code.
+   */
   public static boolean failedOnRows(WriteOutcome outcome) {
     return !outcome.getApplied()
-        && (outcome.getErrorValue() == 0 || Failure.of(outcome.getError()).recorded());
+        && (outcome.getErrorValue() == 0
+            || outcome.getPartsCount() > 0
+            || Failure.of(outcome.getError()).recorded());
   }
 
   /**
    * Adds the successful outcome of one shard's steps to the transaction's, which keeps the higher
-   * version.
+   * version and time.
    */
   public static WriteOutcome merge(
       WriteOutcome whole, List<TransactionStep> steps, WriteOutcome part) {
     WriteOutcome.Builder merged = whole.toBuilder().addAllFloors(part.getFloorsList());
+    merged.setTimeMillis(Math.max(whole.getTimeMillis(), part.getTimeMillis()));
     if (ByteString.unsignedLexicographicalComparator()
             .compare(part.getVersion(), whole.getVersion())
         > 0) {
@@ -79,9 +91,9 @@ public final class Steps {
     return merged.build();
   }
 
-  /** Replaces the placeholder version of each write with the transaction's version. */
+  /** Returns the outcome to record, with the transaction's version in place of each placeholder. */
   public static WriteOutcome decided(WriteOutcome whole) {
-    WriteOutcome.Builder outcome = whole.toBuilder();
+    WriteOutcome.Builder outcome = whole.toBuilder().clearTimeMillis();
     outcome.getPartsBuilderList().stream()
         .filter(part -> part.getVersion().equals(UNDECIDED_BYTES))
         .forEach(part -> part.setVersion(whole.getVersion()));

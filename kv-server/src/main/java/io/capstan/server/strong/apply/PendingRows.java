@@ -13,12 +13,16 @@ import io.capstan.server.storage.RowStore.Entry;
 import io.capstan.server.storage.RowStore.PageLimit;
 import io.capstan.server.storage.ShardKeys;
 import io.capstan.server.strong.apply.RowReader.ScanRange;
+import io.capstan.v1.KeyRange;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.NavigableMap;
+import java.util.SortedMap;
+import java.util.TreeMap;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
@@ -36,12 +40,16 @@ final class PendingRows implements MutableRows {
    */
   private static final int REMOVED_ROW_BYTES = 4096;
 
+  private static final PageLimit SCAN_PAGE = new PageLimit(128, 256 << 10);
+
   private final RowStore store;
   private final ShardKeys keys;
   private final ExpiryIndex index;
   private final boolean repeatsExpiry;
   // Never contains Effect.None.
   private final Map<RowKey, Effect> effects = new LinkedHashMap<>();
+  // The effects by disk key, or null until a scan needs them.
+  private @Nullable NavigableMap<byte[], Effect> sorted;
   // The rows read so far.
   private final Map<RowKey, StoredRow> storedRows = new HashMap<>();
   private final List<RowKey> droppedPrefixes = new ArrayList<>();
@@ -64,10 +72,7 @@ final class PendingRows implements MutableRows {
   public @Nullable Row get(int keyspaceIncarnation, ByteString key) {
     RowKey rowKey = keys.row(keyspaceIncarnation, key);
     Effect effect = effects.get(rowKey);
-    if (effect != null) {
-      return effect instanceof Effect.Store stored ? stored.row() : null;
-    }
-    return read(rowKey);
+    return effect == null ? read(rowKey) : rowOf(effect);
   }
 
   private @Nullable Row read(RowKey rowKey) {
@@ -85,8 +90,62 @@ final class PendingRows implements MutableRows {
   @Override
   public void change(int keyspaceIncarnation, ByteString key, Effect effect) {
     if (!(effect instanceof Effect.None)) {
-      effects.put(keys.row(keyspaceIncarnation, key), effect);
+      RowKey rowKey = keys.row(keyspaceIncarnation, key);
+      effects.put(rowKey, effect);
+      if (sorted != null) {
+        sorted.put(rowKey.toBytes(), effect);
+      }
     }
+  }
+
+  @Override
+  public void scan(int keyspaceIncarnation, KeyRange range, Visitor visitor) {
+    var bounds =
+        new ScanRange(keyspaceIncarnation, ByteString.EMPTY, range.getStart(), range.getEnd());
+    byte[] from = ShardRows.firstKey(keys, bounds);
+    byte[] to = ShardRows.endKey(keys, bounds);
+    if (Arrays.compareUnsigned(from, to) < 0) {
+      try (RowStore.View view = store.snapshot()) {
+        merge(view.entries(from, to, SCAN_PAGE), sorted().subMap(from, true, to, false), visitor);
+      }
+    }
+  }
+
+  private NavigableMap<byte[], Effect> sorted() {
+    if (sorted == null) {
+      NavigableMap<byte[], Effect> all = new TreeMap<>(Arrays::compareUnsigned);
+      effects.forEach((rowKey, effect) -> all.put(rowKey.toBytes(), effect));
+      sorted = all;
+    }
+    return sorted;
+  }
+
+  private static void merge(
+      Iterable<Entry> stored, NavigableMap<byte[], Effect> changes, Visitor visitor) {
+    NavigableMap<byte[], Effect> rest = changes;
+    for (Entry entry : stored) {
+      Effect change = rest.get(entry.key());
+      Row row = change == null ? RowCodec.decode(entry.key(), entry.value()) : rowOf(change);
+      if (!visitAll(rest.headMap(entry.key()), visitor)
+          || !visitor.visit(RowKey.parse(entry.key()).rest(), row, entry.value().length)) {
+        return;
+      }
+      rest = changes.tailMap(entry.key(), false);
+    }
+    var unused = visitAll(rest, visitor);
+  }
+
+  private static boolean visitAll(SortedMap<byte[], Effect> changes, Visitor visitor) {
+    for (var change : changes.entrySet()) {
+      if (!visitor.visit(RowKey.parse(change.getKey()).rest(), rowOf(change.getValue()), 0)) {
+        return false;
+      }
+    }
+    return true;
+  }
+
+  private static @Nullable Row rowOf(Effect effect) {
+    return effect instanceof Effect.Store stored ? stored.row() : null;
   }
 
   @Override
@@ -118,6 +177,7 @@ final class PendingRows implements MutableRows {
     byte[] from = ShardRows.firstKey(keys, keysWanted);
     byte[] end = ShardRows.endKey(keys, keysWanted);
     byte[] to = readRange(from, end, filter, rowsMax);
+    sorted = null;
     long live = 0;
     for (Map.Entry<RowKey, Effect> effect : effects.entrySet()) {
       if (isWithin(effect.getKey().toBytes(), from, to) && filter.test(effect.getKey().rest())) {
