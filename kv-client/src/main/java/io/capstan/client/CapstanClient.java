@@ -19,7 +19,9 @@ import java.time.Duration;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.Executor;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.Function;
@@ -110,6 +112,12 @@ public final class CapstanClient implements AutoCloseable {
   /** Like {@link #transact}, but returns the result of the attempt that committed. */
   public <T> T transactAndGet(Function<TransactionContext, T> body) {
     return transactions().call(body);
+  }
+
+  /** Like {@link #transactAndGet}, but does not block. See {@link Transactions#callAsync}. */
+  public <T> CompletableFuture<T> transactAsync(
+      Function<AsyncTransactionContext, ? extends CompletionStage<T>> body, Executor executor) {
+    return transactions().callAsync(body, executor);
   }
 
   /** Returns the factory for transactions with their own options, session or explicit commit. */

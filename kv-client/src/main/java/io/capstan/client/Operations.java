@@ -139,7 +139,7 @@ final class Operations {
   }
 
   /** Converts a TTL to milliseconds, never rounding it to 0, which means no expiration. */
-  private static long ttlMillis(Duration ttl) {
+  static long ttlMillis(Duration ttl) {
     long millis = TimeUnit.MILLISECONDS.convert(ttl);
     long rounded = millis == 0 ? Integer.signum(ttl.compareTo(Duration.ZERO)) : millis;
     Limits.checkTtl(rounded);

@@ -1,85 +1,171 @@
 package io.capstan.client;
 
+import static java.util.concurrent.CompletableFuture.completedFuture;
+
 import com.google.protobuf.ByteString;
+import io.capstan.client.TransactionReads.Read;
 import io.capstan.error.CapstanException;
-import io.capstan.error.Failure;
 import io.capstan.protocol.Feature;
-import io.capstan.v1.Put;
+import io.capstan.v1.GetResult;
 import io.capstan.v1.Transact;
 import java.time.Duration;
-import java.util.HashMap;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
-import java.util.function.Function;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
+import java.util.function.UnaryOperator;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** One attempt of an optimistic transaction. Thread-safe; calls run one at a time. */
-final class TransactionAttempt implements TransactionContext {
+/**
+ * One attempt of an optimistic transaction. It never blocks, and its futures complete on any
+ * thread. A read sees exactly the writes that were made before its call. Thread-safe; no request is
+ * sent and no future is completed under its lock.
+ */
+final class TransactionAttempt {
   private final TransactionCalls calls;
-  private final TransactionBuffer buffer = new TransactionBuffer();
-  private final Map<String, Integer> incarnations = new HashMap<>();
-  private final @Nullable Thread owner;
+  private final TransactionReads reads;
+  private final TransactionBuffer buffer;
+
+  /** The writes whose keyspace or feature was not yet known to be available. */
+  private final List<CompletableFuture<?>> admissions = new ArrayList<>();
+
   private @Nullable Throwable failedCall;
   private boolean ended;
-  private boolean isRetry;
 
-  /** Creates an attempt that only {@code owner} may use, or any thread if it is null. */
-  TransactionAttempt(TransactionCalls calls, @Nullable Thread owner) {
-    this.owner = owner;
+  TransactionAttempt(TransactionCalls calls, TransactionReads reads, long startMillis) {
     this.calls = calls;
+    this.reads = reads;
+    this.buffer = new TransactionBuffer(startMillis);
   }
 
-  @Override
-  public synchronized List<Optional<byte[]>> getAll(String keyspace, List<byte[]> keys) {
-    requireOpen();
-    List<TransactionKey> wanted = keys.stream().map(key -> resolve(keyspace, key)).toList();
-    List<TransactionKey> missing = buffer.missing(wanted);
-    if (missing.size() == 1 && owner != null && !isRetry) {
-      // A body can run again, so a stale row costs only a retry.
-      buffer.addUnconfirmed(missing.get(0), calls.readUnconfirmed(missing.get(0)));
-    } else if (!missing.isEmpty()) {
-      buffer.addSnapshot(calls.readSnapshot(missing));
+  /**
+   * Fetches the rows that a conflicted attempt read. They are validated only if they are read
+   * again.
+   */
+  CompletableFuture<?> prefetch(TransactionAttempt previous) {
+    List<TransactionKey> keys = previous.readKeys();
+    return (previous.hasWrites() ? reads.prefetchEach(keys) : reads.prefetchSnapshot(keys))
+        .thenAccept(responses -> responses.forEach(this::cache));
+  }
+
+  CompletableFuture<List<Optional<byte[]>>> getAll(String keyspace, List<byte[]> keys) {
+    return read(keyspace, keys, false)
+        .thenApply(rows -> rows.stream().map(row -> Results.value(row).map(Value::bytes)).toList());
+  }
+
+  CompletableFuture<Optional<Value>> entry(String keyspace, byte[] key) {
+    return read(keyspace, List.of(key), true).thenApply(rows -> Results.value(rows.get(0)));
+  }
+
+  private CompletableFuture<List<GetResult>> read(
+      String keyspace, List<byte[]> keys, boolean withExpiry) {
+    List<BufferedWrite> rows =
+        whileOpen(
+            () ->
+                keys.stream()
+                    .map(key -> buffer.writeOf(TransactionKey.of(keyspace, key)))
+                    .toList());
+    if (rows.isEmpty()) {
+      return completedFuture(List.of());
     }
-    return wanted.stream().map(key -> buffer.read(key).map(ByteString::toByteArray)).toList();
+    calls.requireTimeLeft();
+    return calls
+        .admit(keyspace, null)
+        .thenCompose(admitted -> fetch(whileOpen(() -> buffer.missing(rows, withExpiry))))
+        .thenApply(fetched -> whileOpen(() -> buffer.read(rows, withExpiry)));
   }
 
-  @Override
-  public void put(String keyspace, byte[] key, byte[] value, Duration ttl) {
-    write(
+  private CompletableFuture<Void> fetch(List<TransactionKey> keys) {
+    return keys.isEmpty() ? CompletableFuture.allOf() : reads.fetch(keys).thenAccept(this::cache);
+  }
+
+  private synchronized void cache(Read<Map<TransactionKey, GetResult>> read) {
+    read.result().forEach((key, row) -> buffer.reads().add(key, row, read.snapshot()));
+  }
+
+  CompletableFuture<List<Row>> scan(String keyspace, ScanRange range, @Nullable KeyFilter filter) {
+    TransactionScan scan = whileOpen(() -> buffer.scan(keyspace, range, filter));
+    calls.requireTimeLeft();
+    return calls.admit(keyspace, Feature.RANGE_LOCKS).thenCompose(admitted -> finish(scan));
+  }
+
+  private CompletableFuture<List<Row>> finish(TransactionScan scan) {
+    Optional<Transact.Step> next = whileOpen(() -> Optional.ofNullable(scan.advance()));
+    if (next.isEmpty()) {
+      return completedFuture(scan.rows());
+    }
+    return reads
+        .page(next.get())
+        .thenCompose(
+            page -> {
+              synchronized (this) {
+                scan.add(page.result(), page.snapshot());
+              }
+              return finish(scan);
+            });
+  }
+
+  CompletableFuture<?> put(String keyspace, byte[] key, byte[] value, Duration ttl) {
+    return write(
         keyspace,
         key,
+        null,
+        row -> row.put(Operations.putOf(row.key().bytes(), ByteString.copyFrom(value), ttl)));
+  }
+
+  CompletableFuture<?> putKeepingExpiry(String keyspace, byte[] key, byte[] value, Duration ttl) {
+    return write(
+        keyspace,
+        key,
+        Feature.KEEP_EXPIRY,
         row ->
-            row.newStep().setPut(Operations.putOf(row.bytes(), ByteString.copyFrom(value), ttl)));
+            row.put(
+                Operations.putKeepingExpiry(row.key().bytes(), ByteString.copyFrom(value), ttl)));
   }
 
-  @Override
-  public void putKeepingExpiry(String keyspace, byte[] key, byte[] value, Duration ttl) {
-    write(
+  CompletableFuture<?> delete(String keyspace, byte[] key) {
+    return write(keyspace, key, null, BufferedWrite::delete);
+  }
+
+  CompletableFuture<?> increment(
+      String keyspace, byte[] key, long delta, Bounds bounds, Duration ttl) {
+    return write(
         keyspace,
         key,
-        row -> {
-          calls.require(Feature.KEEP_EXPIRY);
-          Put put = Operations.putKeepingExpiry(row.bytes(), ByteString.copyFrom(value), ttl);
-          return row.newStep().setPut(buffer.afterOwnWrite(row, put));
-        });
+        Feature.BOUNDED_INCREMENTS,
+        row ->
+            row.increment(
+                new BufferedIncrement(
+                    delta, Objects.requireNonNull(bounds), Operations.ttlMillis(ttl))));
   }
 
-  @Override
-  public void delete(String keyspace, byte[] key) {
-    write(keyspace, key, row -> row.newStep().setDelete(Operations.deleteOf(row.bytes())));
-  }
-
-  private synchronized void write(
-      String keyspace, byte[] key, Function<TransactionKey, Transact.Step.Builder> step) {
+  /** Buffers a write at once. If the cluster does not admit it, the future and the commit fail. */
+  private CompletableFuture<?> write(
+      String keyspace, byte[] key, @Nullable Feature feature, UnaryOperator<BufferedWrite> change) {
     requireOpen();
     try {
-      TransactionKey row = resolve(keyspace, key);
-      buffer.write(row, step.apply(row).build());
+      calls.requireTimeLeft();
+      CompletableFuture<?> admitted = calls.admit(keyspace, feature);
+      return whileOpen(
+          () -> {
+            buffer.write(TransactionKey.of(keyspace, key), change);
+            if (!admitted.isDone() || admitted.isCompletedExceptionally()) {
+              admissions.add(admitted);
+            }
+            return admitted;
+          });
     } catch (Throwable e) {
-      failedCall = e;
+      preventCommit(e);
       throw e;
     }
+  }
+
+  synchronized void preventCommit(Throwable cause) {
+    failedCall = cause;
   }
 
   /** Throws if a commit could apply only some of the writes that the caller intended. */
@@ -92,69 +178,117 @@ final class TransactionAttempt implements TransactionContext {
     }
   }
 
-  private TransactionKey resolve(String keyspace, byte[] key) {
-    calls.requireTimeLeft();
-    return new TransactionKey(
-        keyspace,
-        incarnations.computeIfAbsent(keyspace, calls::incarnation),
-        ByteString.copyFrom(key));
+  /** Commits an attempt that has ended and is complete. Returns empty unless it conflicted. */
+  CompletableFuture<Optional<TransactionConflict>> commit(@Nullable TransactionKey contended) {
+    if (!hasWrites()) {
+      return validate();
+    }
+    return CompletableFuture.allOf(locked(() -> admissions.toArray(CompletableFuture<?>[]::new)))
+        .thenCompose(admitted -> fetch(locked(buffer::missingForCommit)))
+        .thenCompose(fetched -> sendCommit(contended));
   }
 
-  /** Ends the attempt. Returns a key that changed after it was read, or empty if it committed. */
-  synchronized Optional<TransactionKey> commit() {
-    requireOpen();
-    end();
-    requireComplete();
-    return buffer.hasWrites() ? calls.execute(buffer.checksAndWrites()) : validate();
+  private CompletableFuture<Optional<TransactionConflict>> sendCommit(
+      @Nullable TransactionKey contended) {
+    List<Transact.Step> steps;
+    try {
+      steps = locked(buffer::commitSteps);
+    } catch (CapstanException failedIncrement) {
+      return validate()
+          .thenApply(conflict -> Optional.of(conflict.orElseThrow(() -> failedIncrement)));
+    }
+    CompletableFuture<Optional<TransactionConflict>> outcome = calls.execute(steps, contended);
+    List<Transact.Step> increments =
+        steps.stream().filter(Transact.Step::hasBoundedIncrement).toList();
+    return increments.isEmpty()
+        ? outcome
+        : outcome
+            .handle(
+                (conflict, failure) ->
+                    failure == null
+                        ? conflict.filter(failed -> failed.step().hasBoundedIncrement()).isPresent()
+                        : isFailedIncrement(failure))
+            .thenCompose(failed -> failed ? recheck(increments) : outcome);
   }
 
-  /** Returns a key that changed after it was read, or empty if the reads are consistent. */
-  synchronized Optional<TransactionKey> validate() {
-    return buffer.readsOneSnapshot() ? Optional.empty() : calls.execute(buffer.checks());
+  static boolean isFailedIncrement(Throwable thrown) {
+    return switch (CapstanException.from(thrown).failure()) {
+      case OUT_OF_BOUNDS, NOT_A_NUMBER, NUMBER_OVERFLOW -> true;
+      default -> false;
+    };
   }
 
+  /**
+   * Evaluates increments that a shard rejected again, in one snapshot with the validation of the
+   * reads. A commit reports any one failed step, and an increment may stem from a stale read. If
+   * the increments would now succeed, the result is a conflict.
+   */
+  private CompletableFuture<Optional<TransactionConflict>> recheck(List<Transact.Step> increments) {
+    List<BufferedWrite> rows =
+        locked(() -> increments.stream().map(TransactionKey::of).map(buffer::writeOf).toList());
+    List<Transact.Step> steps =
+        Stream.concat(
+                rows.stream().map(row -> row.key().get()), locked(buffer.reads()::checks).stream())
+            .toList();
+    return calls
+        .send(Transact.newBuilder().addAllSteps(steps).build())
+        .thenApply(
+            result -> {
+              if (!result.getApplied()) {
+                return TransactionConflict.of(steps, result);
+              }
+              for (int i = 0; i < rows.size(); i++) {
+                var unused = rows.get(i).evaluate(result.getResults(i).getRow());
+              }
+              return Optional.of(new TransactionConflict(increments.get(0)));
+            });
+  }
+
+  /**
+   * Returns a row or range that changed after it was read, or empty if the reads are consistent.
+   */
+  CompletableFuture<Optional<TransactionConflict>> validate() {
+    return readsOneSnapshot()
+        ? completedFuture(Optional.empty())
+        : calls.execute(locked(buffer.reads()::checks), null);
+  }
+
+  synchronized boolean readsOneSnapshot() {
+    return buffer.reads().isOneSnapshot();
+  }
+
+  synchronized boolean hasWrites() {
+    return buffer.hasWrites();
+  }
+
+  private synchronized List<TransactionKey> readKeys() {
+    return List.copyOf(buffer.reads().usedRows().keySet());
+  }
+
+  /** Refuses further reads and writes. */
   synchronized void end() {
     ended = true;
   }
 
-  /**
-   * Returns a new attempt that has prefetched this one's read set. A reader gets a snapshot, which
-   * cannot conflict. A writer is validated anyway, so it gets parallel reads, which never lock.
-   */
-  synchronized TransactionAttempt next() {
-    TransactionAttempt next = new TransactionAttempt(calls, owner);
-    next.isRetry = true;
-    next.incarnations.putAll(incarnations);
-    if (buffer.hasWrites() || !next.prefetchSnapshot(buffer.readSet())) {
-      calls.readEach(buffer.readSet()).forEach(next.buffer::addSnapshot);
-    }
-    return next;
+  /** Ends the attempt, and releases what it holds in the cluster. */
+  void release() {
+    end();
+    reads.release();
   }
 
-  /** Returns false if the rows are too large for one response. */
-  private boolean prefetchSnapshot(List<TransactionKey> keys) {
-    try {
-      buffer.addSnapshot(calls.readSnapshot(keys));
-      return true;
-    } catch (CapstanException e) {
-      if (e.failure() != Failure.LIMIT_EXCEEDED) {
-        throw e;
-      }
-      return false;
-    }
-  }
-
-  private void requireOpen() {
+  synchronized void requireOpen() {
     if (ended) {
       throw new IllegalStateException(
           "the transaction has ended; use it only inside its body, or before commit or close");
     }
-    if (owner != null && !owner.equals(Thread.currentThread())) {
-      var misuse =
-          new IllegalStateException(
-              "a transaction can be used only on the thread that runs its body; use getAll to read rows in parallel");
-      failedCall = misuse;
-      throw misuse;
-    }
+  }
+
+  private synchronized <T> T whileOpen(Supplier<T> action) {
+    requireOpen();
+    return action.get();
+  }
+
+  private synchronized <T> T locked(Supplier<T> action) {
+    return action.get();
   }
 }

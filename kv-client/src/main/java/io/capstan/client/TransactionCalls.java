@@ -1,14 +1,19 @@
 package io.capstan.client;
 
-import io.capstan.client.retry.Completion;
+import static java.util.concurrent.CompletableFuture.completedFuture;
+import static java.util.concurrent.CompletableFuture.failedFuture;
+
+import com.google.protobuf.ByteString;
 import io.capstan.client.retry.Request;
 import io.capstan.client.retry.Requests;
 import io.capstan.client.routing.ClusterView;
 import io.capstan.client.session.HeldToken;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
+import io.capstan.limits.Limits;
 import io.capstan.protocol.Feature;
-import io.capstan.v1.Get;
+import io.capstan.protocol.TransactSteps;
+import io.capstan.runtime.Futures;
 import io.capstan.v1.GetResult;
 import io.capstan.v1.Keyspace;
 import io.capstan.v1.Mode;
@@ -20,21 +25,24 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
-import java.util.function.Function;
-import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
-/** The blocking requests of one transaction, whose attempts share a time limit. Immutable. */
+/**
+ * The requests of one transaction, whose attempts share a time limit. Requests never block or
+ * throw; their futures fail instead. Thread-safe.
+ */
 final class TransactionCalls {
   /** Part of the message with which releases 1 and 2 reject a transaction. */
   private static final String UNKNOWN_OPERATION = "no operation that this node knows";
+
+  private static final long CLEANUP_NANOS = TimeUnit.SECONDS.toNanos(2);
 
   private final Requests requests;
   private final FreshViews fresh;
@@ -42,6 +50,12 @@ final class TransactionCalls {
   private final Optional<HeldToken> session;
   private final Duration limit;
   private final long endNanos;
+
+  /** Fixed at each keyspace's first use, so that a transaction cannot reach a recreated one. */
+  private final Map<String, Integer> incarnations = new ConcurrentHashMap<>();
+
+  private @Nullable RuntimeException aborted;
+  private boolean mayHaveWritten;
 
   /** Starts the time limit. The deadline in {@code options} also limits each request. */
   TransactionCalls(
@@ -58,132 +72,193 @@ final class TransactionCalls {
     this.endNanos = requests.endAfter(limit.toNanos());
   }
 
+  Duration limit() {
+    return limit;
+  }
+
   long leftNanos() {
     return requests.leftUntil(endNanos);
   }
 
   void requireTimeLeft() {
     if (TimeUnit.NANOSECONDS.toMillis(leftNanos()) == 0) {
-      throw CapstanException.of(
-          Failure.LIMIT_EXCEEDED,
-          "the transaction exceeded its time limit of %d ms, and wrote nothing; move slow work out of it"
-              .formatted(limit.toMillis()));
+      throw overdue();
     }
+  }
+
+  CapstanException overdue() {
+    return CapstanException.of(
+        Failure.LIMIT_EXCEEDED,
+        "the transaction exceeded its time limit of %d ms, and wrote nothing; move slow work out of it"
+            .formatted(limit.toMillis()));
   }
 
   private long requestNanos() {
     return Math.min(leftNanos(), options.deadline().orElse(limit).toNanos());
   }
 
-  /** Returns a keyspace's incarnation, or throws if the keyspace does not support transactions. */
-  int incarnation(String name) {
-    Optional<Keyspace> cached = view().keyspace(name).filter(TransactionCalls::isSupported);
-    Keyspace keyspace = cached.orElseGet(() -> describe(name));
-    if (!isSupported(keyspace)) {
-      throw CapstanException.of(
+  /**
+   * Fails all later requests with {@code cause}. Returns false if a commit may still take effect.
+   */
+  synchronized boolean abort(RuntimeException cause) {
+    aborted = cause;
+    return !mayHaveWritten;
+  }
+
+  synchronized void requireNotAborted() {
+    if (aborted != null) {
+      throw aborted;
+    }
+  }
+
+  private synchronized void beginRequest(boolean writes) {
+    requireNotAborted();
+    requireTimeLeft();
+    mayHaveWritten |= writes;
+  }
+
+  private synchronized void wroteNothing() {
+    mayHaveWritten = false;
+  }
+
+  /**
+   * Completes once requests may name the keyspace. Fails if it does not support transactions, or
+   * the cluster has not enabled the feature.
+   */
+  CompletableFuture<?> admit(String name, @Nullable Feature feature) {
+    if (incarnations.containsKey(name) && (feature == null || isEnabled(feature))) {
+      return CompletableFuture.allOf();
+    }
+    return requests
+        .view(requestNanos())
+        .thenCompose(
+            cached ->
+                refusal(cached, name, feature) == null
+                    ? completedFuture(cached)
+                    : fresh.within(Duration.ofNanos(requestNanos())))
+        .thenAccept(
+            view -> {
+              CapstanException refusal = refusal(view, name, feature);
+              if (refusal != null) {
+                throw refusal;
+              }
+              incarnations.putIfAbsent(name, view.keyspace(name).orElseThrow().getIncarnation());
+            });
+  }
+
+  private static @Nullable CapstanException refusal(
+      ClusterView view, String name, @Nullable Feature feature) {
+    Keyspace keyspace = view.keyspace(name).orElse(null);
+    if (keyspace == null) {
+      return CapstanException.of(Failure.KEYSPACE_UNKNOWN, "there is no keyspace '" + name + "'");
+    }
+    if (keyspace.getMode() == Mode.MODE_EVENTUAL || keyspace.hasHistory()) {
+      return CapstanException.of(
           Failure.OPERATION_UNSUPPORTED,
           keyspace.hasHistory()
               ? "keyspace '%s' has history; use its own transactions or a batch, which are limited to one shard"
                   .formatted(name)
               : "keyspace '%s' is EVENTUAL; a transaction needs STRONG keyspaces".formatted(name));
     }
-    return keyspace.getIncarnation();
+    return feature == null || feature.isIn(view.toProto()) ? null : feature.refusal();
   }
 
-  private static boolean isSupported(Keyspace keyspace) {
-    return keyspace.getMode() != Mode.MODE_EVENTUAL && !keyspace.hasHistory();
+  /** Returns true if the cached view has the feature. */
+  boolean isEnabled(Feature feature) {
+    ClusterView view = requests.cachedView();
+    return view != null && feature.isIn(view.toProto());
   }
 
-  private Keyspace describe(String name) {
-    return freshView()
-        .keyspace(name)
-        .orElseThrow(
-            () ->
-                CapstanException.of(
-                    Failure.KEYSPACE_UNKNOWN, "there is no keyspace '" + name + "'"));
+  /** Returns the keyspaces that any attempt has used. */
+  List<String> keyspaces() {
+    return incarnations.keySet().stream().sorted().toList();
   }
 
-  /** Throws VERSION_UNSUPPORTED unless the cluster has enabled the feature. */
-  void require(Feature feature) {
-    if (!feature.isIn(view().toProto()) && !feature.isIn(freshView().toProto())) {
-      throw feature.refusal();
-    }
-  }
-
-  private ClusterView freshView() {
-    return Waiting.onRead(() -> fresh.within(Duration.ofNanos(requestNanos())));
-  }
-
-  private ClusterView view() {
-    return Waiting.onRead(() -> requests.view(requestNanos()));
-  }
-
-  /** Reads distinct keys in parallel, each at its own point in time. */
-  List<Map<TransactionKey, GetResult>> readEach(List<TransactionKey> keys) {
-    return Waiting.onRead(() -> ShardedReads.allOf(keys.stream().map(this::get).toList()));
-  }
-
-  private CompletableFuture<Map<TransactionKey, GetResult>> get(TransactionKey key) {
-    return requests
-        .submit(request(key, Operations.get(key.bytes())))
-        .thenApply(done -> Map.of(key, done.outcome().getGet()));
+  /** Lets the next attempt use the current incarnation of each keyspace. */
+  void forgetKeyspaces() {
+    incarnations.clear();
   }
 
   /**
-   * Reads a key at its leader without a leadership confirmation. The row may be stale, and must be
-   * validated.
+   * Reads a key at its leader. An {@code unconfirmed} read skips the leadership confirmation, so
+   * the row may be stale, and must be validated.
    */
-  GetResult readUnconfirmed(TransactionKey key) {
-    Request strong = request(key, Operations.get(key.bytes()));
+  CompletableFuture<GetResult> get(TransactionKey key, boolean unconfirmed) {
+    try {
+      beginRequest(false);
+      Request request =
+          request(key.keyspace(), key.bytes(), Operations.get(key.bytes()), requestNanos());
+      return requests
+          .submit(unconfirmed ? unconfirmed(request) : request)
+          .thenApply(done -> done.outcome().getGet());
+    } catch (RuntimeException e) {
+      return failedFuture(e);
+    }
+  }
+
+  private Request unconfirmed(Request strong) {
     OperationHeader header =
         strong.header().toBuilder().setLevel(io.capstan.v1.Level.LEVEL_SESSION).build();
-    Request local =
-        new Request(
-            strong.operation(), header, strong.target(), strong.deadlineNanos(), session, true);
-    return Waiting.onRead(() -> requests.submit(local)).outcome().getGet();
+    return new Request(
+        strong.operation(), header, strong.target(), strong.deadlineNanos(), session, true);
   }
 
-  /** Reads distinct keys at one point in time. */
-  Map<TransactionKey, GetResult> readSnapshot(List<TransactionKey> keys) {
-    if (keys.size() == 1) {
-      return Waiting.onRead(() -> get(keys.get(0)));
-    }
-    TransactResult result =
-        send(keys, key -> key.newStep().setGet(Get.newBuilder().setKey(key.bytes())).build());
-    Map<TransactionKey, GetResult> rows = new HashMap<>();
-    for (int i = 0; i < keys.size(); i++) {
-      rows.put(keys.get(i), result.getResults(i).getRow());
-    }
-    return rows;
+  /**
+   * Executes the steps atomically. Returns a step whose condition failed, or empty on success.
+   *
+   * <p>The first step's shard is the primary, which usually needs no intent, so a contended or
+   * incremented key goes first. Otherwise the shard with the highest id does, because shards are
+   * locked in the order of their ids.
+   */
+  CompletableFuture<Optional<TransactionConflict>> execute(
+      List<Transact.Step> steps, @Nullable TransactionKey contended) {
+    ClusterView view = Objects.requireNonNull(requests.cachedView());
+    Comparator<Transact.Step> preference =
+        Comparator.comparing((Transact.Step step) -> !step.hasCheckRange())
+            .thenComparing(
+                step -> !step.hasCheckRange() && TransactionKey.of(step).equals(contended))
+            .thenComparing(Transact.Step::hasBoundedIncrement)
+            .thenComparingInt(
+                step -> view.targetOf(step.getKeyspace(), TransactSteps.key(step)).number());
+    List<Transact.Step> ordered = new ArrayList<>(steps);
+    Collections.swap(ordered, 0, steps.indexOf(Collections.max(steps, preference)));
+    return send(Transact.newBuilder().addAllSteps(ordered).build())
+        .thenApply(result -> TransactionConflict.of(ordered, result));
   }
 
-  /** Executes the steps atomically. Returns a key whose condition failed, or empty on success. */
-  Optional<TransactionKey> execute(Map<TransactionKey, Transact.Step> steps) {
-    ClusterView view = view();
-    List<TransactionKey> keys = new ArrayList<>(steps.keySet());
-    // Shards are locked in the order of their ids, and a primary that comes last needs no intent.
-    TransactionKey primary =
-        Collections.max(
-            keys,
-            Comparator.comparingInt(key -> view.targetOf(key.keyspace(), key.bytes()).number()));
-    Collections.swap(keys, 0, keys.indexOf(primary));
-    TransactResult result = send(keys, key -> Objects.requireNonNull(steps.get(key)));
-    return result.getApplied() ? Optional.empty() : Optional.of(keys.get(result.getFailedStep()));
+  CompletableFuture<TransactResult> send(Transact transact) {
+    return send(transact, requestNanos());
   }
 
-  private TransactResult send(
-      List<TransactionKey> keys, Function<TransactionKey, Transact.Step> step) {
-    Transact transact = Transact.newBuilder().addAllSteps(keys.stream().map(step).toList()).build();
-    TransactionBuffer.checkBytes(transact.getSerializedSize());
-    Request request = request(keys.get(0), Operation.newBuilder().setTransact(transact).build());
-    Supplier<CompletionStage<Completion>> call = () -> requests.submit(request);
+  CompletableFuture<TransactResult> send(Transact transact, long nanos) {
     try {
-      return (request.isWrite() ? Waiting.onCommit(call) : Waiting.onRead(call))
-          .outcome()
-          .getTransact();
-    } catch (CapstanException e) {
-      throw explained(e);
+      Request request = request(transact, nanos);
+      boolean writes = request.isWrite();
+      beginRequest(writes);
+      return requests
+          .submit(request)
+          .handle(
+              (done, thrown) -> {
+                CapstanException failure = thrown == null ? null : CapstanException.from(thrown);
+                if (writes
+                    && (failure == null
+                        ? !done.outcome().getTransact().getApplied()
+                        : failure.failure().definite())) {
+                  wroteNothing();
+                }
+                if (failure != null) {
+                  throw explained(failure);
+                }
+                return done.outcome().getTransact();
+              });
+    } catch (RuntimeException e) {
+      return failedFuture(e);
     }
+  }
+
+  /** Sends a best-effort request without writes, even after the time limit or an abort. */
+  void sendAndForget(Transact cleanup) {
+    Futures.ignoreFailure(requests.submit(request(cleanup, CLEANUP_NANOS)));
   }
 
   private static CapstanException explained(CapstanException e) {
@@ -195,17 +270,29 @@ final class TransactionCalls {
         : e;
   }
 
-  private Request request(TransactionKey first, Operation operation) {
-    requireTimeLeft();
+  private Request request(Transact transact, long nanos) {
+    Transact.Builder bound = transact.toBuilder();
+    bound
+        .getStepsBuilderList()
+        .forEach(step -> step.setKeyspaceIncarnation(incarnation(step.getKeyspace())));
+    Operation operation = Operation.newBuilder().setTransact(bound).build();
+    TransactionBuffer.checkAtMost(
+        transact.getStepsCount(), "keys and ranges", Limits.BATCH_OPERATIONS_MAX);
+    TransactionBuffer.checkAtMost(
+        operation.getTransact().getSerializedSize(), "bytes", Limits.FRAME_BYTES_MAX);
+    Transact.Step first = transact.getSteps(0);
+    return request(first.getKeyspace(), TransactSteps.key(first), operation, nanos);
+  }
+
+  private Request request(String keyspace, ByteString key, Operation operation, long nanos) {
     OperationHeader header =
-        Operations.header(first.keyspace(), options).toBuilder()
-            .setKeyspaceIncarnation(first.incarnation())
+        Operations.header(keyspace, options).toBuilder()
+            .setKeyspaceIncarnation(incarnation(keyspace))
             .build();
-    return new Request(
-        operation,
-        header,
-        view -> view.targetOf(first.keyspace(), first.bytes()),
-        requestNanos(),
-        session);
+    return new Request(operation, header, view -> view.targetOf(keyspace, key), nanos, session);
+  }
+
+  private int incarnation(String admitted) {
+    return Objects.requireNonNull(incarnations.get(admitted));
   }
 }

@@ -4,6 +4,7 @@ import io.capstan.error.CapstanException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The reads and writes of one attempt of a transaction, in STRONG keyspaces without history.
@@ -16,6 +17,9 @@ import java.util.Optional;
  * CapstanException} with OPERATION_UNSUPPORTED for other kinds of keyspaces, and with
  * LIMIT_EXCEEDED beyond the limits on keys, bytes and duration. After a failed write, the
  * transaction cannot commit. The argument of a body is confined to the body's thread.
+ *
+ * <p>In an application's own implementation, {@link #entry}, {@link #scan}, {@link #increment} and
+ * {@link #putKeepingExpiry} throw {@link UnsupportedOperationException} unless it overrides them.
  */
 public interface TransactionContext {
   /** Returns a row's value, or empty if there is no row. */
@@ -25,6 +29,32 @@ public interface TransactionContext {
 
   /** Returns values in the order of {@code keys}. Rows not yet read come from one snapshot. */
   List<Optional<byte[]>> getAll(String keyspace, List<byte[]> keys);
+
+  /**
+   * Returns a row's value, version and expiry. The commit assigns versions and starts TTLs, so a
+   * row that this transaction has written has an empty version, and a new expiry is an estimate.
+   */
+  default Optional<Value> entry(String keyspace, byte[] key) {
+    throw unsupported("entry");
+  }
+
+  /**
+   * Returns the rows of a range, as {@link #entry} would. The transaction conflicts if another one
+   * adds, changes or removes a row in the range, which ends at the last row if the limit is
+   * reached. Values are transferred even for a keys-only scan, so that later gets agree with it.
+   *
+   * @throws CapstanException VERSION_UNSUPPORTED until an upgrade from release 3 is finished
+   */
+  default List<Row> scan(String keyspace, ScanRange range) {
+    return scan(keyspace, range, null);
+  }
+
+  /**
+   * Like {@link #scan(String, ScanRange)}, but returns only the rows that match a filter, if any.
+   */
+  default List<Row> scan(String keyspace, ScanRange range, @Nullable KeyFilter filter) {
+    throw unsupported("scan");
+  }
 
   /** Writes a row that does not expire. */
   default void put(String keyspace, byte[] key, byte[] value) {
@@ -39,14 +69,40 @@ public interface TransactionContext {
    *
    * @param ttl the time to live if this call creates the row, or zero for no expiration
    * @throws CapstanException VERSION_UNSUPPORTED until an upgrade from release 3 is finished
-   * @throws UnsupportedOperationException in an application's own implementation that does not
-   *     override this method
    */
   default void putKeepingExpiry(String keyspace, byte[] key, byte[] value, Duration ttl) {
-    throw new UnsupportedOperationException(
-        getClass().getName() + " does not implement putKeepingExpiry");
+    throw unsupported("putKeepingExpiry");
   }
 
   /** Deletes a row if it exists. */
   void delete(String keyspace, byte[] key);
+
+  /** Like {@link #increment(String, byte[], long, Bounds, Duration)}, without bounds or a TTL. */
+  default void increment(String keyspace, byte[] key, long delta) {
+    increment(keyspace, key, delta, Bounds.NONE);
+  }
+
+  /** Like {@link #increment(String, byte[], long, Bounds, Duration)}, without a TTL. */
+  default void increment(String keyspace, byte[] key, long delta, Bounds bounds) {
+    increment(keyspace, key, delta, bounds, Duration.ZERO);
+  }
+
+  /**
+   * Adds {@code delta} to a number stored as decimal text. An absent row counts as 0. If the
+   * transaction only increments the row, concurrent changes of it cause no conflict.
+   *
+   * <p>If the sum is outside the bounds, the commit and later reads of the row throw {@link
+   * OutOfBoundsException}. NOT_A_NUMBER and NUMBER_OVERFLOW are reported in the same way.
+   *
+   * @param ttl the time to live if this call creates the row, or zero for no expiration
+   * @throws CapstanException VERSION_UNSUPPORTED until an upgrade from release 3 is finished
+   */
+  default void increment(String keyspace, byte[] key, long delta, Bounds bounds, Duration ttl) {
+    throw unsupported("increment");
+  }
+
+  private UnsupportedOperationException unsupported(String method) {
+    return new UnsupportedOperationException(
+        getClass().getName() + " does not implement " + method);
+  }
 }

@@ -2,12 +2,23 @@ package io.capstan.client;
 
 import com.google.protobuf.ByteString;
 import io.capstan.limits.Limits;
+import io.capstan.protocol.TransactSteps;
+import io.capstan.v1.Get;
 import io.capstan.v1.Transact;
 
-/** A key in one incarnation of a keyspace, so that a transaction cannot reach a recreated one. */
-record TransactionKey(String keyspace, int incarnation, ByteString bytes) {
+/** A row that a transaction reads or writes. */
+record TransactionKey(String keyspace, ByteString bytes) {
   TransactionKey {
     Limits.checkKey(bytes.size());
+  }
+
+  static TransactionKey of(String keyspace, byte[] key) {
+    return new TransactionKey(keyspace, ByteString.copyFrom(key));
+  }
+
+  /** Returns the row of a step that is not a range. */
+  static TransactionKey of(Transact.Step step) {
+    return new TransactionKey(step.getKeyspace(), TransactSteps.key(step));
   }
 
   String describe() {
@@ -15,6 +26,10 @@ record TransactionKey(String keyspace, int incarnation, ByteString bytes) {
   }
 
   Transact.Step.Builder newStep() {
-    return Transact.Step.newBuilder().setKeyspace(keyspace).setKeyspaceIncarnation(incarnation);
+    return Transact.Step.newBuilder().setKeyspace(keyspace);
+  }
+
+  Transact.Step get() {
+    return newStep().setGet(Get.newBuilder().setKey(bytes)).build();
   }
 }

@@ -1,125 +1,256 @@
 package io.capstan.client;
 
+import static java.util.concurrent.CompletableFuture.failedFuture;
+
 import io.capstan.client.contention.AttemptBudget;
 import io.capstan.client.contention.ConflictBackoff;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
+import io.capstan.runtime.Futures;
+import io.capstan.runtime.Timers;
 import java.time.Duration;
+import java.time.InstantSource;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.concurrent.CancellationException;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** The retry loop around a transaction's body. Confined to the calling thread. */
+/**
+ * The retry loop around a transaction's body. It never blocks: the body and the completion of the
+ * result run on an executor, and the other steps wherever the previous one completes. Steps run one
+ * at a time, and any thread may {@link #abort}.
+ */
 final class TransactionRun<T> {
   private static final int CAUSES_MAX = 16;
 
+  /** The time after the deadline in which a body can still report why its last read failed. */
+  private static final Duration BODY_GRACE = Duration.ofSeconds(1);
+
+  /** The sources of time and randomness. */
+  record Environment(Timers timers, InstantSource clock, ConflictBackoff backoff) {}
+
   private final TransactionCalls calls;
-  private final ConflictBackoff backoff;
-  private final Duration deadline;
-  private final Function<TransactionContext, T> body;
+  private final Environment environment;
+  private final Executor executor;
+  private final Function<TransactionAttempt, CompletableFuture<T>> body;
   private final AttemptBudget attempts = new AttemptBudget();
   private final AttemptBudget commits = new AttemptBudget();
-  private @Nullable TransactionKey contended;
+  private final CompletableFuture<T> result =
+      new CompletableFuture<>() {
+        @Override
+        public boolean cancel(boolean mayInterrupt) {
+          abort(new CancellationException("the transaction was canceled, and wrote nothing"));
+          return isCancelled();
+        }
+      };
+  private volatile TransactionAttempt attempt;
+  private @Nullable TransactionConflict contended;
   private long leftAtStart;
   private int conflicts;
+  private boolean restarted;
 
+  /**
+   * Creates a loop. The result fails with the very exception that the body throws or completes
+   * with.
+   */
   TransactionRun(
       TransactionCalls calls,
-      ConflictBackoff backoff,
-      Duration deadline,
-      Function<TransactionContext, T> body) {
+      Environment environment,
+      Executor executor,
+      Function<TransactionAttempt, CompletableFuture<T>> body) {
     this.calls = calls;
-    this.backoff = backoff;
-    this.deadline = deadline;
+    this.environment = environment;
+    this.executor = executor;
     this.body = body;
+    this.attempt = newAttempt();
   }
 
-  T run() {
-    try {
-      return untilCommitted();
-    } catch (RuntimeException e) {
-      if (!failureOf(e).equals(Optional.of(Failure.KEYSPACE_GONE))) {
-        throw e;
-      }
-      return untilCommitted(); // the cached view predated the keyspace, and has been refreshed
+  CompletableFuture<T> start() {
+    Futures.onCompletion(result, (value, failure) -> attempt.release());
+    runBodyAfter(CompletableFuture.allOf());
+    return result;
+  }
+
+  /** Fails the transaction, but if a commit is in flight, only if that conflicts. */
+  void abort(RuntimeException cause) {
+    if (calls.abort(cause)) {
+      result.completeExceptionally(cause);
     }
   }
 
-  private T untilCommitted() {
+  private TransactionAttempt newAttempt() {
     leftAtStart = calls.leftNanos();
-    for (var attempt = new TransactionAttempt(calls, Thread.currentThread());
-        ;
-        attempt = attempt.next()) {
-      T result;
-      try {
-        result = body.apply(attempt);
-        attempt.requireComplete();
-      } catch (Throwable e) { // other JVM languages throw checked exceptions from any function
-        attempt.end();
-        Optional<TransactionKey> changed = validateAfter(e, attempt);
-        if (changed.isEmpty()) {
-          throw e;
-        }
-        awaitRetry(changed.get());
-        continue;
-      }
-      Optional<TransactionKey> changed = commit(attempt);
-      if (changed.isEmpty()) {
-        return result;
-      }
-      awaitRetry(changed.get());
+    // The body can run again, so a stale row costs the first attempt only a retry.
+    return new TransactionAttempt(
+        calls, new TransactionReads(calls, conflicts == 0), environment.clock.millis());
+  }
+
+  private void runBodyAfter(CompletableFuture<?> prefetch) {
+    then(prefetch, fetched -> executor.execute(() -> step(this::runBody)));
+  }
+
+  private void runBody() {
+    calls.requireNotAborted();
+    CompletableFuture<T> returned;
+    try {
+      returned = body.apply(attempt);
+    } catch (Throwable e) { // other JVM languages throw checked exceptions from any function
+      returned = failedFuture(e);
+    }
+    limitDuration(returned);
+    Futures.onCompletion(returned, (value, thrown) -> step(() -> bodyEnded(value, thrown)));
+  }
+
+  private void limitDuration(CompletableFuture<T> returned) {
+    if (!returned.isDone()) {
+      Timers.Timer timer =
+          environment.timers.schedule(
+              BODY_GRACE.plusNanos(calls.leftNanos()),
+              () -> {
+                if (calls.abort(calls.overdue())) {
+                  finish(() -> result.completeExceptionally(calls.overdue()));
+                }
+              });
+      Futures.onCompletion(
+          CompletableFuture.anyOf(returned, result), (value, thrown) -> timer.cancel());
     }
   }
 
-  /** Returns a changed key that may explain why the body threw. */
-  private static Optional<TransactionKey> validateAfter(
-      Throwable thrown, TransactionAttempt attempt) {
-    try {
-      return mayStemFromReads(thrown) ? attempt.validate() : Optional.empty();
-    } catch (CapstanException e) {
-      // The body's exception may result from inconsistent reads, so it must not propagate.
-      throw CapstanException.of(
-          e.failure(),
-          "%s; the body threw %s, but its reads could not be validated"
-              .formatted(e.error().getMessage(), thrown));
+  private void bodyEnded(T value, @Nullable Throwable thrown) {
+    attempt.end();
+    if (thrown != null) {
+      validateAfter(thrown);
+      return;
     }
+    try {
+      attempt.requireComplete();
+    } catch (IllegalStateException e) {
+      validateAfter(e);
+      return;
+    }
+    commit(value);
+  }
+
+  /** Propagates the body's exception, unless it may result from inconsistent reads. */
+  private void validateAfter(Throwable thrown) {
+    if (!mayStemFromReads(thrown)) {
+      fail(thrown);
+      return;
+    }
+    then(
+        attempt
+            .validate()
+            .exceptionallyCompose(failure -> failedFuture(unvalidated(thrown, failure))),
+        conflict -> conflict.ifPresentOrElse(this::retry, () -> fail(thrown)));
+  }
+
+  private static Throwable unvalidated(Throwable thrown, Throwable failure) {
+    return Futures.unwrap(failure) instanceof CapstanException e
+        ? CapstanException.of(
+            e.failure(),
+            "%s; the body threw %s, but its reads could not be validated"
+                .formatted(e.error().getMessage(), thrown))
+        : failure;
   }
 
   /** Commits, unless a retry was so slow that the response might miss the deadline. */
-  private Optional<TransactionKey> commit(TransactionAttempt attempt) {
+  private void commit(T value) {
     long left = calls.leftNanos();
     // Half of the attempt's minimum reserve was meant for its reads.
-    if (contended != null && commits.spareNanos(left, deadline.dividedBy(2)) <= 0) {
-      attempt.end();
+    if (contended != null
+        && (attempt.hasWrites() || !attempt.readsOneSnapshot())
+        && commits.spareNanos(left, calls.limit().dividedBy(2)) <= 0) {
       throw outOfTime(contended);
     }
-    Optional<TransactionKey> changed = attempt.commit();
-    if (changed.isPresent()) {
-      commits.record(left - calls.leftNanos());
-    }
-    return changed;
+    then(
+        attempt.commit(contended == null ? null : contended.key()),
+        conflict -> {
+          if (conflict.isEmpty()) {
+            finish(() -> result.complete(value));
+          } else {
+            commits.record(left - calls.leftNanos());
+            retry(conflict.get());
+          }
+        });
   }
 
-  private void awaitRetry(TransactionKey changed) {
+  private void retry(TransactionConflict conflict) {
+    TransactionAttempt previous = attempt;
+    previous.release();
+    calls.requireNotAborted();
     conflicts++;
-    contended = changed;
+    contended = conflict;
     long left = calls.leftNanos();
     attempts.record(leftAtStart - left);
-    long spare = attempts.spareNanos(left, deadline);
+    long spare = attempts.spareNanos(left, calls.limit());
     if (spare <= 0) {
-      throw outOfTime(changed);
+      throw outOfTime(conflict);
     }
-    backoff.pause(conflicts, leftAtStart - left, spare);
-    leftAtStart = calls.leftNanos();
+    // A reader retries from a snapshot, and gains nothing by waiting.
+    CompletableFuture<?> pause =
+        conflicts == 1 && !previous.hasWrites()
+            ? CompletableFuture.allOf()
+            : environment.timers.delay(
+                Duration.ofNanos(
+                    environment.backoff.delayNanos(conflicts, leftAtStart - left, spare)));
+    then(
+        pause,
+        paused -> {
+          attempt = newAttempt();
+          runBodyAfter(attempt.prefetch(previous));
+        });
   }
 
-  private CapstanException outOfTime(TransactionKey changed) {
+  private <R> void then(CompletableFuture<R> stage, Consumer<R> next) {
+    Futures.onCompletion(
+        stage,
+        (value, failure) ->
+            step(failure == null ? () -> next.accept(value) : () -> fail(Futures.unwrap(failure))));
+  }
+
+  private void step(Runnable step) {
+    try {
+      if (result.isDone()) {
+        attempt.release();
+      } else {
+        step.run();
+      }
+    } catch (Throwable e) {
+      fail(e);
+    }
+  }
+
+  private void fail(Throwable cause) {
+    if (restarted || !failureOf(cause).equals(Optional.of(Failure.KEYSPACE_GONE))) {
+      finish(() -> result.completeExceptionally(cause));
+      return;
+    }
+    restarted = true; // the cached view predated the keyspace, and has been refreshed
+    attempt.release();
+    calls.forgetKeyspaces();
+    attempt = newAttempt();
+    runBodyAfter(CompletableFuture.allOf());
+  }
+
+  private void finish(Runnable completion) {
+    attempt.release();
+    try {
+      executor.execute(completion);
+    } catch (RuntimeException rejected) {
+      completion.run(); // the outcome of a commit must not be lost
+    }
+  }
+
+  private CapstanException outOfTime(TransactionConflict last) {
     return CapstanException.of(
         Failure.TRANSACTION_CONFLICT,
         "the transaction conflicted in all %d attempts within %d ms, last on %s, and wrote nothing; read fewer contended keys, or allow a longer deadline"
-            .formatted(conflicts, deadline.toMillis(), changed.describe()));
+            .formatted(conflicts, calls.limit().toMillis(), last.describe()));
   }
 
   /** Returns false for an interrupt, outage or unknown outcome, which reads cannot cause. */

@@ -4,6 +4,9 @@ import io.capstan.client.session.HeldToken;
 import io.capstan.error.CapstanException;
 import java.time.Duration;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 import java.util.function.Function;
 
@@ -86,10 +89,31 @@ public final class Transactions {
     TransactionCalls calls = start(deadline);
     IN_BODY.set(true);
     try {
-      return new TransactionRun<>(calls, wiring.conflictBackoff(), deadline, body).run();
+      return BlockingTransaction.run(calls, environment(), body);
     } finally {
       IN_BODY.remove();
     }
+  }
+
+  /**
+   * Like {@link #call}, but does not block. The attempt commits when the body's stage completes,
+   * which must depend on all of its reads and writes.
+   *
+   * <p>If canceling the returned future succeeds, nothing is written. Canceling fails while a
+   * commit is in flight, so that its outcome is not lost, but it still prevents another attempt.
+   *
+   * @param executor runs the body, and completes its reads and the result. It is called on the
+   *     network thread, so it must not block. If it rejects a task, the future fails or completes
+   *     on that thread
+   */
+  public <T> CompletableFuture<T> callAsync(
+      Function<AsyncTransactionContext, ? extends CompletionStage<T>> body, Executor executor) {
+    return new TransactionRun<T>(
+            start(deadline),
+            environment(),
+            executor,
+            attempt -> new AsyncTransactionContext(attempt, executor).run(body))
+        .start();
   }
 
   /**
@@ -98,7 +122,14 @@ public final class Transactions {
    * @throws IllegalStateException if called from the body of another transaction
    */
   public OpenTransaction begin() {
-    return new OpenTransaction(new TransactionAttempt(start(OpenTransaction.DURATION_MAX), null));
+    TransactionCalls calls = start(OpenTransaction.DURATION_MAX);
+    return new OpenTransaction(
+        new TransactionAttempt(calls, new TransactionReads(calls, false), wiring.clock().millis()));
+  }
+
+  private TransactionRun.Environment environment() {
+    return new TransactionRun.Environment(
+        wiring.timeouts(), wiring.clock(), wiring.conflictBackoff());
   }
 
   static boolean isRunningOnThisThread() {

@@ -30,8 +30,7 @@ final class Waiting {
    */
   static <T> T onCommit(Supplier<CompletionStage<T>> request) {
     if (Thread.currentThread().isInterrupted()) {
-      throw CapstanException.of(
-          Failure.INTERRUPTED, "interrupted before the commit; nothing was written");
+      throw interruptedBeforeCommit();
     }
     return onWrite(
         () -> {
@@ -52,13 +51,22 @@ final class Waiting {
     return done;
   }
 
-  private static <T> T on(Supplier<CompletionStage<T>> request, Failure interrupted) {
-    if (!Threads.mayBlock()) { // checked before anything is sent
+  static CapstanException interruptedBeforeCommit() {
+    return CapstanException.of(
+        Failure.INTERRUPTED, "interrupted before the commit; nothing was written");
+  }
+
+  static void requireMayBlock() {
+    if (!Threads.mayBlock()) {
       throw new IllegalStateException(
           "a blocking call on client thread "
               + Thread.currentThread().getName()
               + " would deadlock; use the asynchronous keyspace on this thread");
     }
+  }
+
+  private static <T> T on(Supplier<CompletionStage<T>> request, Failure interrupted) {
+    requireMayBlock(); // before anything is sent
     try {
       CompletableFuture<T> response = request.get().toCompletableFuture();
       if (Thread.currentThread() instanceof ForkJoinWorkerThread

@@ -141,6 +141,13 @@ public enum Failure {
       FINAL,
       Exit.REFUSED,
       "A held snapshot has exceeded its time or space, or its node has restarted; start the read again."),
+  OUT_OF_BOUNDS(
+      ErrorCode.ERROR_CODE_OUT_OF_BOUNDS,
+      Status.Code.OUT_OF_RANGE,
+      NEVER_HAPPENS,
+      FINAL,
+      Exit.REFUSED,
+      "An increment in a transaction would violate its bounds, so nothing was written."),
   NOT_LEADER(
       ErrorCode.ERROR_CODE_NOT_LEADER,
       Status.Code.UNAVAILABLE,

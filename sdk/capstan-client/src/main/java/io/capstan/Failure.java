@@ -53,7 +53,8 @@ public enum Failure {
   PERMISSION_DENIED,
   CLOCK_SKEW,
   STAMP_TOO_OLD,
-  SNAPSHOT_EXPIRED;
+  SNAPSHOT_EXPIRED,
+  OUT_OF_BOUNDS;
 
   /** Returns a one-sentence, human-readable description. */
   public String meaning() {

@@ -1,7 +1,5 @@
 package io.capstan.client.contention;
 
-import io.capstan.error.CapstanException;
-import io.capstan.error.Failure;
 import java.util.concurrent.TimeUnit;
 import java.util.random.RandomGenerator;
 
@@ -37,16 +35,8 @@ public final class ConflictBackoff {
         windowNanos(conflicts, attemptNanos / 2, Math.max(0, leftNanos) / 8) + 1);
   }
 
-  /** Blocks for a random part of the window. */
-  public void pause(int conflicts, long attemptNanos, long leftNanos) {
-    try {
-      TimeUnit.NANOSECONDS.sleep(
-          random.nextLong(windowNanos(conflicts, attemptNanos, leftNanos) + 1));
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-      throw CapstanException.of(
-          Failure.INTERRUPTED,
-          "interrupted between the attempts of a transaction; nothing was written");
-    }
+  /** Returns a random part of the window. */
+  public long delayNanos(int conflicts, long attemptNanos, long leftNanos) {
+    return random.nextLong(windowNanos(conflicts, attemptNanos, leftNanos) + 1);
   }
 }

@@ -1,0 +1,103 @@
+package io.capstan.client;
+
+import static io.capstan.ring.KeyRanges.ORDER;
+
+import com.google.protobuf.ByteString;
+import io.capstan.limits.Limits;
+import io.capstan.ring.KeyRanges;
+import io.capstan.v1.KeyRange;
+import io.capstan.v1.RangeCheck;
+import io.capstan.v1.RangeRead;
+import io.capstan.v1.Scan;
+import io.capstan.v1.Transact;
+import java.util.List;
+import java.util.NavigableMap;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A range of keys that a transaction reads.
+ *
+ * @param prefix a prefix of all keys between the bounds, which routes requests
+ * @param start the inclusive lower bound
+ * @param end the exclusive upper bound, or empty for none
+ */
+record TransactionRange(String keyspace, ByteString prefix, ByteString start, ByteString end) {
+  static TransactionRange of(String keyspace, ScanRange range) {
+    KeyRange keys = range.keys();
+    return new TransactionRange(keyspace, range.prefix(), keys.getStart(), keys.getEnd());
+  }
+
+  boolean isEmpty() {
+    return !endsAfter(start);
+  }
+
+  boolean contains(TransactionKey key) {
+    return keyspace.equals(key.keyspace())
+        && ORDER.compare(start, key.bytes()) <= 0
+        && endsAfter(key.bytes());
+  }
+
+  private boolean endsAfter(ByteString key) {
+    return end.isEmpty() || ORDER.compare(key, end) < 0;
+  }
+
+  /** Returns the part at or above a bound. */
+  TransactionRange from(ByteString bound) {
+    return ORDER.compare(bound, start) > 0
+        ? new TransactionRange(keyspace, prefix, bound, end)
+        : this;
+  }
+
+  /** Returns the part below a bound, or all of this range if the bound is empty. */
+  TransactionRange to(ByteString bound) {
+    return !bound.isEmpty() && endsAfter(bound)
+        ? new TransactionRange(keyspace, prefix, start, bound)
+        : this;
+  }
+
+  /** Returns the part that a scan has covered when it has returned {@code key}. */
+  TransactionRange through(ByteString key, boolean reverse) {
+    if (reverse) {
+      return from(key);
+    }
+    // A bound has the length limit of a key, and no key extends one of the maximum length.
+    return to(
+        key.size() < Limits.KEY_BYTES_MAX ? KeyRanges.successor(key) : KeyRanges.prefixEnd(key));
+  }
+
+  /** Returns the union, or null if the ranges are routed differently or have a gap between them. */
+  @Nullable TransactionRange union(TransactionRange other) {
+    if (ORDER.compare(start, other.start) > 0) {
+      return other.union(this);
+    }
+    boolean touches = endsAfter(other.start) || end.equals(other.start);
+    if (!touches || !keyspace.equals(other.keyspace) || !prefix.equals(other.prefix)) {
+      return null;
+    }
+    return end.isEmpty() || !other.endsAfter(end)
+        ? this
+        : new TransactionRange(keyspace, prefix, start, other.end);
+  }
+
+  /** Returns a view of the rows in this range, which must not be empty. */
+  <V> NavigableMap<ByteString, V> select(NavigableMap<ByteString, V> rows) {
+    return end.isEmpty() ? rows.tailMap(start, true) : rows.subMap(start, true, end, false);
+  }
+
+  Transact.Step scan(int limit, boolean reverse) {
+    Scan.Builder scan =
+        Scan.newBuilder().setPrefix(prefix).setStart(start).setEnd(end).setLimit(limit);
+    return Transact.Step.newBuilder()
+        .setKeyspace(keyspace)
+        .setScan(RangeRead.newBuilder().setScan(scan).setReverse(reverse))
+        .build();
+  }
+
+  Transact.Step check(List<RangeCheck.Row> rows) {
+    return Transact.Step.newBuilder()
+        .setKeyspace(keyspace)
+        .setCheckRange(
+            RangeCheck.newBuilder().setPrefix(prefix).setStart(start).setEnd(end).addAllRows(rows))
+        .build();
+  }
+}
