@@ -4,6 +4,7 @@ import io.capstan.log.v1.Intent;
 import io.capstan.log.v1.TransactionStep;
 import io.capstan.log.v1.Write;
 import io.capstan.log.v1.WriteOutcome;
+import io.capstan.protocol.DecimalNumber;
 import io.capstan.server.core.transaction.Claim;
 import io.capstan.server.core.transaction.Steps;
 import io.capstan.version.LogVersion;

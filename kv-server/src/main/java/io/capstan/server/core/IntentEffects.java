@@ -2,6 +2,7 @@ package io.capstan.server.core;
 
 import io.capstan.log.v1.CommitRecord;
 import io.capstan.log.v1.Intent;
+import io.capstan.protocol.DecimalNumber;
 import io.capstan.version.LogVersion;
 import io.capstan.version.Version;
 import java.util.OptionalLong;

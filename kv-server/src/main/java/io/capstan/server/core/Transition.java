@@ -7,6 +7,7 @@ import io.capstan.log.v1.Batch;
 import io.capstan.log.v1.CompareAndSet;
 import io.capstan.log.v1.Write;
 import io.capstan.log.v1.WriteOutcome;
+import io.capstan.protocol.DecimalNumber;
 import io.capstan.version.LogVersion;
 import java.util.LinkedHashMap;
 import java.util.Locale;
