@@ -36,6 +36,9 @@ public final class Limits {
   /** The total bytes of keys and values at which a scan page ends early. */
   public static final int SCAN_BYTES_MAX = 1 << 20;
 
+  /** The longest time for which a snapshot can be held, which is one day. */
+  public static final int SNAPSHOT_MILLIS_MAX = 86_400_000;
+
   /** The maximum length of a keyspace name, in characters. */
   public static final int KEYSPACE_NAME_MAX = 64;
 

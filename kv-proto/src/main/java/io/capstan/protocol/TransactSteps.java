@@ -39,6 +39,17 @@ public final class TransactSteps {
     };
   }
 
+  public static boolean isRange(Transact.Step step) {
+    return step.hasScan() || step.hasCheckRange();
+  }
+
+  /** Returns true if the transaction holds, reads or releases a held snapshot. */
+  public static boolean usesHeldSnapshot(Transact transaction) {
+    return transaction.getHoldMillis() != 0
+        || !transaction.getSnapshot().isEmpty()
+        || transaction.getRelease();
+  }
+
   public static boolean anyWrites(Transact transaction) {
     return transaction.getStepsList().stream().anyMatch(TransactSteps::writes);
   }

@@ -3,6 +3,8 @@ package io.capstan.server.node;
 import io.capstan.peer.v1.ReplicaAnswer;
 import io.capstan.peer.v1.ReplicaRequest;
 import io.capstan.server.cluster.metadata.MembershipView;
+import io.capstan.server.coordinator.snapshot.SnapshotCoordinator;
+import io.capstan.server.coordinator.snapshot.SnapshotParticipant;
 import io.capstan.server.coordinator.strong.StrongOperations;
 import io.capstan.server.coordinator.strong.StrongReads;
 import io.capstan.server.coordinator.transaction.Leaders;
@@ -22,9 +24,11 @@ import java.time.Instant;
 import java.time.InstantSource;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
+import java.util.function.LongSupplier;
 
 /**
- * The wiring of transactions across STRONG shards, and of the reads that wait for their locks.
+ * The wiring of transactions across STRONG shards, of the reads that wait for their locks, and of
+ * snapshot reads.
  *
  * @param leaders sends commands to the shards' leaders
  * @param resolver finishes transactions that their coordinators have left unresolved
@@ -35,6 +39,8 @@ record Transactions(
     LeaderCalls leaders,
     Resolver resolver,
     TransactionCoordinator coordinator,
+    SnapshotParticipant pins,
+    SnapshotCoordinator snapshots,
     StrongOperations operations) {
   static Transactions of(
       Seams seams,
@@ -53,7 +59,19 @@ record Transactions(
     Participant participant =
         new Participant(
             shards::replica, known, running, lockWaits, disk, shardTime, seams.timers(), workers);
-    LeaderCalls leaders = new LeaderCalls(id, view, shards::leader, participant, links, runtime);
+    LongSupplier randomIds = runtime.random()::nextLong;
+    var pins =
+        new SnapshotParticipant(
+            view,
+            shards::replica,
+            known,
+            disk::writesAllowed,
+            seams.ticker(),
+            seams.timers(),
+            workers,
+            randomIds);
+    LeaderCalls leaders =
+        new LeaderCalls(id, view, shards::leader, pins.orElse(participant), links, runtime);
     Resolver resolver = new Resolver(view, shards::replica, known, leaders, seams.ticker());
     TransactionCoordinator coordinator =
         new TransactionCoordinator(
@@ -64,9 +82,19 @@ record Transactions(
             lockWaits,
             seams.ticker(),
             seams.random().nextLong());
+    var snapshots =
+        new SnapshotCoordinator(
+            known,
+            seams.substitutes().transactionCalls(leaders),
+            shardTime,
+            seams.ticker(),
+            seams.timers(),
+            randomIds);
     var operations =
-        new StrongOperations(id, shards::replica, reads, lockWaits, coordinator, seams.ticker());
-    return new Transactions(lockWaits, reads, leaders, resolver, coordinator, operations);
+        new StrongOperations(
+            id, shards::replica, reads, lockWaits, coordinator, snapshots, seams.ticker());
+    return new Transactions(
+        lockWaits, reads, leaders, resolver, coordinator, pins, snapshots, operations);
   }
 
   /** Executes a request from another node. The stage never fails. */
@@ -82,5 +110,7 @@ record Transactions(
   void watch(Metrics metrics) {
     metrics.count(Metric.REQUEST_COALESCED, reads::coalesced);
     coordinator.watch(metrics);
+    metrics.watch(Metric.SNAPSHOT_READ_PINS, pins::pins);
+    metrics.count(Metric.SNAPSHOT_READ_PAUSES, pins::pauses);
   }
 }

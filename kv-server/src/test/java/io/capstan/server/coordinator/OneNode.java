@@ -25,6 +25,8 @@ import io.capstan.server.coordinator.eventual.WriteStamps;
 import io.capstan.server.coordinator.request.OperationRequest;
 import io.capstan.server.coordinator.request.OperationResponse;
 import io.capstan.server.coordinator.request.Placements;
+import io.capstan.server.coordinator.snapshot.SnapshotCoordinator;
+import io.capstan.server.coordinator.snapshot.SnapshotParticipant;
 import io.capstan.server.coordinator.strong.ShardReplica;
 import io.capstan.server.coordinator.strong.StrongOperations;
 import io.capstan.server.coordinator.strong.StrongReads;
@@ -72,6 +74,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.LongSupplier;
 import java.util.stream.Stream;
 
 /**
@@ -180,12 +184,24 @@ public final class OneNode {
         new Participant(
             replicas::get, leaders, running, waits, guard, clock, Timers.system(), Runnable::run);
     Resolver resolver = new Resolver(this::state, replicas::get, leaders, local, ticker);
+    LongSupplier ids = new AtomicLong()::incrementAndGet;
+    var pins =
+        new SnapshotParticipant(
+            this::state,
+            replicas::get,
+            leaders,
+            () -> true,
+            ticker,
+            Timers.system(),
+            Runnable::run,
+            ids);
     return new StrongOperations(
         "n1",
         replicas::get,
         new StrongReads("n1", task -> readers.execute(task), clock, Timers.system(), waits),
         waits,
         new TransactionCoordinator(leaders, local, running, resolver, waits, ticker, 0),
+        new SnapshotCoordinator(leaders, pins, clock, ticker, Timers.system(), ids),
         ticker);
   }
 

@@ -5,6 +5,7 @@ import io.capstan.log.v1.OwnershipRecord;
 import io.capstan.server.core.Row;
 import io.capstan.server.strong.apply.HistoryReader;
 import io.capstan.server.strong.apply.PendingTransactions;
+import io.capstan.server.strong.apply.Pin;
 import io.capstan.server.strong.apply.RowReader;
 import io.capstan.server.strong.apply.RowReader.At;
 import io.capstan.server.strong.apply.RowReader.Page;
@@ -13,6 +14,7 @@ import io.capstan.server.strong.apply.RowReader.ScanRange;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
 
 /** A reader that overlays uncommitted writes on the stored rows. */
@@ -54,6 +56,11 @@ record OverlaidRows(RowReader own, Overlay undecided) implements RowReader {
       }
     }
     return new At<>(List.copyOf(rows), found.position());
+  }
+
+  @Override
+  public CompletionStage<Pin> pin(Pin.Mode mode) {
+    return own.pin(mode);
   }
 
   @Override

@@ -44,7 +44,7 @@ final class Receipts {
     Outcome outcome = StrongWrites.outcome(operation, done);
     var header =
         OutcomeHeader.newBuilder()
-            .setSession(withFloors(sessionPart(written.position().index()), done));
+            .setSession(withFloors(sessionPart(written.position().index()), done.getFloorsList()));
     if (request.header().getWantReceipt()) {
       header.setReceipt(
           common()
@@ -90,26 +90,28 @@ final class Receipts {
   /**
    * Builds the response to a transaction without writes, whose primary had the given read point.
    */
-  OperationResponse snapshot(ReadPoint point, WriteOutcome rows) {
+  OperationResponse snapshot(ReadPoint point, SnapshotRunner.Result rows) {
     OperationResponse read =
         read(
             point,
             Level.LEVEL_STRONG,
             replica.log().visibleIndex(),
             ByteString.EMPTY,
-            StrongWrites.outcome(request.operation(), rows));
+            rows.outcome());
     return new OperationResponse(
-        read.header().toBuilder().setSession(withFloors(read.header().getSession(), rows)).build(),
+        read.header().toBuilder()
+            .setSession(withFloors(read.header().getSession(), rows.floors()))
+            .build(),
         read.outcome());
   }
 
   /** Adds the other shards of a transaction to a session token fragment. */
-  private ByteString withFloors(ByteString fragment, WriteOutcome outcome) {
-    if (outcome.getFloorsCount() == 0) {
+  private ByteString withFloors(ByteString fragment, List<LogFloor> floors) {
+    if (floors.isEmpty()) {
       return fragment;
     }
     SessionToken token = state.session(fragment);
-    for (LogFloor floor : outcome.getFloorsList()) {
+    for (LogFloor floor : floors) {
       token = token.withStrong(floor.getLineage(), floor.getIndex());
     }
     return ByteString.copyFrom(token.toBytes());

@@ -4,8 +4,8 @@ import com.google.protobuf.ByteString;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.log.v1.Command;
-import io.capstan.log.v1.WriteOutcome;
 import io.capstan.protocol.Feature;
+import io.capstan.protocol.TransactSteps;
 import io.capstan.ring.ShardLayout.Part;
 import io.capstan.runtime.Ticker;
 import io.capstan.server.cluster.metadata.ClusterState;
@@ -20,6 +20,7 @@ import io.capstan.v1.Keyspace;
 import io.capstan.v1.Level;
 import io.capstan.v1.Operation;
 import io.capstan.v1.Shard;
+import io.capstan.v1.Transact;
 import java.util.List;
 import java.util.concurrent.CompletionStage;
 import java.util.function.IntFunction;
@@ -35,6 +36,7 @@ public final class StrongOperations {
   private final StrongReads reads;
   private final LockWaits waits;
   private final TransactionRunner transactions;
+  private final SnapshotRunner snapshots;
   private final Ticker ticker;
 
   /** Creates the coordinator. {@code replicas} returns null for a shard not open on this node. */
@@ -44,12 +46,14 @@ public final class StrongOperations {
       StrongReads reads,
       LockWaits waits,
       TransactionRunner transactions,
+      SnapshotRunner snapshots,
       Ticker ticker) {
     this.self = self;
     this.replicas = replicas;
     this.reads = reads;
     this.waits = waits;
     this.transactions = transactions;
+    this.snapshots = snapshots;
     this.ticker = ticker;
   }
 
@@ -76,21 +80,46 @@ public final class StrongOperations {
   private CompletionStage<OperationResponse> transact(
       ClusterState state, Part part, Keyspace keyspace, OperationRequest request) {
     ShardReplica primary = replica(part.shard());
-    Plan plan = TransactionRequests.plan(state, keyspace, part, request);
     Receipts receipts = new Receipts(state, self, request, primary);
     long deadline = request.deadlineNanos();
-    if (plan.writes()) {
+    if (StrongWrites.isWrite(request.operation())) {
+      Plan plan = TransactionRequests.plan(state, keyspace, part, request);
       return request
           .span()
           .begin(Span.Kind.INTERNAL, "commit", "")
           .endWith(transactions.commit(plan, primary, deadline))
           .thenApply(written -> receipts.written(request.operation(), part.slices(), written));
     }
-    CompletionStage<WriteOutcome> rows = transactions.read(plan, primary, deadline);
+    CompletionStage<SnapshotRunner.Result> rows =
+        state.supports(Feature.SNAPSHOT_READS)
+            ? snapshots.read(state, part.shard().getId(), request).thenApply(this::counted)
+            : readAsInRelease3(state, part, keyspace, request);
     return primary
         .log()
         .readPoint(Level.LEVEL_STRONG, 0, 0, deadline)
         .thenCombine(rows, receipts::snapshot);
+  }
+
+  private SnapshotRunner.Result counted(SnapshotRunner.Result read) {
+    transactions.countRead(
+        read.outcome().hasBatchGet() || read.outcome().getTransact().getApplied());
+    return read;
+  }
+
+  private CompletionStage<SnapshotRunner.Result> readAsInRelease3(
+      ClusterState state, Part part, Keyspace keyspace, OperationRequest request) {
+    Transact transact = request.operation().getTransact();
+    if (TransactSteps.usesHeldSnapshot(transact)
+        || transact.getStepsList().stream().anyMatch(TransactSteps::isRange)) {
+      throw Feature.SNAPSHOT_READS.refusal();
+    }
+    Plan plan = TransactionRequests.plan(state, keyspace, part, request);
+    return transactions
+        .read(plan, replica(part.shard()), request.deadlineNanos())
+        .thenApply(
+            rows ->
+                new SnapshotRunner.Result(
+                    StrongWrites.outcome(request.operation(), rows), rows.getFloorsList()));
   }
 
   private CompletionStage<OperationResponse> write(

@@ -43,8 +43,7 @@ public final class TransactionRequests {
   private TransactionRequests() {}
 
   /**
-   * Returns the single-row operation that has the limits of a step. A check counts as a conditional
-   * delete.
+   * Returns the operation that has the limits of a step. A check counts as a conditional delete.
    */
   public static Operation asOperation(Transact.Step step) {
     Operation.Builder single = Operation.newBuilder();
@@ -55,7 +54,15 @@ public final class TransactionRequests {
       case INCREMENT -> single.setIncrement(step.getIncrement());
       case CHECK -> single.setCompareAndSet(condition(step.getCheck()).setDelete(true));
       case GET -> single.setGet(step.getGet());
-      case SCAN, CHECK_RANGE, BOUNDED_INCREMENT, KIND_NOT_SET -> {}
+      case BOUNDED_INCREMENT -> single.setIncrement(step.getBoundedIncrement().getIncrement());
+      case SCAN -> single.setScan(step.getScan().getScan());
+      case CHECK_RANGE ->
+          single
+              .getScanBuilder()
+              .setPrefix(step.getCheckRange().getPrefix())
+              .setStart(step.getCheckRange().getStart())
+              .setEnd(step.getCheckRange().getEnd());
+      case KIND_NOT_SET -> {}
     }
     return single.build();
   }

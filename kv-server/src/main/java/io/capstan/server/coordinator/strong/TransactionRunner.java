@@ -12,6 +12,9 @@ public interface TransactionRunner {
    */
   CompletionStage<CommandResult> commit(Plan plan, ShardReplica primary, long deadlineNanos);
 
-  /** Evaluates a transaction without writes at one point in time. */
+  /** Counts a snapshot read in the metrics of transactions. */
+  void countRead(boolean conditionsHeld);
+
+  /** Evaluates a transaction without writes in a cluster that has no snapshot reads yet. */
   CompletionStage<WriteOutcome> read(Plan plan, ShardReplica primary, long deadlineNanos);
 }

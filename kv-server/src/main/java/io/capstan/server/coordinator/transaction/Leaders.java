@@ -14,7 +14,8 @@ public record Leaders(String self, IntFunction<String> known) {
     return known.apply(shard).equals(self);
   }
 
-  void requireLeading(int shard) {
+  /** Throws NOT_LEADER unless this node appears to lead the shard. */
+  public void requireLeading(int shard) {
     if (!isLeading(shard)) {
       throw CapstanException.of(
               Failure.NOT_LEADER, "node %s does not lead shard %d".formatted(self, shard))

@@ -107,6 +107,11 @@ public final class TransactionCoordinator implements TransactionRunner {
                 });
   }
 
+  @Override
+  public void countRead(boolean conditionsHeld) {
+    (conditionsHeld ? commits : conflicts).increment();
+  }
+
   private WriteOutcome countOutcome(WriteOutcome outcome) {
     if (outcome.getErrorValue() == 0) {
       (outcome.getApplied() ? commits : conflicts).increment();

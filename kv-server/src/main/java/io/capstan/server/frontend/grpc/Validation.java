@@ -5,19 +5,23 @@ import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.limits.Limits;
 import io.capstan.protocol.TransactSteps;
+import io.capstan.ring.KeyRanges;
 import io.capstan.ring.SliceRanges;
 import io.capstan.server.coordinator.request.IdempotencyKeys;
 import io.capstan.server.coordinator.strong.TransactionRequests;
 import io.capstan.v1.BatchWrite;
+import io.capstan.v1.BoundedIncrement;
 import io.capstan.v1.Check;
 import io.capstan.v1.CompareAndSet;
 import io.capstan.v1.DeleteRange;
 import io.capstan.v1.FindOutcome;
 import io.capstan.v1.GetAndSet;
+import io.capstan.v1.KeyRange;
 import io.capstan.v1.Level;
 import io.capstan.v1.Operation;
 import io.capstan.v1.OperationHeader;
 import io.capstan.v1.Put;
+import io.capstan.v1.RangeCheck;
 import io.capstan.v1.RequestId;
 import io.capstan.v1.Scan;
 import io.capstan.v1.Transact;
@@ -202,15 +206,46 @@ final class Validation {
     Set<Map.Entry<String, ByteString>> keys = new HashSet<>();
     for (Transact.Step step : steps) {
       step(step);
-      if (!keys.add(Map.entry(TransactSteps.keyspace(header, step), TransactSteps.key(step)))) {
+      if (!TransactSteps.isRange(step)
+          && !keys.add(Map.entry(TransactSteps.keyspace(header, step), TransactSteps.key(step)))) {
         throw invalid(
             "a transaction may name each key once; to check and write a key, use a compare-and-set");
       }
     }
-    if (steps.stream().anyMatch(Transact.Step::hasGet)
+    if (steps.stream().anyMatch(step -> step.hasGet() || step.hasScan())
         && steps.stream().anyMatch(TransactSteps::writes)) {
       throw invalid(
           "a transaction cannot both get and write; get the rows first, then check their versions");
+    }
+    if (TransactSteps.usesHeldSnapshot(request)) {
+      heldSnapshot(request);
+    }
+  }
+
+  private static void heldSnapshot(Transact request) {
+    if (TransactSteps.anyWrites(request)) {
+      throw invalid("a transaction with writes cannot hold or use a snapshot");
+    }
+    if (request.getSnapshot().isEmpty() ? request.getRelease() : request.getHoldMillis() != 0) {
+      throw invalid("set hold_millis to take a snapshot, or snapshot to read or release one");
+    }
+    if (Integer.toUnsignedLong(request.getHoldMillis()) > Limits.SNAPSHOT_MILLIS_MAX) {
+      throw CapstanException.of(
+          Failure.LIMIT_EXCEEDED, "a snapshot can be held for at most 24 hours");
+    }
+  }
+
+  private static void rangeCheck(RangeCheck check) {
+    KeyRange range = KeyRanges.of(check.getPrefix(), check.getStart(), check.getEnd());
+    ByteString previous = ByteString.EMPTY;
+    for (RangeCheck.Row row : check.getRowsList()) {
+      key(row.getKey());
+      if (!KeyRanges.contains(range, row.getKey())
+          || KeyRanges.ORDER.compare(previous, row.getKey()) >= 0) {
+        throw invalid(
+            "the rows of a range check must be within its range, and in ascending key order");
+      }
+      previous = row.getKey();
     }
   }
 
@@ -222,6 +257,20 @@ final class Validation {
     }
     if (step.getKindCase() == Transact.Step.KindCase.KIND_NOT_SET) {
       throw invalid("the transaction contains an unknown kind of step");
+    }
+    Scan scan = step.getScan().getScan();
+    if (scan.getShard() != 0 || scan.getSlicesCount() > 0) {
+      throw invalid(
+          "a scan in a transaction covers all shards, and must not name a shard or slices");
+    }
+    BoundedIncrement increment = step.getBoundedIncrement();
+    if (increment.hasMin() && increment.hasMax() && increment.getMin() > increment.getMax()) {
+      throw invalid(
+          "the increment's min of %d is above its max of %d"
+              .formatted(increment.getMin(), increment.getMax()));
+    }
+    if (step.hasCheckRange()) {
+      rangeCheck(step.getCheckRange());
     }
     check(OperationHeader.getDefaultInstance(), TransactionRequests.asOperation(step));
   }

@@ -179,6 +179,16 @@ public enum Metric {
       Kind.GAUGE,
       Labels.NONE,
       "prepared transactions that hold locks on this node's replicas"),
+  SNAPSHOT_READ_PINS(
+      "capstan_snapshot_read_pins",
+      Kind.GAUGE,
+      Labels.NONE,
+      "views of shards that this node keeps open for snapshot reads and held snapshots"),
+  SNAPSHOT_READ_PAUSES(
+      "capstan_snapshot_read_pauses_total",
+      Kind.COUNTER,
+      Labels.NONE,
+      "times that a snapshot read delayed a log entry, because its rows kept changing in several shards"),
   COPIED(
       "capstan_cluster_copied_bytes_total",
       Kind.COUNTER,

@@ -13,12 +13,17 @@ import java.util.concurrent.ConcurrentHashMap;
 /** The state of a replica's unfinished transactions, as published by its applier. Thread-safe. */
 public final class PendingTransactions {
   private final LockQueue locks = new LockQueue();
+  private final Pins pins = new Pins();
   private final Map<AttemptId, CommitRecord> commits = new ConcurrentHashMap<>();
   private volatile long lastIntent;
   private volatile long lastRemoval;
 
   public LockQueue locks() {
     return locks;
+  }
+
+  public Pins pins() {
+    return pins;
   }
 
   public List<CommitRecord> commits() {

@@ -7,6 +7,7 @@ import io.capstan.server.storage.ScanOrder;
 import io.capstan.server.strong.log.LogPosition;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.CompletionStage;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
@@ -100,6 +101,9 @@ public interface RowReader {
 
   /** Returns one page of a range from one snapshot, in the range's order. */
   At<Page> scan(ScanRange range, ScanLimit limit);
+
+  /** Pins the replica's state, which the caller must close. May complete on the apply thread. */
+  CompletionStage<Pin> pin(Pin.Mode mode);
 
   HistoryReader history();
 

@@ -387,8 +387,20 @@ public final class ShardApplier implements LogApplier {
     if (rows.removesRows() || !Objects.equals(ownership, state.ownership())) {
       transactions.removing(at.index());
     }
-    transactions.publish(changes, state.transactions().lastIntent(), () -> store.write(batch));
+    transactions
+        .pins()
+        .write(
+            () -> PinWindow.Changes.of(rows, changes, movesSlices(), state.time().millis()),
+            () ->
+                transactions.publish(
+                    changes, state.transactions().lastIntent(), () -> store.write(batch)));
     return batch;
+  }
+
+  private boolean movesSlices() {
+    OwnershipRecord before = ownership;
+    OwnershipRecord after = state.ownership();
+    return after != null && (before == null || !before.getServed().equals(after.getServed()));
   }
 
   private RowStore.Batch batch(PendingRows rows, LogPosition at) {

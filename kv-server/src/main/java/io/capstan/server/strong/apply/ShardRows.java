@@ -25,6 +25,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
 import java.util.function.IntPredicate;
 import java.util.function.Supplier;
@@ -142,10 +143,30 @@ public final class ShardRows implements RowReader, HistoryReader {
   public At<Page> scan(ScanRange range, ScanLimit limit) {
     try (RowStore.View view = store.snapshot()) {
       AppliedRecord applied = applied(view::get);
-      Page page = scan(view, range, limit, ShardTime.of(applied));
-      requireReadable(range.keyspaceIncarnation());
-      return new At<>(page, position(applied));
+      return new At<>(scan(view, range, limit, ShardTime.of(applied)), position(applied));
     }
+  }
+
+  Page scan(RowStore.View view, ScanRange range, ScanLimit limit, ShardTime time) {
+    Page page = page(view, range, limit, time);
+    requireReadable(range.keyspaceIncarnation());
+    return page;
+  }
+
+  @Nullable Row stored(RowStore.View view, int keyspaceIncarnation, ByteString key) {
+    byte[] diskKey = keys.row(keyspaceIncarnation, key).toBytes();
+    byte[] value = view.get(diskKey);
+    requireReadable(keyspaceIncarnation);
+    return value == null ? null : RowCodec.decode(diskKey, value);
+  }
+
+  boolean isClosed() {
+    return closed;
+  }
+
+  @Override
+  public CompletionStage<Pin> pin(Pin.Mode mode) {
+    return transactions.pins().take(mode, () -> new Pin(this, store));
   }
 
   @Override
@@ -223,7 +244,7 @@ public final class ShardRows implements RowReader, HistoryReader {
     }
   }
 
-  private Page scan(RowStore.View view, ScanRange range, ScanLimit limit, ShardTime time) {
+  private Page page(RowStore.View view, ScanRange range, ScanLimit limit, ShardTime time) {
     List<KeyedRow> rows = new ArrayList<>();
     long bytes = 0;
     long readBytes = 0;
@@ -282,7 +303,7 @@ public final class ShardRows implements RowReader, HistoryReader {
   }
 
   /** Returns the applied record, or the default instance if nothing has been applied. */
-  private AppliedRecord applied(Function<byte[], byte @Nullable []> lookup) {
+  AppliedRecord applied(Function<byte[], byte @Nullable []> lookup) {
     return AppliedRecords.read(lookup, keys).orElseGet(AppliedRecord::getDefaultInstance);
   }
 

@@ -98,7 +98,12 @@ public final class LeaderCalls implements ShardCalls {
   @Override
   public CompletionStage<WriteOutcome> call(int shard, Command command, long deadlineNanos) {
     Call call = new Call(shard, command, deadlineNanos);
-    call.attempt(leaders.firstForCommand(shard));
+    String node = command.getSnapshot().getNode();
+    if (node.isEmpty()) {
+      call.attempt(leaders.firstForCommand(shard));
+    } else {
+      call.sendOnlyTo(node);
+    }
     return call.result;
   }
 
@@ -157,7 +162,7 @@ public final class LeaderCalls implements ShardCalls {
    */
   private static long searchNanos(Command command) {
     TransactionCommand message = command.getTransaction();
-    if (!command.hasTransaction() || message.hasPause()) {
+    if (!(command.hasTransaction() || command.hasSnapshot()) || message.hasPause()) {
       return Long.MAX_VALUE;
     }
     return message.hasPrepare() ? PREPARE_SEARCH_NANOS : TRANSACTION_SEARCH_NANOS;
@@ -197,6 +202,40 @@ public final class LeaderCalls implements ShardCalls {
         return;
       }
       new Attempt(node).start();
+    }
+
+    /** Makes a single attempt, for a command that needs state in one node's memory. */
+    void sendOnlyTo(String node) {
+      Runnable timeOut = () -> giveUp(silent(node));
+      Alarm alarm = runtime.scheduler().alarms().create(() -> runtime.replies().execute(timeOut));
+      alarm.setNoLaterThan(deadlineNanos);
+      Futures.onCompletion(
+          CompletableFuture.completedFuture(node).thenCompose(this::send),
+          (outcome, failure) -> {
+            alarm.cancel();
+            if (failure == null) {
+              result.complete(outcome);
+            } else if (isFinal(CapstanException.from(failure))) {
+              result.completeExceptionally(failure);
+            } else {
+              giveUp(CapstanException.from(failure));
+            }
+          });
+    }
+
+    private static CapstanException silent(String node) {
+      return CapstanException.of(Failure.UNAVAILABLE, "node " + node + " did not respond");
+    }
+
+    private static boolean isFinal(CapstanException cause) {
+      return Attempts.REPEATABLE_WRITE.decide(Policy.SHARD_COMMAND, cause.failure())
+          != Decision.RETRY;
+    }
+
+    private void giveUp(CapstanException cause) {
+      result.completeExceptionally(
+          CapstanException.of(
+              Failure.UNAVAILABLE, "shard %d: %s".formatted(shard, cause.error().getMessage())));
     }
 
     /** Runs a callback, whose exception must not leave the caller waiting. */
@@ -260,10 +299,7 @@ public final class LeaderCalls implements ShardCalls {
           setAlarm();
         } else if (continued.compareAndSet(false, true)) {
           askOthersFirst();
-          retry(
-              CapstanException.of(Failure.UNAVAILABLE, "node " + node + " did not respond")
-                  .withTryNode(leader),
-              0);
+          retry(silent(node).withTryNode(leader), 0);
         }
       }
 
@@ -285,8 +321,7 @@ public final class LeaderCalls implements ShardCalls {
         CapstanException cause = CapstanException.from(failure);
         holders.remove(node);
         askOthersFirst();
-        if (Attempts.REPEATABLE_WRITE.decide(Policy.SHARD_COMMAND, cause.failure())
-            != Decision.RETRY) {
+        if (isFinal(cause)) {
           result.completeExceptionally(cause);
         } else if (isCurrent) {
           String hint = cause.error().getTryNode();
@@ -336,9 +371,7 @@ public final class LeaderCalls implements ShardCalls {
                 .schedule(
                     () -> runtime.replies().execute(again), pauseMillis, TimeUnit.MILLISECONDS);
       } else {
-        result.completeExceptionally(
-            CapstanException.of(
-                Failure.UNAVAILABLE, "shard %d: %s".formatted(shard, cause.error().getMessage())));
+        giveUp(cause);
       }
     }
   }

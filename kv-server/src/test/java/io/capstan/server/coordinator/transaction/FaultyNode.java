@@ -10,14 +10,21 @@ import io.capstan.error.Failure;
 import io.capstan.error.GrpcErrors;
 import io.capstan.log.v1.Command;
 import io.capstan.log.v1.TransactionCommand;
+import io.capstan.log.v1.TransactionStep;
+import io.capstan.log.v1.Write;
 import io.capstan.ring.Shards;
 import io.capstan.ring.Token;
+import io.capstan.runtime.Ticker;
+import io.capstan.runtime.Timers;
+import io.capstan.server.cluster.metadata.MembershipView;
 import io.capstan.server.coordinator.strong.ShardReplica;
 import io.capstan.server.core.Commands;
+import io.capstan.server.core.transaction.Plan;
 import io.capstan.server.node.Seams;
 import io.capstan.server.node.Substitutes;
 import io.capstan.server.strong.request.CommandResult;
 import io.capstan.server.strong.request.ForwardingShardLog;
+import io.capstan.server.strong.request.LockWaits;
 import io.capstan.server.strong.request.ShardLog;
 import io.capstan.server.strong.shard.ShardCalls;
 import io.capstan.server.testing.Await;
@@ -26,6 +33,7 @@ import io.capstan.v1.AdminGrpc;
 import io.capstan.v1.Check;
 import io.capstan.v1.Delete;
 import io.capstan.v1.Get;
+import io.capstan.v1.GetClusterRequest;
 import io.capstan.v1.GetRequest;
 import io.capstan.v1.GetResponse;
 import io.capstan.v1.Increment;
@@ -43,9 +51,13 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
+import java.util.SortedMap;
+import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ForkJoinPool;
 import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
@@ -69,6 +81,7 @@ final class FaultyNode implements Substitutes, AutoCloseable {
   final AdminGrpc.AdminBlockingStub admin;
   private final TestNode node;
   private final Map<Integer, ShardReplica> replicas = new ConcurrentHashMap<>();
+  private ShardCalls shards = (shard, command, deadline) -> new CompletableFuture<>();
   private int keys;
 
   FaultyNode(Path directory) throws IOException {
@@ -99,7 +112,54 @@ final class FaultyNode implements Substitutes, AutoCloseable {
 
   @Override
   public ShardCalls transactionCalls(ShardCalls own) {
-    return (shard, command, deadline) -> calls.apply(own).call(shard, command, deadline);
+    shards = (shard, command, deadline) -> calls.apply(own).call(shard, command, deadline);
+    return shards;
+  }
+
+  /**
+   * Reads keys as a cluster does until its upgrade from release 3 is finished. The n-th key must be
+   * in shard n.
+   */
+  List<String> readWithoutSnapshots(ByteString... rows) {
+    int keyspace =
+        admin.getCluster(GetClusterRequest.getDefaultInstance()).getKeyspacesList().stream()
+            .filter(found -> found.getName().equals("strong"))
+            .findAny()
+            .orElseThrow()
+            .getIncarnation();
+    SortedMap<Integer, List<TransactionStep>> parts = new TreeMap<>();
+    for (int i = 0; i < rows.length; i++) {
+      parts.put(
+          i,
+          List.of(
+              TransactionStep.newBuilder()
+                  .setPosition(i)
+                  .setKeyspaceIncarnation(keyspace)
+                  .setWrite(Write.newBuilder().setKey(rows[i]).setGet(true))
+                  .build()));
+    }
+    Ticker ticker = Ticker.system();
+    Leaders leaders = new Leaders("n1", shard -> "n1");
+    var coordinator =
+        new TransactionCoordinator(
+            leaders,
+            shards,
+            new RunningAttempts(),
+            new Resolver(new MembershipView(), replicas::get, leaders, shards, ticker),
+            new LockWaits(ticker, Timers.system(), ForkJoinPool.commonPool()),
+            ticker,
+            0);
+    return coordinator
+        .read(
+            new Plan(0, Command.getDefaultInstance(), parts),
+            Objects.requireNonNull(replicas.get(0)),
+            ticker.nanos() + Await.LONGEST.toNanos())
+        .toCompletableFuture()
+        .join()
+        .getPartsList()
+        .stream()
+        .map(part -> part.getRow().getValue().toStringUtf8())
+        .toList();
   }
 
   /** Returns an unused key in one of the initial shards. */

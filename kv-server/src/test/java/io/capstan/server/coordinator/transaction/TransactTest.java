@@ -169,7 +169,7 @@ class TransactTest {
    * Before each shard is read, the row moves to the other one, so that both rounds find nothing.
    */
   @Test
-  void aSnapshotFindsARowThatKeepsMoving() {
+  void aReadBeforeTheUpgradeFindsARowThatKeepsMoving() {
     ExecutorService mover = Executors.newSingleThreadExecutor();
     node.calls =
         own ->
@@ -184,7 +184,7 @@ class TransactTest {
                         },
                         mover);
 
-    assertEquals("token", String.join("", values(node.transact(get(a), get(b)))));
+    assertEquals("token", String.join("", node.readWithoutSnapshots(a, b)));
     mover.shutdown();
   }
 

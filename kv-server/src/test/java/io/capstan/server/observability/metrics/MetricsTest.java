@@ -236,6 +236,7 @@ class MetricsTest {
             Metric.TRANSACTION_COMMITS,
             Metric.TRANSACTION_CONFLICTS,
             Metric.TRANSACTION_ABORTS,
+            Metric.SNAPSHOT_READ_PAUSES,
             Metric.TRANSACTION_LOCK_WAITS,
             Metric.TRANSACTION_RECOVERIES)
         .forEach(metric -> metrics.count(metric, () -> 1));

@@ -1,0 +1,148 @@
+package io.capstan.server.coordinator.snapshot;
+
+import io.capstan.log.v1.AttemptId;
+import io.capstan.log.v1.CommitRecord;
+import io.capstan.log.v1.SnapshotCommand;
+import io.capstan.log.v1.SnapshotReply;
+import java.time.Duration;
+import java.util.Collection;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicLong;
+
+/**
+ * One pin in each of several shards, whose windows have an instant in common. Whatever did not
+ * change in its window was current at that instant. Thread-safe; every user must close it.
+ */
+final class Cut implements AutoCloseable {
+  private static final SnapshotCommand CONFIRM =
+      SnapshotCommand.newBuilder().setConfirm(true).build();
+
+  /** The time for the leadership confirmations after a pause, which other readers wait for. */
+  private static final Duration CONFIRM_TIMEOUT = Duration.ofSeconds(2);
+
+  private final PinCalls calls;
+  private final Map<Integer, SnapshotReply> pins = new ConcurrentSkipListMap<>();
+  private final Map<AttemptId, CommitRecord> commits = new ConcurrentHashMap<>();
+  private final Set<AttemptId> decidedInWindow = ConcurrentHashMap.newKeySet();
+  private final AtomicLong backoffNanos = new AtomicLong();
+  private final AtomicInteger users;
+
+  /**
+   * A node that has confirmed a read in a term, and has thus applied all entries of earlier terms.
+   */
+  record Leader(String node, long term) {}
+
+  Cut(PinCalls calls, int users) {
+    this.calls = calls;
+    this.users = new AtomicInteger(users);
+  }
+
+  /** Takes the cut without delaying any writer. The instant is that of the pivot's read. */
+  CompletionStage<?> takeAround(int pivot, Set<Integer> shards, long deadlineNanos) {
+    List<Integer> others = shards.stream().filter(shard -> shard != pivot).toList();
+    return PinCalls.each(
+            others, shard -> open(shard, "", SnapshotCommand.Open.newBuilder(), deadlineNanos))
+        .thenCompose(
+            done ->
+                open(pivot, "", SnapshotCommand.Open.newBuilder().setPivot(true), deadlineNanos))
+        .thenCompose(done -> confirm(others, deadlineNanos));
+  }
+
+  /** Takes the cut while the leaders apply no entries, for one round trip or at most the limit. */
+  CompletionStage<?> takePaused(Map<Integer, Leader> leaders, Duration limit) {
+    long endNanos = calls.ticker().nanos() + limit.toNanos();
+    return PinCalls.each(
+            leaders.keySet(),
+            shard -> {
+              Leader leader = Objects.requireNonNull(leaders.get(shard));
+              var pause =
+                  SnapshotCommand.Open.newBuilder()
+                      .setPauseMillis((int) limit.toMillis())
+                      .setTerm(leader.term);
+              return open(shard, leader.node, pause, endNanos + CONFIRM_TIMEOUT.toNanos() / 2);
+            })
+        .thenCompose(done -> confirm(leaders.keySet(), endNanos + CONFIRM_TIMEOUT.toNanos()));
+  }
+
+  private CompletionStage<?> open(
+      int shard, String node, SnapshotCommand.Open.Builder open, long deadlineNanos) {
+    return calls
+        .send(
+            shard, SnapshotCommand.newBuilder().setNode(node).setOpen(open).build(), deadlineNanos)
+        .thenAccept(
+            pin -> {
+              pins.put(shard, pin);
+              pin.getCommitsList().forEach(commit -> commits.put(commit.getAttempt(), commit));
+            });
+  }
+
+  private CompletionStage<?> confirm(Collection<Integer> shards, long deadlineNanos) {
+    return PinCalls.each(
+        shards,
+        shard ->
+            calls
+                .send(shard, toPin(shard, CONFIRM.toBuilder()), deadlineNanos)
+                .thenAccept(
+                    window -> {
+                      decidedInWindow.addAll(window.getDecidedList());
+                      backoffNanos.accumulateAndGet(window.getBackoffNanos(), Math::max);
+                    }));
+  }
+
+  /** Sends a command to a shard's pin, with the status of the pin's intents. */
+  CompletionStage<SnapshotReply> send(
+      int shard, SnapshotCommand.Builder command, long deadlineNanos) {
+    for (AttemptId attempt : pin(shard).getIntentsList()) {
+      CommitRecord commit = commits.get(attempt);
+      if (commit != null) {
+        command.getDecisionsBuilder().addCommits(commit);
+      } else if (!pins.containsKey(attempt.getPrimary()) || decidedInWindow.contains(attempt)) {
+        command.getDecisionsBuilder().addUnknown(attempt);
+      }
+    }
+    return calls.send(shard, toPin(shard, command), deadlineNanos);
+  }
+
+  private SnapshotCommand toPin(int shard, SnapshotCommand.Builder command) {
+    return command.setId(pin(shard).getId()).setNode(pin(shard).getNode()).build();
+  }
+
+  private SnapshotReply pin(int shard) {
+    return Objects.requireNonNull(pins.get(shard));
+  }
+
+  String node(int shard) {
+    return pin(shard).getNode();
+  }
+
+  Map<Integer, Leader> leaders() {
+    Map<Integer, Leader> leaders = new TreeMap<>();
+    pins.forEach((shard, pin) -> leaders.put(shard, new Leader(pin.getNode(), pin.getTerm())));
+    return leaders;
+  }
+
+  /** Returns the latest shard time of any pin, as wall-clock time. */
+  long timeMillis() {
+    return pins.values().stream().mapToLong(SnapshotReply::getTimeMillis).max().orElse(0);
+  }
+
+  /** Returns the time for which the shards must not be paused again. */
+  Duration backoff() {
+    return Duration.ofNanos(backoffNanos.get());
+  }
+
+  @Override
+  public void close() {
+    if (users.decrementAndGet() == 0) {
+      pins.forEach((shard, pin) -> calls.release(shard, pin.getNode(), pin.getId()));
+    }
+  }
+}

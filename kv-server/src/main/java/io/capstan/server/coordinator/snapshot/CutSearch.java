@@ -1,0 +1,140 @@
+package io.capstan.server.coordinator.snapshot;
+
+import io.capstan.error.CapstanException;
+import io.capstan.error.Failure;
+import io.capstan.log.v1.SnapshotReply;
+import io.capstan.server.strong.apply.Pins;
+import java.time.Duration;
+import java.util.Collections;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentSkipListSet;
+import java.util.function.BiFunction;
+import java.util.function.Supplier;
+
+/**
+ * The attempts of one read to find a cut at which its result is valid. It first delays no writer,
+ * which succeeds if the rows change in at most one shard, and otherwise joins a paused cut.
+ * Attempts run one after another.
+ *
+ * @param <T> the result of the read
+ */
+final class CutSearch<T> {
+  private static final Duration PAUSE_LIMIT_MIN = Duration.ofMillis(20);
+
+  /** The delay per paused cut that failed, such as on an intent that awaits its recovery. */
+  private static final Duration RETRY_DELAY = Duration.ofMillis(5);
+
+  private final PinCalls calls;
+  private final PausedCuts paused;
+  private final Set<Integer> shards;
+  private final BiFunction<Cut, PinReader, CompletionStage<T>> read;
+  private final long deadlineNanos;
+  private int pivot;
+  private boolean hasMovedPivot;
+  private int pauses;
+
+  // The findings of the current attempt.
+  private final Set<Integer> changed = new ConcurrentSkipListSet<>();
+  private final Set<Integer> unknownPrimaries = new ConcurrentSkipListSet<>();
+
+  /** Creates a search. The read must not complete before all commands that it has sent. */
+  CutSearch(
+      PinCalls calls,
+      PausedCuts paused,
+      Set<Integer> shards,
+      int preferredPivot,
+      long deadlineNanos,
+      BiFunction<Cut, PinReader, CompletionStage<T>> read) {
+    this.calls = calls;
+    this.paused = paused;
+    this.shards = new TreeSet<>(shards);
+    this.pivot = shards.contains(preferredPivot) ? preferredPivot : Collections.min(shards);
+    this.read = read;
+    this.deadlineNanos = deadlineNanos;
+  }
+
+  CompletionStage<T> run() {
+    long startNanos = calls.ticker().nanos();
+    if (deadlineNanos - startNanos <= 0) {
+      return CompletableFuture.failedFuture(noSnapshot());
+    }
+    Cut cut = new Cut(calls, 1);
+    return attempt(
+        cut,
+        cut.takeAround(pivot, shards, deadlineNanos),
+        () -> retry(cut, calls.ticker().nanos() - startNanos));
+  }
+
+  private CompletionStage<T> attempt(
+      Cut cut, CompletionStage<?> taken, Supplier<CompletionStage<T>> retry) {
+    changed.clear();
+    unknownPrimaries.clear();
+    return taken
+        .thenCompose(
+            done ->
+                read.apply(
+                    cut,
+                    (shard, command) ->
+                        cut.send(shard, command, deadlineNanos)
+                            .thenApply(reply -> validated(shard, reply))))
+        .whenComplete((result, failure) -> cut.close())
+        .exceptionallyCompose(
+            failure ->
+                changed.isEmpty() && unknownPrimaries.isEmpty()
+                    ? CompletableFuture.failedFuture(retryableIfExpired(failure))
+                    : retry.get());
+  }
+
+  private SnapshotReply validated(int shard, SnapshotReply reply) {
+    if (PinnedRows.isValid(reply)) {
+      return reply;
+    }
+    if (reply.getChanged()) {
+      changed.add(shard);
+    }
+    unknownPrimaries.addAll(reply.getUnknownPrimariesList());
+    throw noSnapshot();
+  }
+
+  private CompletionStage<T> retry(Cut failed, long tookNanos) {
+    if (shards.addAll(unknownPrimaries)) {
+      return run();
+    }
+    changed.addAll(unknownPrimaries);
+    if (changed.size() == 1 && !hasMovedPivot) {
+      hasMovedPivot = true;
+      pivot = changed.iterator().next();
+      return run();
+    }
+    pauses++;
+    long limitNanos = Math.max(PAUSE_LIMIT_MIN.toNanos(), 2 * tookNanos) * pauses;
+    return paused
+        .next(failed.leaders(), Duration.ofNanos(Math.min(limitNanos, Pins.PAUSE_MAX.toNanos())))
+        .thenCompose(
+            cut ->
+                cut.isEmpty()
+                    ? startOver()
+                    : attempt(cut.get(), CompletableFuture.completedFuture(true), this::startOver));
+  }
+
+  private CompletionStage<T> startOver() {
+    shards.addAll(unknownPrimaries);
+    return calls.timers().delay(RETRY_DELAY.multipliedBy(pauses)).thenCompose(due -> run());
+  }
+
+  /** The client did not ask for the lost pin, and can simply retry. */
+  private static Throwable retryableIfExpired(Throwable failure) {
+    return CapstanException.from(failure).failure() == Failure.SNAPSHOT_EXPIRED
+        ? noSnapshot()
+        : failure;
+  }
+
+  private static CapstanException noSnapshot() {
+    return CapstanException.of(
+        Failure.UNAVAILABLE,
+        "the shards could not provide a snapshot in time; try again, and check kv status if this persists");
+  }
+}

@@ -1,0 +1,42 @@
+package io.capstan.server.coordinator.snapshot;
+
+import io.capstan.log.v1.Command;
+import io.capstan.log.v1.SnapshotCommand;
+import io.capstan.log.v1.SnapshotReply;
+import io.capstan.log.v1.WriteOutcome;
+import io.capstan.runtime.Ticker;
+import io.capstan.runtime.Timers;
+import io.capstan.server.strong.shard.ShardCalls;
+import java.time.Duration;
+import java.util.Collection;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.function.IntFunction;
+
+/** The delivery of snapshot commands to shards. Thread-safe. */
+record PinCalls(ShardCalls shards, Ticker ticker, Timers timers) {
+  private static final Duration RELEASE_TIMEOUT = Duration.ofSeconds(2);
+
+  /** Sends one command. The stage ends by the deadline, and its failures are definite. */
+  CompletionStage<SnapshotReply> send(int shard, SnapshotCommand command, long deadlineNanos) {
+    return CompletableFuture.completedFuture(Command.newBuilder().setSnapshot(command).build())
+        .thenCompose(sent -> shards.call(shard, sent, deadlineNanos))
+        .thenApply(WriteOutcome::getSnapshot);
+  }
+
+  /** Sends a release, which never fails, because an unreachable node lets the pin expire. */
+  CompletionStage<Boolean> release(int shard, String node, long id) {
+    SnapshotCommand release =
+        SnapshotCommand.newBuilder().setId(id).setNode(node).setRelease(true).build();
+    return send(shard, release, ticker.nanos() + RELEASE_TIMEOUT.toNanos())
+        .handle((done, failure) -> true);
+  }
+
+  /** Runs a call for each shard in parallel. The stage ends once all have, and fails if any did. */
+  static CompletionStage<?> each(Collection<Integer> shards, IntFunction<CompletionStage<?>> call) {
+    return CompletableFuture.allOf(
+        shards.stream()
+            .map(shard -> call.apply(shard).toCompletableFuture())
+            .toArray(CompletableFuture<?>[]::new));
+  }
+}

@@ -1,0 +1,14 @@
+package io.capstan.server.coordinator.snapshot;
+
+import io.capstan.log.v1.SnapshotCommand;
+import io.capstan.log.v1.SnapshotReply;
+import java.util.concurrent.CompletionStage;
+
+/** The pins of one snapshot. */
+@FunctionalInterface
+interface PinReader {
+  /**
+   * Sends a command to a shard's pin. The stage fails unless the reply is valid at the snapshot.
+   */
+  CompletionStage<SnapshotReply> send(int shard, SnapshotCommand.Builder command);
+}

@@ -1,0 +1,224 @@
+package io.capstan.server.coordinator.snapshot;
+
+import com.google.protobuf.ByteString;
+import io.capstan.error.CapstanException;
+import io.capstan.error.Failure;
+import io.capstan.limits.Limits;
+import io.capstan.log.v1.AppliedRecord;
+import io.capstan.log.v1.AttemptId;
+import io.capstan.log.v1.CommitRecord;
+import io.capstan.log.v1.Intent;
+import io.capstan.log.v1.SnapshotCommand;
+import io.capstan.log.v1.SnapshotReply;
+import io.capstan.log.v1.SnapshotReplyOrBuilder;
+import io.capstan.ring.KeyRanges;
+import io.capstan.ring.SliceRanges;
+import io.capstan.server.coordinator.strong.StrongReads;
+import io.capstan.server.core.Effect;
+import io.capstan.server.core.IntentEffects;
+import io.capstan.server.core.Row;
+import io.capstan.server.core.ShardTime;
+import io.capstan.server.core.transaction.Claim;
+import io.capstan.server.core.transaction.Steps;
+import io.capstan.server.storage.ScanOrder;
+import io.capstan.server.strong.apply.Pin;
+import io.capstan.server.strong.apply.RowReader;
+import io.capstan.v1.GetResult;
+import io.capstan.v1.ScanResult;
+import io.capstan.v1.Shard;
+import io.capstan.v1.SliceRange;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * One read of a pin, with the committed intents overlaid on its rows. The reply also says whether
+ * the result was current throughout the pin's window. Not thread-safe.
+ */
+final class PinnedRows {
+  private final Shard shard;
+  private final Pin pin;
+  private final SnapshotCommand.Decisions decisions;
+  private final SliceRange served;
+  private final ShardTime time;
+  private final SnapshotReply.Builder reply = SnapshotReply.newBuilder();
+  private final Map<Claim.Key, List<CommittedWrite>> committed = new HashMap<>();
+
+  private record CommittedWrite(Intent.Lock lock, CommitRecord commit) {}
+
+  PinnedRows(Shard shard, SliceRange initialSlices, Pin pin, SnapshotCommand.Decisions decisions) {
+    AppliedRecord applied = pin.applied();
+    this.shard = shard;
+    this.pin = pin;
+    this.decisions = decisions;
+    this.served = applied.hasOwnership() ? applied.getOwnership().getServed() : initialSlices;
+    this.time = ShardTime.of(applied);
+    reply.addAllFloors(applied.getOwnership().getFloorsList());
+    if (applied.getIndex() > 0) {
+      reply.addFloorsBuilder().setLineage(shard.getLineage()).setIndex(applied.getIndex());
+    }
+  }
+
+  static boolean isValid(SnapshotReplyOrBuilder reply) {
+    return !reply.getChanged() && reply.getUnknownPrimariesCount() == 0;
+  }
+
+  SnapshotReply get(List<SnapshotCommand.Key> keys) {
+    Set<Claim.Key> claimed = new HashSet<>();
+    for (SnapshotCommand.Key key : keys) {
+      requireServed(
+          key.getSlice() == Steps.PINNED_SLICE || SliceRanges.contains(served, key.getSlice()));
+      claimed.add(new Claim.Key(key.getKeyspaceIncarnation(), key.getKey()));
+    }
+    validate(claimed::contains);
+    long bytes = 0;
+    for (int i = 0; i < keys.size() && isValid(reply); i++) {
+      SnapshotCommand.Key key = keys.get(i);
+      Row row = current(new Claim.Key(key.getKeyspaceIncarnation(), key.getKey()));
+      GetResult result =
+          row == null ? GetResult.getDefaultInstance() : found(row, key.getOmitValue());
+      bytes += result.getValue().size();
+      Limits.checkBatchAnswer(bytes);
+      reply.addRows(result);
+    }
+    return reply.build();
+  }
+
+  SnapshotReply scan(SnapshotCommand.Range range) {
+    requireServed(range.getPinned() || SliceRanges.contains(served, range.getSlices()));
+    int keyspace = range.getKeyspaceIncarnation();
+    Predicate<ByteString> inSlices = SliceRanges.keyFilter(range.getSlices(), range.getHashTags());
+    RowReader.Page stored =
+        pin.scan(
+            new RowReader.ScanRange(
+                keyspace,
+                ByteString.EMPTY,
+                range.getKeys().getStart(),
+                range.getKeys().getEnd(),
+                range.getReverse() ? ScanOrder.REVERSE : ScanOrder.FORWARD,
+                inSlices),
+            new RowReader.ScanLimit(range.getRowsMax(), range.getBytesMax(), range.getKeysOnly()));
+    Comparator<ByteString> order = MergedScan.order(range);
+    ByteString next = stored.next();
+    validate(
+        row ->
+            row.keyspace() == keyspace
+                && KeyRanges.contains(range.getKeys(), row.key())
+                && (next == null || order.compare(row.key(), next) < 0)
+                && inSlices.test(row.key()));
+    if (isValid(reply)) {
+      SortedMap<ByteString, Row> rows = new TreeMap<>(order);
+      stored.rows().forEach(row -> rows.put(row.key(), row.row()));
+      committed.keySet().forEach(row -> rows.compute(row.key(), (key, old) -> current(row)));
+      reply.setPage(page(range, rows, next == null ? ByteString.EMPTY : next));
+    }
+    return reply.build();
+  }
+
+  /** Validates all rows, for reads that are not known yet. */
+  SnapshotReply all(SliceRange slices) {
+    requireServed(SliceRanges.contains(served, slices));
+    validate(row -> true);
+    markChanged(pin.window().hasEntries());
+    return reply.build();
+  }
+
+  private ScanResult page(
+      SnapshotCommand.Range range, SortedMap<ByteString, Row> rows, ByteString next) {
+    ScanResult.Builder page = ScanResult.newBuilder();
+    long bytes = 0;
+    for (Map.Entry<ByteString, Row> row : rows.entrySet()) {
+      if (page.getRowsCount() == range.getRowsMax() || bytes >= range.getBytesMax()) {
+        return page.setNext(row.getKey()).build();
+      }
+      GetResult found = found(row.getValue(), range.getKeysOnly());
+      page.addRows(
+          ScanResult.Row.newBuilder()
+              .setKey(row.getKey())
+              .setValue(found.getValue())
+              .setVersion(found.getVersion())
+              .setExpiresAtMillis(found.getExpiresAtMillis()));
+      bytes += row.getKey().size() + found.getValue().size();
+    }
+    return page.setNext(next).build();
+  }
+
+  /** Checks the window and the intents for the given rows, and collects their committed writes. */
+  private void validate(Predicate<Claim.Key> rows) {
+    markChanged(pin.window().changedAny(rows));
+    Set<AttemptId> unknown = new HashSet<>(decisions.getUnknownList());
+    Map<AttemptId, CommitRecord> commits = new HashMap<>();
+    decisions.getCommitsList().forEach(commit -> commits.put(commit.getAttempt(), commit));
+    for (Intent intent : pin.intents()) {
+      AttemptId attempt = intent.getAttempt();
+      for (Intent.Lock lock : intent.getLocksList()) {
+        if (rows.test(keyOf(lock))) {
+          examine(intent, lock, commits.get(attempt), unknown.contains(attempt));
+        }
+      }
+    }
+  }
+
+  private void examine(
+      Intent intent, Intent.Lock lock, @Nullable CommitRecord commit, boolean unknown) {
+    boolean writes = lock.getEffectCase() != Intent.Lock.EffectCase.EFFECT_NOT_SET;
+    if (commit == null) {
+      // No reader may see a validated row expire before the commit point.
+      markChanged(lock.getReadExpiryMillis() != 0 && lock.getReadExpiryMillis() <= time.millis());
+      if (writes && unknown) {
+        reply.addUnknownPrimaries(intent.getAttempt().getPrimary());
+      }
+    } else if (writes
+        && commit.getIntentsList().stream()
+            .anyMatch(
+                named ->
+                    named.getShard() == shard.getId() && named.getIndex() == intent.getIndex())) {
+      committed
+          .computeIfAbsent(keyOf(lock), key -> new ArrayList<>())
+          .add(new CommittedWrite(lock, commit));
+    }
+  }
+
+  private static Claim.Key keyOf(Intent.Lock lock) {
+    return new Claim.Key(lock.getKeyspaceIncarnation(), lock.getKey());
+  }
+
+  private @Nullable Row current(Claim.Key key) {
+    Row row = pin.get(key.keyspace(), key.key());
+    for (CommittedWrite write : committed.getOrDefault(key, List.of())) {
+      Effect effect = IntentEffects.of(write.lock, row, write.commit, time);
+      if (!(effect instanceof Effect.None)) {
+        row = effect instanceof Effect.Store stored ? stored.row() : null;
+      }
+    }
+    return row != null && row.isLiveAt(time.millis()) ? row : null;
+  }
+
+  private GetResult found(Row row, boolean omitValue) {
+    markChanged(!row.isLiveAt(pin.window().timeMillis()));
+    GetResult result = StrongReads.found(time.withWallExpiry(row));
+    return omitValue ? result.toBuilder().clearValue().build() : result;
+  }
+
+  private void markChanged(boolean changed) {
+    if (changed) {
+      reply.setChanged(true);
+    }
+  }
+
+  private void requireServed(boolean isServed) {
+    if (!isServed) {
+      throw CapstanException.of(
+          Failure.UNAVAILABLE,
+          "the rows are migrating to or from shard %d; try again".formatted(shard.getId()));
+    }
+  }
+}

@@ -1,0 +1,110 @@
+package io.capstan.server.strong.apply;
+
+import io.capstan.log.v1.AttemptId;
+import io.capstan.log.v1.CommitRecord;
+import io.capstan.log.v1.Intent;
+import io.capstan.server.core.TransactionTable;
+import io.capstan.server.core.transaction.Claim;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Predicate;
+
+/**
+ * The changes that a replica applied between a {@link Pin} and its confirmation. The queries may be
+ * used, by any thread, once the window has {@linkplain #end ended}.
+ */
+public final class PinWindow {
+  /** Beyond this many keys, all rows count as changed. */
+  private static final int KEYS_MAX = 50_000;
+
+  private final Pins pins;
+  private final List<Set<Claim.Key>> keys = new ArrayList<>();
+  private final List<AttemptId> decided = new ArrayList<>();
+  private int keyCount;
+  private boolean hasEntries;
+  private boolean allChanged;
+  private boolean delayed;
+  private long timeMillis;
+
+  /**
+   * The effects of one entry.
+   *
+   * @param keys the rows that it changed, or gave an intent that readers depend on
+   * @param decided the attempts that it committed
+   * @param movesSlices whether it changed the served slices
+   * @param timeMillis the shard time
+   */
+  record Changes(
+      Set<Claim.Key> keys, List<AttemptId> decided, boolean movesSlices, long timeMillis) {
+    static Changes of(
+        PendingRows rows, TransactionTable.Changes records, boolean movesSlices, long timeMillis) {
+      Set<Claim.Key> keys = new HashSet<>();
+      rows.forEachChanged(key -> keys.add(new Claim.Key(key.keyspaceIncarnation(), key.rest())));
+      records.intents().values().stream()
+          .flatMap(Optional::stream)
+          .flatMap(intent -> intent.getLocksList().stream())
+          .filter(lock -> lock.getEffectCase() != Intent.Lock.EffectCase.EFFECT_NOT_SET)
+          .forEach(lock -> keys.add(new Claim.Key(lock.getKeyspaceIncarnation(), lock.getKey())));
+      List<AttemptId> decided =
+          records.commits().values().stream()
+              .flatMap(Optional::stream)
+              .map(CommitRecord::getAttempt)
+              .toList();
+      return new Changes(keys, decided, movesSlices, timeMillis);
+    }
+  }
+
+  PinWindow(Pins pins) {
+    this.pins = pins;
+  }
+
+  void add(Changes entry) {
+    hasEntries = true;
+    timeMillis = entry.timeMillis;
+    decided.addAll(entry.decided);
+    keyCount += entry.keys.size();
+    allChanged = allChanged || entry.movesSlices || keyCount > KEYS_MAX;
+    if (!allChanged) {
+      keys.add(entry.keys);
+    }
+  }
+
+  void markDelayed() {
+    delayed = true;
+  }
+
+  /** Lets a paused replica continue, and keeps recording. */
+  public void resume() {
+    pins.resume(this);
+  }
+
+  /** Stops recording, and lets a paused replica continue. Idempotent. */
+  public void end() {
+    pins.end(this);
+  }
+
+  public boolean hasEntries() {
+    return hasEntries;
+  }
+
+  /** Returns true if an entry had to wait for the pin. */
+  public boolean hasDelayed() {
+    return delayed;
+  }
+
+  public boolean changedAny(Predicate<Claim.Key> rows) {
+    return allChanged || keys.stream().flatMap(Set::stream).anyMatch(rows);
+  }
+
+  public List<AttemptId> decided() {
+    return List.copyOf(decided);
+  }
+
+  /** Returns the shard time of the last entry, or 0 if there was none. */
+  public long timeMillis() {
+    return timeMillis;
+  }
+}

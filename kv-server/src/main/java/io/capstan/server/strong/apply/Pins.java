@@ -1,0 +1,134 @@
+package io.capstan.server.strong.apply;
+
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.locks.Condition;
+import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.Supplier;
+
+/**
+ * The synchronization of a replica's applier with its {@link Pin}s (protocols/snapshots.md R25).
+ * Pins are taken between entries, and learn of each entry in their window before it is visible.
+ *
+ * <p>Thread-safe. Only the apply thread ever waits.
+ */
+public final class Pins {
+  /** The longest time for which pins can delay an entry. */
+  public static final Duration PAUSE_MAX = Duration.ofMillis(500);
+
+  private final ReentrantLock lock = new ReentrantLock();
+  private final Condition resumed = lock.newCondition();
+
+  // Guarded by lock.
+  private final Set<PinWindow> open = new LinkedHashSet<>();
+  private final Set<PinWindow> pausing = new LinkedHashSet<>();
+  private final List<Runnable> afterWrite = new ArrayList<>();
+  private boolean writing;
+
+  /** Returns true if applying an entry would block. */
+  public boolean isPaused() {
+    lock.lock();
+    try {
+      return !pausing.isEmpty();
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  /**
+   * Takes a pin now, or after the write in progress. The stage may complete on the apply thread, so
+   * dependent work needs an executor.
+   */
+  CompletionStage<Pin> take(Pin.Mode mode, Supplier<Pin> capture) {
+    return CompletableFuture.supplyAsync(
+        () -> {
+          Pin pin = capture.get();
+          if (mode != Pin.Mode.PIVOT) {
+            open.add(pin.window());
+          }
+          if (mode == Pin.Mode.PAUSING) {
+            pausing.add(pin.window());
+          }
+          return pin;
+        },
+        this::betweenWrites);
+  }
+
+  private void betweenWrites(Runnable task) {
+    locked(
+        () -> {
+          if (writing) {
+            afterWrite.add(task);
+          } else {
+            task.run();
+          }
+        });
+  }
+
+  void resume(PinWindow window) {
+    locked(
+        () -> {
+          if (pausing.remove(window)) {
+            resumed.signal();
+          }
+        });
+  }
+
+  void end(PinWindow window) {
+    locked(() -> open.remove(window));
+    resume(window);
+  }
+
+  /**
+   * Runs the write that makes an entry visible. Its changes are computed only if a pin needs them.
+   */
+  void write(Supplier<PinWindow.Changes> changes, Runnable write) {
+    locked(
+        () -> {
+          awaitResumed();
+          if (!open.isEmpty()) {
+            PinWindow.Changes entry = changes.get();
+            open.forEach(window -> window.add(entry));
+          }
+          writing = true;
+        });
+    try {
+      write.run();
+    } finally {
+      locked(
+          () -> {
+            writing = false;
+            afterWrite.forEach(Runnable::run);
+            afterWrite.clear();
+          });
+    }
+  }
+
+  /** Ending a pause early is safe, because the entry then counts as a change in the window. */
+  private void awaitResumed() {
+    long leftNanos = PAUSE_MAX.toNanos();
+    try {
+      while (!pausing.isEmpty() && leftNanos > 0) {
+        pausing.forEach(PinWindow::markDelayed);
+        leftNanos = resumed.awaitNanos(leftNanos);
+      }
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+    }
+    pausing.clear();
+  }
+
+  private void locked(Runnable action) {
+    lock.lock();
+    try {
+      action.run();
+    } finally {
+      lock.unlock();
+    }
+  }
+}

@@ -1,0 +1,310 @@
+package io.capstan.server.coordinator.transaction;
+
+import static io.capstan.server.coordinator.transaction.FaultyNode.add;
+import static io.capstan.server.coordinator.transaction.FaultyNode.assertRefused;
+import static io.capstan.server.coordinator.transaction.FaultyNode.delete;
+import static io.capstan.server.coordinator.transaction.FaultyNode.get;
+import static io.capstan.server.coordinator.transaction.FaultyNode.header;
+import static io.capstan.server.coordinator.transaction.FaultyNode.in;
+import static io.capstan.server.coordinator.transaction.FaultyNode.put;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import com.google.protobuf.ByteString;
+import io.capstan.error.Failure;
+import io.capstan.log.v1.TransactionCommand;
+import io.capstan.log.v1.WriteOutcome;
+import io.capstan.server.core.Commands;
+import io.capstan.server.strong.shard.ShardCalls;
+import io.capstan.server.testing.Await;
+import io.capstan.v1.CreateKeyspaceRequest;
+import io.capstan.v1.Mode;
+import io.capstan.v1.Put;
+import io.capstan.v1.RangeCheck;
+import io.capstan.v1.RangeRead;
+import io.capstan.v1.Scan;
+import io.capstan.v1.ScanResult;
+import io.capstan.v1.Transact;
+import io.capstan.v1.Transact.Step;
+import io.capstan.v1.TransactRequest;
+import io.capstan.v1.TransactResult;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.UnaryOperator;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Snapshot reads on three shards, with writes placed between their messages. */
+class SnapshotReadsTest {
+  private static final AtomicInteger TESTS = new AtomicInteger();
+  @TempDir private static Path directory;
+  private static FaultyNode node;
+
+  private final String prefix = "t" + TESTS.incrementAndGet() + "/";
+  private final ExecutorService network = Executors.newSingleThreadExecutor();
+  private final AtomicInteger pauses = new AtomicInteger();
+
+  private ByteString a;
+  private ByteString b;
+  private ByteString c;
+
+  @BeforeAll
+  static void start() throws IOException {
+    node = new FaultyNode(directory);
+  }
+
+  @AfterAll
+  static void stop() {
+    node.close();
+  }
+
+  @BeforeEach
+  void chooseKeys() {
+    a = node.keyIn(0, prefix + "a");
+    b = node.keyIn(1, prefix + "b");
+    c = node.keyIn(2, prefix + "c");
+  }
+
+  @AfterEach
+  void heal() {
+    node.dropped = command -> false;
+    node.calls = own -> own;
+    network.shutdown();
+  }
+
+  /** The first shard is pinned between the others, and both others change in their windows. */
+  @Test
+  void aSnapshotNeverHasAWriteWithoutOneThatWasAcknowledgedBeforeIt() {
+    afterEachPin(() -> List.of(a, b, c).forEach(key -> node.transact(add(key, 1))));
+
+    assertEquals(1, Set.copyOf(values(get(a), get(b), get(c))).size());
+    assertEquals(1, Set.copyOf(values(page(range(), false))).size());
+    assertTrue(pauses.get() > 0);
+  }
+
+  @Test
+  void oneBusyShardAndWritesOfOtherRowsNeedNoPause() {
+    afterEachPin(
+        () ->
+            List.of(c, node.keyIn(0), node.keyIn(1)).forEach(key -> node.transact(put(key, "v"))));
+
+    assertEquals(List.of("", "", "v"), values(get(a), get(b), get(c)));
+    assertEquals(List.of("v"), values(page(range(), false)));
+    assertEquals(0, pauses.get());
+  }
+
+  @Test
+  void aRowThatKeepsMovingIsFoundOnce() {
+    List<ByteString> places = new ArrayList<>(List.of(a, b));
+    node.transact(put(a, "token"));
+    afterEachPin(
+        () -> {
+          node.transact(delete(places.get(0)), put(places.get(1), "token"));
+          Collections.reverse(places);
+        });
+
+    assertEquals("token", String.join("", values(get(a), get(b))));
+    assertEquals(List.of("token"), values(page(range(), false)));
+  }
+
+  @Test
+  void committedIntentsAreReadWithoutWaitingEvenIfThePrimaryIsNotRead() {
+    node.transact(put(c, "deleted"));
+    node.dropped = TransactionCommand::hasResolve;
+    ByteString version =
+        node.transact(put(a, "1"), put(b, "2"), delete(c)).getResults(0).getVersion();
+
+    assertEquals(List.of("2", ""), values(get(b), get(c)));
+    assertEquals(version, node.transact(get(b)).getResults(0).getVersion());
+    assertEquals(List.of("2", "1"), values(page(range(), true)));
+    assertEquals(
+        List.of("1", "2"), values(at(hold(60_000), scan(range(), false)).getResults(0).getPage()));
+  }
+
+  @Test
+  void uncommittedIntentsAreIgnored() {
+    node.dropped = command -> command.hasDecide() || command.hasResolve();
+    assertRefused(Failure.DISK_FULL, "dropped", () -> node.transact(put(a, "1"), put(b, "2")));
+
+    assertEquals(List.of(), values(page(range(), false)));
+  }
+
+  @Test
+  void aWriterContinuesIfThePausingReaderStalls() {
+    afterEachPin(() -> List.of(a, b, c).forEach(key -> node.transact(add(key, 1))));
+    UnaryOperator<ShardCalls> busy = node.calls;
+    AtomicBoolean stalled = new AtomicBoolean();
+    node.calls =
+        own ->
+            busy.apply(
+                (shard, command, deadline) -> {
+                  if (command.getSnapshot().getOpen().getPauseMillis() > 0
+                      && shard == 1
+                      && !stalled.getAndSet(true)) {
+                    List.of(a, b, c).forEach(key -> node.transact(add(key, 1)));
+                  }
+                  return own.call(shard, command, deadline);
+                });
+
+    assertEquals(1, Set.copyOf(values(get(a), get(b), get(c))).size());
+    assertTrue(stalled.get());
+  }
+
+  @Test
+  void pagesAreFullInBothOrdersIfEachShardHasARunOfKeys() {
+    List<String> keys =
+        IntStream.range(0, 120)
+            .mapToObj(i -> node.keyIn(i / 40, prefix + (100 + i) + "-").toStringUtf8())
+            .toList();
+    node.transact(keys.stream().map(key -> put(Commands.text(key), key)).toArray(Step[]::new));
+
+    ScanResult first = page(range().setLimit(50), false);
+    assertEquals(keys.subList(0, 50), values(first));
+    assertEquals(keys.subList(50, 120), values(page(range().setStart(first.getNext()), false)));
+    ScanResult last = page(range().setLimit(50), true);
+    assertEquals(keys.subList(70, 120), values(last).stream().sorted().toList());
+    assertEquals(keys.get(69), values(page(range().setEnd(last.getNext()), true)).get(0));
+    assertEquals(ByteString.EMPTY, page(range().setLimit(120), false).getNext());
+  }
+
+  @Test
+  void aPageOfLargeValuesEndsEarly() {
+    String large = "v".repeat(1 << 20);
+    node.transact(put(a, large), put(b, large), put(c, large));
+
+    assertEquals(b, page(range(), false).getNext());
+    assertEquals(List.of("", "", ""), values(page(range().setKeysOnly(true), false)));
+  }
+
+  @Test
+  void aRangeCheckFindsAPhantom() {
+    var check = RangeCheck.newBuilder().setPrefix(Commands.text(prefix));
+    check
+        .addRowsBuilder()
+        .setKey(a)
+        .setVersion(node.transact(put(a, "1")).getResults(0).getVersion());
+    Step step = Step.newBuilder().setCheckRange(check).build();
+    assertTrue(node.transact(get(a), step).getApplied());
+
+    node.transact(put(c, "phantom"));
+    assertEquals(TransactResult.newBuilder().setFailedStep(1).build(), node.transact(get(a), step));
+  }
+
+  @Test
+  void expiredRowsOfIdleShardsAreAbsent() {
+    node.transact(
+        Stream.of(a, b)
+            .map(
+                key ->
+                    Step.newBuilder()
+                        .setPut(Put.newBuilder().setKey(key).setTtlMillis(100))
+                        .build())
+            .toArray(Step[]::new));
+    long expiry = System.currentTimeMillis() + 100;
+    Await.until("the rows are due", () -> System.currentTimeMillis() > expiry);
+
+    assertEquals(0, page(range(), false).getRowsCount());
+  }
+
+  @Test
+  void aHeldSnapshotKeepsItsRowsUntilItIsReleased() {
+    node.transact(put(a, "1"), put(b, "2"));
+    ByteString snapshot = hold(60_000);
+    node.transact(put(a, "changed"), delete(b), put(c, "new"));
+
+    assertEquals(
+        List.of("1", "2"), values(at(snapshot, scan(range(), false)).getResults(0).getPage()));
+    send(Transact.newBuilder().addSteps(get(a)).setSnapshot(snapshot).setRelease(true));
+    assertRefused(Failure.SNAPSHOT_EXPIRED, "start the read again", () -> at(snapshot, get(b)));
+  }
+
+  @Test
+  void misuseOfHeldSnapshotsIsRefused() {
+    ByteString snapshot = hold(60_000);
+    node.admin.createKeyspace(
+        CreateKeyspaceRequest.newBuilder().setName("later").setMode(Mode.MODE_STRONG).build());
+
+    assertRefused(
+        Failure.INVALID_ARGUMENT,
+        "not taken of keyspace 'later'",
+        () -> at(snapshot, get(a), in("later", get(a))));
+    assertRefused(Failure.INVALID_ARGUMENT, "with writes", () -> at(snapshot, put(a, "v")));
+    assertRefused(
+        Failure.INVALID_ARGUMENT, "malformed", () -> at(snapshot.substring(0, 9), get(a)));
+    assertRefused(Failure.LIMIT_EXCEEDED, "24 hours", () -> hold(-1));
+  }
+
+  /** Opens pins one at a time, and writes after each one that does not pause its shard. */
+  private void afterEachPin(Runnable writes) {
+    node.calls =
+        own ->
+            (shard, command, deadline) ->
+                !command.getSnapshot().hasOpen()
+                    ? own.call(shard, command, deadline)
+                    : CompletableFuture.supplyAsync(
+                        () -> {
+                          WriteOutcome pin =
+                              own.call(shard, command, deadline).toCompletableFuture().join();
+                          if (command.getSnapshot().getOpen().getPauseMillis() > 0) {
+                            pauses.incrementAndGet();
+                          } else {
+                            writes.run();
+                          }
+                          return pin;
+                        },
+                        network);
+  }
+
+  private ByteString hold(int millis) {
+    return send(Transact.newBuilder().addSteps(get(a)).setHoldMillis(millis)).getSnapshot();
+  }
+
+  private static TransactResult at(ByteString snapshot, Step... steps) {
+    return send(Transact.newBuilder().addAllSteps(List.of(steps)).setSnapshot(snapshot));
+  }
+
+  private static TransactResult send(Transact.Builder transact) {
+    return node.data
+        .transact(TransactRequest.newBuilder().setHeader(header()).setTransact(transact).build())
+        .getResult();
+  }
+
+  private Scan.Builder range() {
+    return Scan.newBuilder().setPrefix(Commands.text(prefix));
+  }
+
+  private static Step scan(Scan.Builder range, boolean reverse) {
+    return Step.newBuilder()
+        .setScan(RangeRead.newBuilder().setScan(range).setReverse(reverse))
+        .build();
+  }
+
+  private static ScanResult page(Scan.Builder range, boolean reverse) {
+    return node.transact(scan(range, reverse)).getResults(0).getPage();
+  }
+
+  private static List<String> values(ScanResult page) {
+    return page.getRowsList().stream().map(row -> row.getValue().toStringUtf8()).toList();
+  }
+
+  private static List<String> values(Step... gets) {
+    return node.transact(gets).getResultsList().stream()
+        .map(step -> step.getRow().getValue().toStringUtf8())
+        .toList();
+  }
+}
