@@ -5,7 +5,10 @@ import io.capstan.log.v1.AppliedRecord;
 import io.capstan.log.v1.AttemptId;
 import io.capstan.log.v1.CommitRecord;
 import io.capstan.log.v1.Intent;
+import io.capstan.server.core.Effect;
+import io.capstan.server.core.IntentEffects;
 import io.capstan.server.core.Row;
+import io.capstan.server.core.ShardTime;
 import io.capstan.server.storage.RecordCodec;
 import io.capstan.server.storage.RowCodec;
 import io.capstan.server.storage.RowKey;
@@ -20,6 +23,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The part of a recovery that ends all transactions, after the logs have been applied. An intent is
@@ -49,7 +53,7 @@ final class TransactionRecovery {
   void run() {
     var batch = new RowStore.Batch();
     Map<IntentId, Intent> intents = new HashMap<>();
-    Map<IntentId, LogVersion> committed = new HashMap<>();
+    Map<IntentId, CommitRecord> committed = new HashMap<>();
     try (RowStore.View view = store.snapshot()) {
       for (int shard : deleteRecords(view, batch)) {
         TransactionRecords.read(
@@ -57,7 +61,7 @@ final class TransactionRecovery {
             new ShardKeys(shard),
             intent ->
                 intents.put(new IntentId(intent.getAttempt(), shard, intent.getIndex()), intent),
-            commit -> intentsOf(commit).forEach(id -> committed.put(id, versionOf(commit))));
+            commit -> intentsOf(commit).forEach(id -> committed.put(id, commit)));
       }
       applyCommitted(view, intents, committed, batch);
     }
@@ -80,22 +84,29 @@ final class TransactionRecovery {
         .toList();
   }
 
-  private static LogVersion versionOf(CommitRecord commit) {
-    return (LogVersion) Version.parse(commit.getVersion().toByteArray());
-  }
-
   private void applyCommitted(
       RowStore.View view,
       Map<IntentId, Intent> intents,
-      Map<IntentId, LogVersion> committed,
+      Map<IntentId, CommitRecord> committed,
       RowStore.Batch batch) {
     Map<Integer, Long> highest = new HashMap<>();
+    Map<RowKey, Effect> effects = new HashMap<>();
     intents.forEach(
         (id, intent) -> {
-          LogVersion version = committed.get(id);
-          if (version != null) {
-            apply(view, new ShardKeys(id.shard()), intent, version, batch);
-            highest.merge(id.shard(), version.index(), Math::max);
+          CommitRecord commit = committed.get(id);
+          if (commit != null) {
+            apply(view, new ShardKeys(id.shard()), intent, commit, effects);
+            highest.merge(
+                id.shard(),
+                ((LogVersion) Version.parse(commit.getVersion().toByteArray())).index(),
+                Math::max);
+          }
+        });
+    effects.forEach(
+        (key, effect) -> {
+          write(key, effect, batch);
+          if (effect instanceof Effect.Store stored) {
+            highest.merge(key.shard(), ((LogVersion) stored.row().version()).index(), Math::max);
           }
         });
     highest.forEach((shard, index) -> raiseVersions(view, new ShardKeys(shard), index, batch));
@@ -110,38 +121,49 @@ final class TransactionRecovery {
     batch.put(key, RecordCodec.encode(key, applied.toBuilder().setVersionOffset(offset).build()));
   }
 
+  /** Adds an intent's effects to those of earlier ones, which may have added to the same rows. */
   private void apply(
-      RowStore.View view, ShardKeys keys, Intent intent, Version version, RowStore.Batch batch) {
-    List<Integer> dropped =
-        AppliedRecords.read(view, keys)
-            .map(AppliedRecord::getDroppedKeyspacesList)
-            .orElse(List.of());
-
+      RowStore.View view,
+      ShardKeys keys,
+      Intent intent,
+      CommitRecord commit,
+      Map<RowKey, Effect> effects) {
+    AppliedRecord applied = AppliedRecords.read(view, keys).orElseThrow();
     for (Intent.Lock lock : intent.getLocksList()) {
-      if ((lock.hasPut() || lock.hasDelete()) && !dropped.contains(lock.getKeyspaceIncarnation())) {
-        write(keys, lock, version, batch);
+      RowKey key = keys.row(lock.getKeyspaceIncarnation(), lock.getKey());
+      Row current = effects.get(key) instanceof Effect.Store sum ? sum.row() : stored(key);
+      Effect effect = IntentEffects.of(lock, current, commit, ShardTime.of(applied));
+      if (!(effect instanceof Effect.None)
+          && !applied.getDroppedKeyspacesList().contains(lock.getKeyspaceIncarnation())) {
+        effects.put(key, effect);
       }
     }
   }
 
+  private @Nullable Row stored(RowKey key) {
+    byte[] value = store.get(key.toBytes());
+    return value == null ? null : RowCodec.decode(key.toBytes(), value);
+  }
+
   /** Changes a row together with its entry in the expiry index. */
-  private void write(ShardKeys keys, Intent.Lock lock, Version version, RowStore.Batch batch) {
-    int keyspace = lock.getKeyspaceIncarnation();
-    byte[] key = keys.row(keyspace, lock.getKey()).toBytes();
-    byte[] old = store.get(key);
-    long oldExpiry = old == null ? 0 : RowCodec.decode(key, old).expiryMillis();
-    if (oldExpiry != 0) {
-      batch.delete(keys.expiry(keyspace, oldExpiry, lock.getKey()).toBytes());
+  private void write(RowKey key, Effect effect, RowStore.Batch batch) {
+    Row old = stored(key);
+    if (old != null && old.expiryMillis() != 0) {
+      batch.delete(expiryKey(key, old));
     }
-    if (lock.hasDelete()) {
-      batch.delete(key);
-      return;
+    if (effect instanceof Effect.Store stored) {
+      batch.put(key.toBytes(), RowCodec.encode(key.toBytes(), stored.row()));
+      if (stored.row().expiryMillis() != 0) {
+        batch.put(expiryKey(key, stored.row()), new byte[0]);
+      }
+    } else {
+      batch.delete(key.toBytes());
     }
-    batch.put(
-        key, RowCodec.encode(key, new Row(0, lock.getExpiryMillis(), version, lock.getPut())));
-    if (lock.getExpiryMillis() != 0) {
-      batch.put(
-          keys.expiry(keyspace, lock.getExpiryMillis(), lock.getKey()).toBytes(), new byte[0]);
-    }
+  }
+
+  private static byte[] expiryKey(RowKey key, Row row) {
+    return new ShardKeys(key.shard())
+        .expiry(key.keyspaceIncarnation(), row.expiryMillis(), key.rest())
+        .toBytes();
   }
 }

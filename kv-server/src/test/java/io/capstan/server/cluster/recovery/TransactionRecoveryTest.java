@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.protobuf.ByteString;
 import io.capstan.log.v1.AttemptId;
+import io.capstan.log.v1.Bounds;
 import io.capstan.log.v1.ClusterMetadata;
 import io.capstan.log.v1.Command;
 import io.capstan.log.v1.DropKeyspace;
@@ -101,6 +102,28 @@ class TransactionRecoveryTest {
     WriteOutcome later =
         apply(0, Command.newBuilder().setKeyspaceIncarnation(KEYSPACE).setWrite(put("later")));
     assertEquals(committed + 1, indexOf(later.getVersion()));
+  }
+
+  @Test
+  void allCommittedAdditionsToARowAreApplied() {
+    apply(0, Command.newBuilder().setKeyspaceIncarnation(KEYSPACE).setWrite(put("1000")));
+    for (int delta : List.of(1, 20, 300)) {
+      AttemptId attempt = ATTEMPT.toBuilder().setNonce(delta).build();
+      var add = step(put("").setIncrement(delta)).setBounds(Bounds.getDefaultInstance());
+      long index =
+          apply(0, message().setAttempt(attempt).setPrepare(true).addSteps(add)).getNumber();
+      if (delta != 20) {
+        TransactionCommand.Builder decision = decision().setAttempt(attempt);
+        decision.getDecideBuilder().addIntentsBuilder().setIndex(index);
+        apply(PRIMARY, decision);
+      }
+    }
+
+    recover();
+
+    var read =
+        Command.newBuilder().setKeyspaceIncarnation(KEYSPACE).setWrite(put("").setIncrement(0));
+    assertEquals(1301, apply(0, read).getNumber());
   }
 
   @Test

@@ -4,6 +4,8 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.capstan.log.v1.Command;
+import io.capstan.log.v1.TransactionStep;
+import io.capstan.log.v1.WriteOutcome;
 import java.util.ArrayDeque;
 import java.util.HashSet;
 import java.util.List;
@@ -35,6 +37,56 @@ class CommitExplorerTest {
   @Test
   void writeSkewIsImpossible() {
     assertSafe(CommitModel.initial(0, 1, SKEW, OPPOSITE_SKEW));
+  }
+
+  @Test
+  void phantomsAreImpossible() {
+    assertSafe(phantoms(0, 0));
+  }
+
+  @Test
+  void onlyOneOfTwoIncrementsGetsTheLastUnit() {
+    assertSafe(onExistingRows(0, 0, "0<9 1<3", "1<3 0<9"));
+  }
+
+  @Tag("slow")
+  @Test
+  void rangeLocksSurviveAFaultAndARecovery() {
+    assertSafe(phantoms(1, 1));
+  }
+
+  @Tag("slow")
+  @ParameterizedTest
+  @CsvSource({
+    "0<9 1<3, 1<3 0<9",
+    "0<4 1<4, 1<4 0<4",
+    "0<9 1<3, 0<9 1<3",
+    "0<4 1<4, 0<4 1<4",
+    "0<3 1<3, 1+ 0?"
+  })
+  void sharedIncrementsSurviveAFaultOrARecovery(String first, String second) {
+    assertSafe(onExistingRows(1, 0, first, second));
+    assertSafe(onExistingRows(0, 1, first, second));
+  }
+
+  @Test
+  void findsARangeThatTakesNoLock() {
+    assertUnsafe(
+        phantoms(0, 0),
+        (shard, command) ->
+            command.getTransaction().getStepsList().stream().anyMatch(TransactionStep::hasRange)
+                ? forgotten(shard, command)
+                : shard.apply(command));
+  }
+
+  @Test
+  void findsABoundThatFailsBecauseOfAPendingIncrement() {
+    assertUnsafe(
+        onExistingRows(0, 0, "0<9 1<3", "2+ 1<3"),
+        (shard, command) ->
+            shard.apply(command).outcome().getEscalate()
+                ? new ShardImage.Result(shard, WriteOutcome.getDefaultInstance())
+                : shard.apply(command));
   }
 
   /** Equal plans with the same primary are one request and its retry. */
@@ -100,6 +152,18 @@ class CommitExplorerTest {
     assertUnsafe(
         CommitModel.initial(0, 0, TRANSFER, TRANSFER),
         (shard, command) -> shard.apply(command.toBuilder().clearSession().build()));
+  }
+
+  private static CommitModel phantoms(int faults, int recoveries) {
+    return CommitModel.initial(faults, recoveries, Plans.of(1, "0+ 1#"), Plans.of(1, "1+ 0#"));
+  }
+
+  /** Starts with the value 1 in shards 0 and 1, so that increments can share their locks. */
+  private static CommitModel onExistingRows(
+      int faults, int recoveries, String first, String second) {
+    return CommitModel.initial(
+            faults, recoveries, TRANSFER, Plans.of(2, first), Plans.of(2, second))
+        .afterFirstRequest();
   }
 
   private static ShardImage.Result forgotten(ShardImage shard, Command command) {

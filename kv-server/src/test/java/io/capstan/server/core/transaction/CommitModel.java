@@ -1,21 +1,26 @@
 package io.capstan.server.core.transaction;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.capstan.error.Failure;
 import io.capstan.log.v1.AttemptId;
 import io.capstan.log.v1.Command;
+import io.capstan.log.v1.CommitRecord;
 import io.capstan.log.v1.FindOutcome;
 import io.capstan.log.v1.Intent;
+import io.capstan.log.v1.TransactionStep;
 import io.capstan.log.v1.Write;
 import io.capstan.log.v1.WriteOutcome;
+import io.capstan.server.strong.apply.PendingTransactions;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -118,10 +123,40 @@ record CommitModel(
       ShardImage image = shards.get(shard);
       long value = Long.parseLong(Objects.requireNonNullElse(image.replica.get("k"), "0"));
       boolean locked = image.pending().locks().blocks(Claim.ALL_SHARED);
-      assertTrue(
-          value == expected(shard) || (locked && value == expected(shard) - 1),
-          "a row differs from the serial execution");
+      long unresolved = locked ? committedIntents(shard) : 0;
+      assertEquals(expected(shard), value + unresolved, "a row differs from the serial execution");
     }
+  }
+
+  private long committedIntents(int shard) {
+    return shards.get(shard).pending().locks().intents().stream()
+        .filter(
+            intent ->
+                commitOf(intent, shard, shards.get(intent.getAttempt().getPrimary()).pending())
+                    .isPresent())
+        .count();
+  }
+
+  /** Returns the commit record that names an intent. */
+  static Optional<CommitRecord> commitOf(Intent intent, int shard, PendingTransactions primary) {
+    var named =
+        CommitRecord.Prepared.newBuilder().setShard(shard).setIndex(intent.getIndex()).build();
+    return primary.commits().stream()
+        .filter(
+            commit ->
+                commit.getAttempt().equals(intent.getAttempt())
+                    && commit.getIntentsList().contains(named))
+        .findAny();
+  }
+
+  /** Runs the first request to its end, without faults. */
+  CommitModel afterFirstRequest() {
+    CommitModel model = start(false);
+    while (!model.runs.isEmpty()) {
+      Run run = model.runs.iterator().next();
+      model = model.deliver(unanswered(run).get(0), run, ShardImage::apply);
+    }
+    return model;
   }
 
   CommitModel afterAllCrash() {
@@ -191,6 +226,9 @@ record CommitModel(
     if (commits) {
       checkConditions(message.plan);
     }
+    if (message.command.getTransaction().hasPrepare() && Steps.failedOnRows(result.outcome())) {
+      assertFalse(holds(message.plan, message.shard), "a true condition has failed");
+    }
     if (message.command.hasFindOutcome()) {
       assertEquals(committed.contains(message.plan), result.outcome().getApplied());
     }
@@ -210,13 +248,20 @@ record CommitModel(
 
   private void checkConditions(Plan plan) {
     plan.parts()
+        .keySet()
         .forEach(
-            (shard, steps) -> {
-              Write step = steps.get(0).getWrite();
-              assertTrue(
-                  !step.hasCheck() || step.getCheck().hasAbsent() == (expected(shard) == 0),
-                  "a condition is false at the commit point");
-            });
+            shard -> assertTrue(holds(plan, shard), "a condition is false at the commit point"));
+  }
+
+  private boolean holds(Plan plan, int shard) {
+    TransactionStep step = plan.steps(shard).get(0);
+    if (step.hasBounds()) {
+      return expected(shard) < step.getBounds().getMax();
+    }
+    Write write = step.getWrite();
+    return step.hasRange()
+        ? expected(shard) == 0
+        : !write.hasCheck() || write.getCheck().hasAbsent() == (expected(shard) == 0);
   }
 
   private CommitModel reply(Run run, int shard, WriteOutcome outcome) {
