@@ -10,6 +10,7 @@ import io.capstan.v1.RangeCheck;
 import io.capstan.v1.RangeRead;
 import io.capstan.v1.Scan;
 import io.capstan.v1.Transact;
+import java.util.Arrays;
 import java.util.List;
 import java.util.NavigableMap;
 import org.jspecify.annotations.Nullable;
@@ -24,7 +25,17 @@ import org.jspecify.annotations.Nullable;
 record TransactionRange(String keyspace, ByteString prefix, ByteString start, ByteString end) {
   static TransactionRange of(String keyspace, ScanRange range) {
     KeyRange keys = range.keys();
-    return new TransactionRange(keyspace, range.prefix(), keys.getStart(), keys.getEnd());
+    ByteString shared = commonPrefix(keys.getStart(), keys.getEnd());
+    return new TransactionRange(
+        keyspace,
+        shared.size() > range.prefix().size() ? shared : range.prefix(),
+        keys.getStart(),
+        keys.getEnd());
+  }
+
+  private static ByteString commonPrefix(ByteString a, ByteString b) {
+    int mismatch = Arrays.mismatch(a.toByteArray(), b.toByteArray());
+    return mismatch < 0 ? a : a.substring(0, mismatch);
   }
 
   boolean isEmpty() {
@@ -65,18 +76,18 @@ record TransactionRange(String keyspace, ByteString prefix, ByteString start, By
         key.size() < Limits.KEY_BYTES_MAX ? KeyRanges.successor(key) : KeyRanges.prefixEnd(key));
   }
 
-  /** Returns the union, or null if the ranges are routed differently or have a gap between them. */
+  /** Returns the union, or null if the ranges neither overlap nor touch. */
   @Nullable TransactionRange union(TransactionRange other) {
     if (ORDER.compare(start, other.start) > 0) {
       return other.union(this);
     }
     boolean touches = endsAfter(other.start) || end.equals(other.start);
-    if (!touches || !keyspace.equals(other.keyspace) || !prefix.equals(other.prefix)) {
+    if (!touches || !keyspace.equals(other.keyspace)) {
       return null;
     }
     return end.isEmpty() || !other.endsAfter(end)
         ? this
-        : new TransactionRange(keyspace, prefix, start, other.end);
+        : new TransactionRange(keyspace, commonPrefix(prefix, other.prefix), start, other.end);
   }
 
   /** Returns a view of the rows in this range, which must not be empty. */

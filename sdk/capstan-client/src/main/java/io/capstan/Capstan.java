@@ -9,6 +9,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 import java.util.function.Function;
@@ -114,6 +115,12 @@ public final class Capstan implements AutoCloseable {
   /** Like {@link #transact}, but returns the result of the attempt that committed. */
   public <T> T transactAndGet(Function<TransactionContext, T> body) {
     return transactions().call(body);
+  }
+
+  /** Like {@link #transactAndGet}, but does not block. See {@link Transactions#callAsync}. */
+  public <T> CompletableFuture<T> transactAsync(
+      Function<AsyncTransactionContext, ? extends CompletionStage<T>> body) {
+    return transactions().callAsync(body);
   }
 
   /** Returns a runner for transactions with their own deadline or session. */

@@ -6,7 +6,7 @@ import org.jspecify.annotations.Nullable;
  * Thrown if a request was rejected. It had no effect and never will, and retrying it will fail the
  * same way.
  */
-public final class RefusedException extends CapstanException {
+public sealed class RefusedException extends CapstanException permits OutOfBoundsException {
   private static final long serialVersionUID = 1;
 
   RefusedException(Failure failure, @Nullable String message, Throwable cause) {

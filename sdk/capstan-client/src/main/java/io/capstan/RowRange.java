@@ -115,6 +115,26 @@ public final class RowRange<K, V> {
     return new Scan<>(reader(range, rows::decodedRow));
   }
 
+  AsyncKeyspace<K, V> keyspace() {
+    return rows;
+  }
+
+  @Nullable KeyFilter filter() {
+    return filter;
+  }
+
+  /**
+   * Returns the range for a transaction's scan. A single page needs no validation, so pages are
+   * large.
+   */
+  ScanRange inTransaction(int limit) {
+    if (limit < 1) {
+      throw new IllegalArgumentException("a scan's limit must be at least 1, not " + limit);
+    }
+    // A filter skips unrelated keys only between pages.
+    return filter == null ? range.limit(limit).pageRows(Limits.SCAN_ROWS_MAX) : range.limit(limit);
+  }
+
   RangeDeletion deletion(Caller sender) {
     return sender.keyspace().deleteRange(range.reverse(false), filter);
   }

@@ -4,13 +4,10 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Collections;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.function.Consumer;
-import java.util.function.Function;
-import org.jspecify.annotations.Nullable;
+import java.util.function.Supplier;
 
 /**
  * The reads and writes of one attempt of {@link Capstan#transact}, in STRONG keyspaces without
@@ -27,12 +24,11 @@ import org.jspecify.annotations.Nullable;
  */
 public final class TransactionContext {
   private final io.capstan.client.TransactionContext raw;
-  private final Transactions runner;
-  private volatile @Nullable Throwable failedWrite;
+  private final TransactionAdapter adapter;
 
-  TransactionContext(io.capstan.client.TransactionContext raw, Transactions runner) {
+  TransactionContext(io.capstan.client.TransactionContext raw, TransactionAdapter adapter) {
     this.raw = raw;
-    this.runner = runner;
+    this.adapter = adapter;
   }
 
   /** Returns the value of {@code key}, or empty if the row does not exist. */
@@ -45,17 +41,47 @@ public final class TransactionContext {
    * has not read yet come from one snapshot.
    */
   public <K, V> Map<K, V> getAll(Keyspace<K, V> keyspace, Collection<K> keys) {
-    AsyncKeyspace<K, V> rows = runner.admit(keyspace);
+    AsyncKeyspace<K, V> rows = adapter.admit(keyspace);
     List<K> wanted = new ArrayList<>(keys);
-    Map<K, V> found = new LinkedHashMap<>();
-    translating(
-        () -> {
-          var values = raw.getAll(rows.name(), wanted.stream().map(rows::key).toList()).iterator();
-          for (K key : wanted) {
-            values.next().ifPresent(bytes -> found.put(key, rows.decodedValue(key, bytes)));
-          }
-        });
-    return found;
+    return TransactionAdapter.decode(
+        rows, wanted, read(() -> raw.getAll(rows.name(), wanted.stream().map(rows::key).toList())));
+  }
+
+  /**
+   * Returns a row with its version and expiry. The commit assigns versions and starts TTLs, so if
+   * this transaction has written the row, its version is {@linkplain Version#isPending pending},
+   * and a new expiry is an estimate.
+   */
+  public <K, V> Optional<Entry<K, V>> entry(Keyspace<K, V> keyspace, K key) {
+    AsyncKeyspace<K, V> rows = adapter.admit(keyspace);
+    return read(() -> raw.entry(rows.name(), rows.key(key)))
+        .map(row -> TransactionAdapter.entry(rows, key, row));
+  }
+
+  /** Returns all rows whose encoded keys start with the encoded {@code prefix}. */
+  public <K, V> List<Entry<K, V>> scan(Keyspace<K, V> keyspace, K prefix) {
+    return scan(keyspace.range(prefix));
+  }
+
+  /** Returns all rows of a range. See {@link #scan(RowRange, int)}. */
+  public <K, V> List<Entry<K, V>> scan(RowRange<K, V> range) {
+    return scan(range, Integer.MAX_VALUE);
+  }
+
+  /**
+   * Returns the first {@code limit} rows of a range, in its order, as {@link #entry} would. The
+   * transaction conflicts if another one adds, changes or removes a row in the range, which ends at
+   * the last row if the limit is reached.
+   *
+   * @throws IllegalArgumentException if {@code limit} is less than 1
+   * @throws RefusedException beyond 10,000 rows in all scans, or until an upgrade from release 3 is
+   *     finished
+   */
+  public <K, V> List<Entry<K, V>> scan(RowRange<K, V> range, int limit) {
+    AsyncKeyspace<K, V> rows = adapter.admit(range);
+    return read(() -> raw.scan(rows.name(), range.inTransaction(limit), range.filter())).stream()
+        .map(rows::decodedRow)
+        .toList();
   }
 
   /** Writes a row that does not expire, even if it did before. See {@link #putKeepingExpiry}. */
@@ -65,7 +91,7 @@ public final class TransactionContext {
 
   /** Writes a row that expires after {@code ttl}, or never if {@code ttl} is zero. */
   public <K, V> void put(Keyspace<K, V> keyspace, K key, V value, Duration ttl) {
-    write(keyspace, rows -> raw.put(rows.name(), rows.key(key), rows.value(value), ttl));
+    adapter.write(keyspace, rows -> raw.put(rows.name(), rows.key(key), rows.value(value), ttl));
   }
 
   /**
@@ -80,42 +106,49 @@ public final class TransactionContext {
 
   /** Like {@link #putKeepingExpiry(Keyspace, Object, Object)}, but a new row gets the TTL. */
   public <K, V> void putKeepingExpiry(Keyspace<K, V> keyspace, K key, V value, Duration ttl) {
-    write(
+    adapter.write(
         keyspace, rows -> raw.putKeepingExpiry(rows.name(), rows.key(key), rows.value(value), ttl));
   }
 
   /** Deletes a row if it exists. */
   public <K, V> void delete(Keyspace<K, V> keyspace, K key) {
-    write(keyspace, rows -> raw.delete(rows.name(), rows.key(key)));
+    adapter.write(keyspace, rows -> raw.delete(rows.name(), rows.key(key)));
   }
 
-  /** Runs the body, and throws if it ignored a failed write, which a codec may have caused. */
-  <T> T run(Function<TransactionContext, T> body) {
-    T result = body.apply(this);
-    Throwable ignored = failedWrite;
-    if (ignored != null) {
-      throw new IllegalStateException(
-          "the transaction wrote nothing, because one of its calls failed; do not ignore "
-              + ignored,
-          ignored);
-    }
-    return result;
+  /** Like {@link #increment(Keyspace, Object, long, Bounds)}, without bounds. */
+  public <K, V> void increment(Keyspace<K, V> keyspace, K key, long delta) {
+    increment(keyspace, key, delta, Bounds.NONE);
   }
 
-  private <K, V> void write(Keyspace<K, V> keyspace, Consumer<AsyncKeyspace<K, V>> write) {
+  /**
+   * Adds {@code delta} to a number stored as decimal text. An absent row counts as 0, and an
+   * existing one keeps its expiry. If the transaction only increments the row, concurrent changes
+   * of it cause no conflict.
+   *
+   * <p>If the sum is outside the bounds, the transaction fails with {@link OutOfBoundsException},
+   * as do later reads of the row. Catch it outside the body.
+   *
+   * @throws RefusedException until an upgrade from release 3 is finished
+   */
+  public <K, V> void increment(Keyspace<K, V> keyspace, K key, long delta, Bounds bounds) {
+    increment(keyspace, key, delta, bounds, Duration.ZERO);
+  }
+
+  /** Like {@link #increment(Keyspace, Object, long, Bounds)}, but a new row gets the TTL. */
+  public <K, V> void increment(
+      Keyspace<K, V> keyspace, K key, long delta, Bounds bounds, Duration ttl) {
+    adapter.write(
+        keyspace,
+        rows ->
+            raw.increment(
+                rows.name(), adapter.incrementedKey(rows, key), delta, bounds.raw(), ttl));
+  }
+
+  private <T> T read(Supplier<T> read) {
     try {
-      translating(() -> write.accept(runner.admit(keyspace)));
-    } catch (Throwable e) {
-      failedWrite = e;
-      throw e;
-    }
-  }
-
-  private static void translating(Runnable operation) {
-    try {
-      operation.run();
+      return read.get();
     } catch (io.capstan.error.CapstanException e) {
-      throw Failures.of(e, Transactions.VERB);
+      throw adapter.translate(e);
     }
   }
 }

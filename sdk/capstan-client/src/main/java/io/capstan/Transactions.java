@@ -1,12 +1,21 @@
 package io.capstan;
 
+import static java.util.concurrent.CompletableFuture.failedFuture;
+
 import io.capstan.client.CapstanClient;
 import io.capstan.client.RequestOptions;
 import io.capstan.client.retry.UnknownWrite;
+import io.capstan.runtime.Futures;
 import java.time.Duration;
+import java.util.Objects;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.UnaryOperator;
+import org.jspecify.annotations.Nullable;
 
 /** A runner of transactions, with their deadline and session. Immutable. */
 public final class Transactions {
@@ -56,6 +65,7 @@ public final class Transactions {
    *
    * @throws UnavailableException if conflicts or an outage last until the deadline; nothing is
    *     written
+   * @throws OutOfBoundsException if the reads were consistent, but an increment violates its bounds
    * @throws RefusedException if a limit is exceeded or a keyspace is unsupported; nothing is
    *     written
    * @throws OutcomeUnknownException if the transaction may have committed; settle its {@link
@@ -78,7 +88,7 @@ public final class Transactions {
     RequestListener.Ending ending = listener.began(VERB, "");
     Throwable failure = null;
     try {
-      return execute(ending.traceparent(), body);
+      return execute(traced(ending), body);
     } catch (Throwable e) {
       failure = e;
       throw e;
@@ -87,26 +97,119 @@ public final class Transactions {
     }
   }
 
-  private <T> T execute(Optional<String> traceparent, Function<TransactionContext, T> body) {
-    var traced =
-        traceparent.map(RequestOptions.DEFAULT::withTraceparent).map(raw::with).orElse(raw);
+  private <T> T execute(
+      io.capstan.client.Transactions traced, Function<TransactionContext, T> body) {
+    guard.requireNotNested();
+    AtomicReference<TransactionAdapter> latest =
+        new AtomicReference<>(new TransactionAdapter(this));
     try {
-      return traced.call(tx -> guard.runBody(() -> new TransactionContext(tx, this).run(body)));
+      return traced.call(
+          tx -> {
+            TransactionAdapter adapter = new TransactionAdapter(this);
+            latest.set(adapter);
+            return adapter.complete(
+                guard.runBody(() -> body.apply(new TransactionContext(tx, adapter))));
+          });
     } catch (io.capstan.error.CapstanException e) {
-      UnknownWrite write = Failures.unknownWrite(e);
-      // A retry uses the keyspace in the original request.
-      throw Failures.of(
-          e,
-          VERB,
-          write == null
-              ? null
-              : PendingWrite.unanswered(VERB, write, client.keyspaceAsync(""), callbacks));
+      throw Objects.requireNonNull(latest.get()).translate(e);
     }
   }
 
+  /**
+   * Like {@link #call}, but does not block. The body runs on the client's callback executor, and
+   * returns a stage that depends on all of its reads and writes. The future fails with the
+   * exceptions of {@link #run}.
+   *
+   * <p>If canceling the returned future succeeds, nothing is written. Canceling fails while a
+   * commit is in flight, so that its outcome is not lost, but it still prevents another attempt.
+   */
+  public <T> CompletableFuture<T> callAsync(
+      Function<AsyncTransactionContext, ? extends CompletionStage<T>> body) {
+    guard.requireNotNested();
+    RequestListener.Ending ending = listener.began(VERB, "");
+    AtomicReference<TransactionAdapter> latest =
+        new AtomicReference<>(new TransactionAdapter(this));
+    CompletableFuture<T> run =
+        start(
+            traced(ending),
+            tx -> {
+              TransactionAdapter adapter = new TransactionAdapter(this);
+              latest.set(adapter);
+              return Objects.requireNonNull(
+                      body.apply(new AsyncTransactionContext(tx, adapter)),
+                      "the body returned null instead of a stage")
+                  .thenApply(adapter::complete);
+            });
+    return reported(
+        run, ending, thrown -> Objects.requireNonNull(latest.get()).translateAny(thrown));
+  }
+
+  private <T> CompletableFuture<T> start(
+      io.capstan.client.Transactions traced,
+      Function<io.capstan.client.AsyncTransactionContext, CompletionStage<T>> body) {
+    try {
+      callbacks.checkBacklog();
+      return traced.callAsync(body, guard.forBody(callbacks.async()));
+    } catch (RuntimeException e) {
+      return failedFuture(e);
+    }
+  }
+
+  /**
+   * Returns the application's future, which completes after the listener and can cancel the run.
+   */
+  private static <T> CompletableFuture<T> reported(
+      CompletableFuture<T> run, RequestListener.Ending ending, UnaryOperator<Throwable> translate) {
+    CompletableFuture<T> result =
+        new CompletableFuture<>() {
+          @Override
+          public boolean cancel(boolean mayInterrupt) {
+            return run.cancel(mayInterrupt) && super.cancel(mayInterrupt);
+          }
+        };
+    Futures.onCompletion(
+        run,
+        (value, thrown) ->
+            TransactionGuard.runOutside(
+                () -> {
+                  Optional<Throwable> failure = Optional.ofNullable(thrown).map(translate);
+                  try {
+                    ending.ended(failure);
+                  } finally {
+                    failure.ifPresentOrElse(
+                        result::completeExceptionally, () -> result.complete(value));
+                  }
+                }));
+    Futures.onCompletion(
+        result,
+        (value, thrown) -> {
+          if (!run.isDone()) { // the application has completed the future, as orTimeout does
+            run.cancel(false);
+          }
+        });
+    return result;
+  }
+
+  private io.capstan.client.Transactions traced(RequestListener.Ending ending) {
+    return ending
+        .traceparent()
+        .map(RequestOptions.DEFAULT::withTraceparent)
+        .map(raw::with)
+        .orElse(raw);
+  }
+
+  /** Returns the handle of a commit whose outcome is unknown, or null for any other failure. */
+  @Nullable PendingWrite pendingWrite(io.capstan.error.CapstanException failure) {
+    UnknownWrite write = Failures.unknownWrite(failure);
+    // A retry uses the keyspace in the original request.
+    return write == null
+        ? null
+        : PendingWrite.unanswered(VERB, write, client.keyspaceAsync(""), callbacks);
+  }
+
   /** Returns a keyspace's codecs, after checking that it has this runner's client and session. */
-  <K, V> AsyncKeyspace<K, V> admit(Keyspace<K, V> keyspace) {
-    Caller caller = keyspace.async().caller();
+  <K, V> AsyncKeyspace<K, V> admit(AsyncKeyspace<K, V> keyspace) {
+    Caller caller = keyspace.caller();
     if (!caller.guard().equals(guard)) {
       throw new IllegalArgumentException(
           "keyspace '%s' comes from another client; get it from the client that runs the transaction"
@@ -117,6 +220,6 @@ public final class Transactions {
           "keyspace '%s' has another session than the transaction; use client.transactions().in(session)"
               .formatted(keyspace.name()));
     }
-    return keyspace.async();
+    return keyspace;
   }
 }

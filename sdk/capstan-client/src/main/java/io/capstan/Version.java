@@ -47,6 +47,23 @@ public final class Version implements Comparable<Version> {
   }
 
   /**
+   * Returns true for a row that a transaction read after writing it. Only the commit assigns its
+   * version, so using this one as a number, in {@link #compareTo} or in a condition fails with
+   * {@link IllegalStateException}.
+   */
+  public boolean isPending() {
+    return bytes.length == 0;
+  }
+
+  private byte[] assigned() {
+    if (isPending()) {
+      throw new IllegalStateException(
+          "a transaction's own write has no version yet; read the row after the commit");
+    }
+    return bytes;
+  }
+
+  /**
    * Returns this version as a fencing token, which increases with every write of the key. Pass it
    * to the resource that a lock protects, which should reject numbers lower than the highest it has
    * seen.
@@ -55,7 +72,7 @@ public final class Version implements Comparable<Version> {
    *     support locks
    */
   public long number() {
-    if (io.capstan.version.Version.parse(bytes) instanceof LogVersion version) {
+    if (io.capstan.version.Version.parse(assigned()) instanceof LogVersion version) {
       return version.number();
     }
     throw new IllegalStateException(
@@ -72,14 +89,14 @@ public final class Version implements Comparable<Version> {
    */
   @Override
   public int compareTo(Version other) {
-    if (bytes.length != other.bytes.length) {
+    if (assigned().length != other.assigned().length) {
       throw new IllegalArgumentException(this + " and " + other + " are from different keyspaces");
     }
     return Arrays.compareUnsigned(bytes, other.bytes);
   }
 
   byte[] toBytes() {
-    return bytes.clone();
+    return assigned().clone();
   }
 
   @Override
