@@ -1,24 +1,26 @@
 package shop;
 
+import io.capstan.Bounds;
 import io.capstan.Capstan;
 import io.capstan.Codec;
 import io.capstan.Keyspace;
+import io.capstan.OutOfBoundsException;
 import java.util.List;
 
 /** Transfers between accounts in any shards, which never lose money or overdraw an account. */
 public record Bank(Capstan client, Keyspace<String, Long> accounts) {
   /** Moves a positive amount, or returns false if the balance is too low. */
   public boolean transfer(String from, String to, long amount) {
-    return client.transactAndGet(
-        tx -> {
-          long balance = tx.get(accounts, from).orElse(0L);
-          if (balance < amount) {
-            return false;
-          }
-          tx.put(accounts, from, balance - amount);
-          tx.put(accounts, to, tx.get(accounts, to).orElse(0L) + amount);
-          return true;
-        });
+    try {
+      client.transact(
+          tx -> {
+            tx.increment(accounts, from, -amount, Bounds.atLeast(0));
+            tx.increment(accounts, to, amount);
+          });
+      return true;
+    } catch (OutOfBoundsException overdrawn) {
+      return false;
+    }
   }
 
   public static void main(String[] seeds) {

@@ -1,16 +1,20 @@
 package shop;
 
 import static org.springframework.http.HttpStatus.BAD_REQUEST;
+import static org.springframework.http.HttpStatus.CONFLICT;
+import static org.springframework.http.HttpStatus.TOO_MANY_REQUESTS;
 
 import io.capstan.Capstan;
 import io.capstan.Codec;
 import io.capstan.Entry;
 import io.capstan.Key;
 import io.capstan.Keyspace;
+import io.capstan.OutOfBoundsException;
 import io.capstan.Session;
 import io.capstan.TransactionContext;
 import io.capstan.spring.CapstanJson;
 import jakarta.servlet.http.HttpServletRequest;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
@@ -34,6 +38,8 @@ class Orders {
   record Line(Product product, long quantity) {}
 
   record Order(UUID id, String customer, Instant placed, List<Line> lines) {}
+
+  static final int ORDERS_PER_DAY_MAX = 25;
 
   private final Capstan capstan;
   private final Catalog catalog;
@@ -74,7 +80,12 @@ class Orders {
   }
 
   Order place(Order order, Session session) {
-    return capstan.transactions().in(session).call(tx -> placeOnce(tx, order));
+    try {
+      return capstan.transactions().in(session).call(tx -> placeOnce(tx, order));
+    } catch (OutOfBoundsException e) {
+      String name = catalog.get((String) e.key()).name();
+      throw new ResponseStatusException(CONFLICT, name + ": " + e.value() + " left in stock.");
+    }
   }
 
   private Order placeOnce(TransactionContext tx, Order order) {
@@ -83,10 +94,25 @@ class Orders {
     if (earlier.isPresent()) {
       return earlier.get();
     }
+    checkDailyLimit(tx, order);
     order.lines().forEach(line -> stock.take(tx, line.product(), line.quantity()));
     tx.put(orders, byId, order);
     tx.put(orders, Key.of(order.customer(), "by-time", order.placed(), order.id()), order);
     return order;
+  }
+
+  /** Counts recent orders. A concurrent checkout changes the range, so the limit always holds. */
+  private void checkDailyLimit(TransactionContext tx, Order order) {
+    Instant dayAgo = order.placed().minus(Duration.ofDays(1));
+    var newestFirst = orders.reversed().range(Key.of(order.customer(), "by-time"));
+    long recent =
+        tx.scan(newestFirst, ORDERS_PER_DAY_MAX).stream()
+            .filter(earlier -> earlier.value().placed().isAfter(dayAgo))
+            .count();
+    if (recent == ORDERS_PER_DAY_MAX) {
+      throw new ResponseStatusException(
+          TOO_MANY_REQUESTS, "You can place " + ORDERS_PER_DAY_MAX + " orders per day.");
+    }
   }
 
   private List<Line> lines(Map<String, Long> quantities) {

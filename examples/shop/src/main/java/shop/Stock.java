@@ -1,7 +1,6 @@
 package shop;
 
-import static org.springframework.http.HttpStatus.CONFLICT;
-
+import io.capstan.Bounds;
 import io.capstan.Capstan;
 import io.capstan.Codec;
 import io.capstan.Entry;
@@ -11,7 +10,6 @@ import java.util.Map;
 import java.util.stream.Collectors;
 import org.springframework.web.bind.annotation.GetMapping;
 import org.springframework.web.bind.annotation.RestController;
-import org.springframework.web.server.ResponseStatusException;
 import shop.Catalog.Product;
 
 /** The units left of each product, at STRONG: without a majority, nothing is sold. */
@@ -30,13 +28,12 @@ class Stock {
             units.receipts(receipts).scan().collect(Collectors.toMap(Entry::key, Entry::value)));
   }
 
-  /** Takes units as part of a transaction, or aborts it if too few are left. */
+  /**
+   * Takes units as part of a transaction, which fails if too few are left. The transaction does not
+   * read the row, so buyers of one product do not conflict.
+   */
   void take(TransactionContext tx, Product product, long quantity) {
-    long left = tx.get(units, product.id()).orElse(0L);
-    if (left < quantity) {
-      throw new ResponseStatusException(CONFLICT, product.name() + ": " + left + " left in stock.");
-    }
-    tx.put(units, product.id(), left - quantity);
+    tx.increment(units, product.id(), -quantity, Bounds.atLeast(0));
   }
 
   boolean isListed(Product product) {
