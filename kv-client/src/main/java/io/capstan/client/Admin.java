@@ -20,6 +20,7 @@ import io.capstan.v1.ChangeShardsRequest;
 import io.capstan.v1.ChangeShardsResponse;
 import io.capstan.v1.Compaction;
 import io.capstan.v1.CreateKeyspaceRequest;
+import io.capstan.v1.CutPosition;
 import io.capstan.v1.DropKeyspaceRequest;
 import io.capstan.v1.ExportUsersResponse;
 import io.capstan.v1.ExportedUser;
@@ -45,6 +46,7 @@ import io.capstan.v1.SetUserResponse;
 import io.capstan.v1.Shard;
 import io.capstan.v1.ShardMark;
 import io.capstan.v1.Store;
+import io.capstan.v1.TakeCutResponse;
 import io.capstan.v1.User;
 import java.time.Duration;
 import java.util.Collection;
@@ -528,7 +530,30 @@ public final class Admin {
             .setEpoch(view.epoch())
             .setPauses(Feature.TRANSACTIONS.isIn(view.toProto()))
             .build();
-    String address = address(view, nodeId);
+    return checkpoint(address(view, nodeId), request);
+  }
+
+  /**
+   * Creates a checkpoint of STRONG shards that can be {@linkplain NodeCheckpoint#advance advanced}.
+   */
+  public CompletionStage<NodeCheckpoint> checkpointBeforeCut(
+      ClusterView view, String nodeId, List<Integer> shards) {
+    var request =
+        BeginCheckpointRequest.newBuilder()
+            .setStore(Store.STORE_STRONG)
+            .addAllShards(shards)
+            .setEpoch(view.epoch());
+    return checkpoint(address(view, nodeId), request.setAdvances(true).build());
+  }
+
+  /** Asks a node for the log positions of all STRONG shards at one instant during this call. */
+  public CompletionStage<List<CutPosition>> takeCut(ClusterView view, String nodeId) {
+    return AdminRetries.asRead(backupCalls.takeCut(address(view, nodeId), CHECKPOINT_DEADLINE))
+        .thenApply(TakeCutResponse::getShardsList);
+  }
+
+  private CompletionStage<NodeCheckpoint> checkpoint(
+      String address, BeginCheckpointRequest request) {
     return AdminRetries.asRead(
         backupCalls
             .begin(address, request, CHECKPOINT_DEADLINE)

@@ -2,8 +2,10 @@ package io.capstan.client;
 
 import com.google.protobuf.ByteString;
 import io.capstan.client.transport.BackupCalls;
+import io.capstan.v1.AdvanceCheckpointRequest;
 import io.capstan.v1.BeginCheckpointResponse;
 import io.capstan.v1.CheckpointFile;
+import io.capstan.v1.CutPosition;
 import io.capstan.v1.EndCheckpointRequest;
 import io.capstan.v1.ReadCheckpointRequest;
 import io.capstan.v1.ReadCheckpointResponse;
@@ -48,6 +50,19 @@ public final class NodeCheckpoint {
             .setOffset(offset)
             .build();
     return calls.read(address, request, deadline).thenApply(ReadCheckpointResponse::getData);
+  }
+
+  /**
+   * Releases this {@linkplain Admin#checkpointBeforeCut checkpoint}, and returns one whose shards
+   * are at a later {@linkplain Admin#takeCut cut}.
+   */
+  public CompletionStage<NodeCheckpoint> advance(List<CutPosition> cut) {
+    var request = AdvanceCheckpointRequest.newBuilder().setCheckpoint(begun.getCheckpoint());
+    cut.stream()
+        .filter(position -> shards().contains(position.getShard()))
+        .forEach(request::addShards);
+    return AdminRetries.asRead(calls.advance(address, request.build(), deadline))
+        .thenApply(advanced -> new NodeCheckpoint(calls, address, deadline, advanced));
   }
 
   /** Releases the checkpoint on the node. */

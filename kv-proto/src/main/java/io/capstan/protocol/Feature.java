@@ -103,6 +103,10 @@ public enum Feature {
       "Held snapshots are refused, and a STRONG scan page reads each shard separately. A STRONG multi-get of changing rows locks them."),
   RANGE_LOCKS(10, "a range read in a transaction"),
   BOUNDED_INCREMENTS(10, "a bounded increment"),
+  BACKUP_CUTS(
+      10,
+      "a backup of one instant",
+      "A backup pauses writes across shards, and captures each shard at a different instant."),
   EVENTUAL_HASH_TAGS(10, "an EVENTUAL keyspace with hash tags"),
   REPEATED_EXPIRY(
       10,

@@ -13,6 +13,7 @@ import io.capstan.client.shell.CommandFailed;
 import io.capstan.client.shell.StopSignal;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
+import io.capstan.protocol.Feature;
 import io.capstan.runtime.Ticker;
 import io.capstan.server.storage.StoreException;
 import io.capstan.v1.CheckpointFile;
@@ -262,6 +263,7 @@ final class BackupRun {
     for (int pass = 1; ; pass++) {
       try {
         copyShards(cluster, pass == 1 ? FIRST_PAUSE : LATER_PAUSE);
+        warnUnlessOneInstant(cluster);
         return;
       } catch (PassFailedException e) {
         if (pass == PASSES) {
@@ -278,6 +280,13 @@ final class BackupRun {
           .clearCheckpoints()
           .setFormat(Manifests.formatOf(cluster))
           .setCluster(withoutLoads(cluster));
+    }
+  }
+
+  private void warnUnlessOneInstant(ClusterView cluster) {
+    if (!Feature.BACKUP_CUTS.isIn(cluster.toProto()) && cluster.shards().size() > 1) {
+      watcher.warn(
+          "this backup is not of one instant: it can have a write without an earlier one in another shard. Upgrade all nodes, and run: kv admin upgrade --finish");
     }
   }
 

@@ -2,6 +2,7 @@ package io.capstan.backup;
 
 import io.capstan.ring.ShardLayout;
 import io.capstan.ring.SliceRanges;
+import io.capstan.v1.CutPosition;
 import io.capstan.v1.GetClusterResponse;
 import io.capstan.v1.Keyspace;
 import io.capstan.v1.Mode;
@@ -10,7 +11,6 @@ import io.capstan.v1.ShardMark;
 import io.capstan.v1.SliceRange;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 
@@ -50,13 +50,31 @@ record ConsistencyCheck(GetClusterResponse cluster) {
         "transactions resumed before the checkpoints were complete");
   }
 
+  /**
+   * Checks that each shard served exactly its slices at the cut, and that later metadata agrees.
+   */
+  void requireCut(List<CutPosition> cut, GetClusterResponse later) {
+    Map<Integer, SliceRange> served =
+        cut.stream().collect(Collectors.toMap(CutPosition::getShard, CutPosition::getServed));
+    require(served.equals(slices(cluster)), MIGRATING);
+    requireCurrent(later);
+    ShardLayout layout = ShardLayout.of(later);
+    for (CutPosition position : cut) {
+      Shard shard = layout.find(position.getShard());
+      require(
+          shard != null && shard.getLineage() == position.getLineage(), "a shard was recovered");
+    }
+  }
+
   /** Checks that later metadata has the same layout, format and STRONG keyspaces. */
   void requireCurrent(GetClusterResponse later) {
     require(slices(cluster).equals(slices(later)), MIGRATING);
+    // Format 1 cannot exclude the rows that a migration has staged.
+    require(ShardLayout.of(cluster).hasChanged() == ShardLayout.of(later).hasChanged(), MIGRATING);
     require(cluster.getFormat() == later.getFormat(), "the cluster was upgraded");
     require(
         strongKeyspaces(cluster).equals(strongKeyspaces(later)),
-        "a keyspace was created or dropped");
+        "a keyspace was created or dropped, or its restore began or ended");
   }
 
   private static List<Long> each(List<ShardMark> marks, Function<ShardMark, Long> field) {
@@ -70,11 +88,11 @@ record ConsistencyCheck(GetClusterResponse cluster) {
         .collect(Collectors.toMap(Shard::getId, SliceRanges::of));
   }
 
-  private static Set<Integer> strongKeyspaces(GetClusterResponse cluster) {
+  /** Returns whether each STRONG keyspace is closed for a restore, by incarnation. */
+  private static Map<Integer, Boolean> strongKeyspaces(GetClusterResponse cluster) {
     return cluster.getKeyspacesList().stream()
         .filter(keyspace -> keyspace.getMode() == Mode.MODE_STRONG)
-        .map(Keyspace::getIncarnation)
-        .collect(Collectors.toSet());
+        .collect(Collectors.toMap(Keyspace::getIncarnation, Keyspace::hasLoad));
   }
 
   private static void require(boolean condition, String reason) {

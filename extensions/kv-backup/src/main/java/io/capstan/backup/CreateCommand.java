@@ -31,8 +31,8 @@ import picocli.CommandLine.Option;
     description = {
       "Backs up all keyspaces and users of a running cluster.",
       "",
-      "The backup contains every write that was acknowledged before the command started, and never",
-      "part of a transaction. Writes across shards pause briefly. If the command is interrupted,",
+      "The backup contains every write that was acknowledged before the command started. Its",
+      "STRONG keyspaces are a snapshot of one instant. If the command is interrupted,",
       "the next backup reuses the files that were already copied."
     },
     footer = {

@@ -28,9 +28,14 @@ final class SlowNodes {
     return call.whenComplete(
         (result, failure) -> {
           if (ticker.nanos() - start > limit.toNanos()) {
-            overruns.merge(node, 1, Integer::sum);
+            avoid(node);
           }
         });
+  }
+
+  /** Counts an overrun, so that later passes prefer other nodes. */
+  void avoid(String node) {
+    overruns.merge(node, 1, Integer::sum);
   }
 
   /** Returns the nodes with the fewest overruns, so that a slow node remains a last resort. */

@@ -12,6 +12,7 @@ import io.capstan.protocol.Feature;
 import io.capstan.runtime.Futures;
 import io.capstan.runtime.Randoms;
 import io.capstan.runtime.Timers;
+import io.capstan.v1.CutPosition;
 import io.capstan.v1.Node;
 import io.capstan.v1.Shard;
 import io.capstan.v1.ShardMark;
@@ -27,11 +28,12 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.function.BiFunction;
 import java.util.function.Function;
 
 /**
- * One pass's checkpoints of all STRONG shards, taken while transactions are paused
- * (protocols/transactions.md R24). Not thread-safe.
+ * One pass's checkpoints of all STRONG shards (protocols/transactions.md R24). They are advanced to
+ * one cut or, until an upgrade is finished, taken while transactions are paused. Not thread-safe.
  */
 final class StrongCheckpoints implements AutoCloseable {
   private final Admin admin;
@@ -39,7 +41,7 @@ final class StrongCheckpoints implements AutoCloseable {
   private final BackupRun.Watcher watcher;
   private final SlowNodes slow;
   private final ConsistencyCheck check;
-  private final Map<String, CompletionStage<NodeCheckpoint>> begun = new TreeMap<>();
+  private final List<CompletionStage<NodeCheckpoint>> begun = new ArrayList<>();
 
   StrongCheckpoints(Admin admin, ClusterView cluster, BackupRun.Watcher watcher, SlowNodes slow) {
     this.admin = admin;
@@ -58,9 +60,13 @@ final class StrongCheckpoints implements AutoCloseable {
   Map<String, NodeCheckpoint> take(Set<String> skipped, Duration pauseMax) {
     NavigableMap<String, List<Integer>> sources = chooseSources(new HashSet<>(skipped));
     try {
-      // Until an upgrade from release 2 is finished, there are no transactions or migrations.
+      boolean hasCuts = Feature.BACKUP_CUTS.isIn(cluster.toProto());
+      if (hasCuts && (cluster.shards().size() > 1 || cluster.layout().hasChanged())) {
+        return beginAllAtCut(sources);
+      }
+      // A cluster's only shard needs no cut, and release 2 has no transactions or migrations.
       var checkpoints =
-          Feature.TRANSACTIONS.isIn(cluster.toProto())
+          !hasCuts && Feature.TRANSACTIONS.isIn(cluster.toProto())
               ? beginAllPaused(sources, pauseMax)
               : beginAll(sources);
       requireCurrentMetadata();
@@ -100,12 +106,30 @@ final class StrongCheckpoints implements AutoCloseable {
 
   /**
    * Returns the shards that a node can provide. The trial checkpoint also flushes the node's
-   * memtables, so that the pause waits neither for a large flush nor for a failed node.
+   * memtables, so that the pause or cut waits neither for a large flush nor for a failed node.
    */
   private List<Integer> probe(String node, List<Integer> shards) {
     NodeCheckpoint trial = await(admin.checkpoint(cluster, node, Store.STORE_STRONG, shards));
     await(trial.end());
     return trial.shards();
+  }
+
+  private Map<String, NodeCheckpoint> beginAllAtCut(NavigableMap<String, List<Integer>> sources) {
+    Map<String, NodeCheckpoint> earlier =
+        fromAll(sources, (node, shards) -> admin.checkpointBeforeCut(cluster, node, shards));
+    List<CutPosition> cut = await(admin.takeCut(cluster, sources.firstKey()));
+    check.requireCut(cut, await(admin.latestCluster()).toProto());
+    return fromAll(
+        sources,
+        (node, shards) ->
+            Objects.requireNonNull(earlier.get(node))
+                .advance(cut)
+                .whenComplete(
+                    (advanced, failure) -> {
+                      if (failure != null) {
+                        slow.avoid(node);
+                      }
+                    }));
   }
 
   private Map<String, NodeCheckpoint> beginAllPaused(
@@ -139,13 +163,21 @@ final class StrongCheckpoints implements AutoCloseable {
   }
 
   private Map<String, NodeCheckpoint> beginAll(Map<String, List<Integer>> sources) {
-    sources.forEach(
+    return fromAll(
+        sources,
         (node, shards) ->
-            begun.put(
-                node,
-                slow.time(node, admin.checkpoint(cluster, node, Store.STORE_STRONG, shards))));
+            slow.time(node, admin.checkpoint(cluster, node, Store.STORE_STRONG, shards)));
+  }
+
+  /** Requests a checkpoint from each source in parallel, and checks that it has all its shards. */
+  private Map<String, NodeCheckpoint> fromAll(
+      Map<String, List<Integer>> sources,
+      BiFunction<String, List<Integer>, CompletionStage<NodeCheckpoint>> request) {
+    Map<String, CompletionStage<NodeCheckpoint>> calls = new TreeMap<>();
+    sources.forEach((node, shards) -> calls.put(node, request.apply(node, shards)));
+    begun.addAll(calls.values());
     Map<String, NodeCheckpoint> checkpoints = new TreeMap<>();
-    begun.forEach((node, checkpoint) -> checkpoints.put(node, await(checkpoint)));
+    calls.forEach((node, checkpoint) -> checkpoints.put(node, await(checkpoint)));
     checkpoints.forEach(
         (node, checkpoint) ->
             requireAll(node, Objects.requireNonNull(sources.get(node)), checkpoint.shards()));
@@ -166,7 +198,7 @@ final class StrongCheckpoints implements AutoCloseable {
   /** Releases the checkpoints, including those that are still being created. */
   @Override
   public void close() {
-    for (CompletionStage<NodeCheckpoint> checkpoint : begun.values()) {
+    for (CompletionStage<NodeCheckpoint> checkpoint : begun) {
       Futures.ignoreFailure(checkpoint.thenCompose(NodeCheckpoint::end));
     }
   }

@@ -132,8 +132,16 @@ final class Bank implements AutoCloseable {
                     WriteOp.increment(key(from), -amount), WriteOp.increment(key(to), amount))));
   }
 
+  void put(String keyspace, String key, byte[] value) {
+    await(client.keyspaceAsync(keyspace).put(key.getBytes(UTF_8), value));
+  }
+
   long balance(String keyspace, int account) {
-    return await(client.keyspaceAsync(keyspace).increment(key(account), 0)).value().value();
+    return add(keyspace, account, 0);
+  }
+
+  long add(String keyspace, int account, long amount) {
+    return await(client.keyspaceAsync(keyspace).increment(key(account), amount)).value().value();
   }
 
   /** Starts a split. */
@@ -161,7 +169,11 @@ final class Bank implements AutoCloseable {
 
   /** Restores a backup's accounts to a keyspace with the backup's name. */
   void restore(String name) {
-    run(0, "backup", "restore", root.resolve(name).toString(), "-k", "strong", "--as", name);
+    restore(name, "strong", name);
+  }
+
+  void restore(String name, String keyspace, String as) {
+    run(0, "backup", "restore", root.resolve(name).toString(), "-k", keyspace, "--as", as);
   }
 
   /** Runs a command against this cluster, checks its exit code, and returns its output. */

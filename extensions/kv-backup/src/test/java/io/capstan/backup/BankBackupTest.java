@@ -20,7 +20,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Backups of three nodes under concurrent transfers. */
+/** Backups of three nodes under transfers, and a writer that visits the shards in turn. */
 @Tag("slow")
 @Timeout(300)
 class BankBackupTest {
@@ -35,7 +35,7 @@ class BankBackupTest {
   @ParameterizedTest
   @ValueSource(ints = {1, 3})
   void everyBackupRestoresWithTheRightTotal(int replication) throws IOException {
-    ExecutorService threads = Threads.fixed("bank", CLIENTS);
+    ExecutorService threads = Threads.fixed("bank", CLIENTS + 1);
     try (Bank bank =
         new Bank(root, 3, Seams.system(), "--strong-shards=3", "--replication=" + replication)) {
       var clients =
@@ -43,8 +43,11 @@ class BankBackupTest {
               .mapToObj(
                   seed -> CompletableFuture.runAsync(() -> transferUntilDone(bank, seed), threads))
               .toList();
+      bank.run(0, "keyspace", "create", "rounds");
+      var rounds = CompletableFuture.runAsync(() -> countUntilDone(bank), threads);
       BACKUPS.forEach(name -> backUp(bank, name));
       done = true;
+      rounds.join();
       clients.forEach(CompletableFuture::join);
 
       for (String name : BACKUPS) {
@@ -55,6 +58,7 @@ class BankBackupTest {
                 .summaryStatistics();
         assertEquals(0, balances.getSum(), name);
         assertTrue(balances.getMax() > 0, name);
+        assertCountersOfOneInstant(bank, name);
       }
     } finally {
       done = true;
@@ -71,6 +75,27 @@ class BankBackupTest {
       bank.awaitShards(4);
     }
     bank.backUp(name);
+  }
+
+  private void countUntilDone(Bank bank) {
+    for (int write = 0; !done; write++) {
+      bank.add("rounds", write % Bank.ACCOUNTS, 1);
+    }
+  }
+
+  private static void assertCountersOfOneInstant(Bank bank, String name) {
+    bank.restore(name, "rounds", name + "_rounds");
+    List<Long> counters =
+        IntStream.range(0, Bank.ACCOUNTS)
+            .mapToObj(account -> bank.balance(name + "_rounds", account))
+            .toList();
+    long writes = counters.stream().mapToLong(Long::longValue).sum();
+    assertEquals(
+        IntStream.range(0, Bank.ACCOUNTS)
+            .mapToObj(account -> (writes + Bank.ACCOUNTS - 1 - account) / Bank.ACCOUNTS)
+            .toList(),
+        counters,
+        name);
   }
 
   private void transferUntilDone(Bank bank, int seed) {

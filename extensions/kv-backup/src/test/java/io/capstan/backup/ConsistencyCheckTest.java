@@ -71,6 +71,17 @@ class ConsistencyCheckTest {
     assertFails(() -> new ConsistencyCheck(before.build()).requireCurrent(SPLIT));
   }
 
+  @Test
+  void aPlannedFirstSplitOrANewRestoreOutdatesTheMetadata() {
+    var planned = FORMED.toBuilder().addCurrentShards(shard(0, SliceRanges.ALL)).build();
+    assertFails(() -> new ConsistencyCheck(FORMED).requireCurrent(planned));
+    var cluster = SPLIT.toBuilder();
+    cluster.addKeyspacesBuilder().setIncarnation(5).setMode(Mode.MODE_STRONG);
+    var open = new ConsistencyCheck(cluster.build());
+    cluster.getKeyspacesBuilder(0).getLoadBuilder().setId(1);
+    assertFails(() -> open.requireCurrent(cluster.build()));
+  }
+
   private static void assertFails(Executable check) {
     assertThrows(PassFailedException.class, check);
   }

@@ -44,7 +44,9 @@ class StrongCheckpointsTest {
       bank.transfer(0, 1, 5);
       var slow = new SlowNodes(Seams.system().ticker(), Bank.TIMEOUT);
 
-      try (var pass = new StrongCheckpoints(client.admin(), bank.cluster(), progress, slow)) {
+      try (var pass =
+          new StrongCheckpoints(
+              client.admin(), Calls.await(client.admin().latestCluster()), progress, slow)) {
         assertThrows(PassFailedException.class, () -> pass.take(Set.of(), Duration.ofSeconds(5)));
       }
 
@@ -65,7 +67,7 @@ class StrongCheckpointsTest {
     public ManagedChannel open(String hostPort) {
       ManagedChannel channel =
           Grpc.newChannelBuilder(hostPort, InsecureChannelCredentials.create())
-              .intercept(this)
+              .intercept(this, new SteppedBackup().withUnfinishedUpgrade())
               .build();
       opened.add(channel);
       return channel;

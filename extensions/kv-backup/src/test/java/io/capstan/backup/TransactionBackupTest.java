@@ -85,7 +85,7 @@ class TransactionBackupTest {
   void aBackupWaitsForAnIntentThatIsDecidedButUnresolved() {
     transferWithLateResolve();
 
-    bank.backUp("copy");
+    backUpWithPause();
 
     bank.restore("copy");
     assertTransferred("copy", 5);
@@ -96,7 +96,7 @@ class TransactionBackupTest {
   void aBackupStartsOverIfItsPauseExpires() {
     duringFirstPause = this::transferWithLateResolve;
 
-    String output = bank.backUp("copy");
+    String output = backUpWithPause();
 
     bank.restore("copy");
     assertTransferred("copy", 5);
@@ -113,7 +113,7 @@ class TransactionBackupTest {
           bank.awaitShards(3);
         };
 
-    String output = bank.backUp("copy");
+    String output = backUpWithPause();
 
     bank.restore("copy");
     assertTransferred("copy", 5);
@@ -189,6 +189,12 @@ class TransactionBackupTest {
 
   private List<ShardMark> pause(Duration duration) {
     return await(bank.admin().pauseTransactions(bank.cluster(), "n0", 1, duration));
+  }
+
+  private String backUpWithPause() {
+    SteppedBackup tool = new SteppedBackup().withUnfinishedUpgrade();
+    tool.run(bank, root.resolve("copy"));
+    return tool.output();
   }
 
   private void backUpAsRelease2() throws IOException {

@@ -2,6 +2,7 @@ package io.capstan.client.transport;
 
 import static io.capstan.client.transport.UnaryAnswer.call;
 
+import io.capstan.v1.AdvanceCheckpointRequest;
 import io.capstan.v1.BackupGrpc;
 import io.capstan.v1.BackupGrpc.BackupStub;
 import io.capstan.v1.BeginCheckpointRequest;
@@ -16,6 +17,8 @@ import io.capstan.v1.PauseTransactionsRequest;
 import io.capstan.v1.PauseTransactionsResponse;
 import io.capstan.v1.ReadCheckpointRequest;
 import io.capstan.v1.ReadCheckpointResponse;
+import io.capstan.v1.TakeCutRequest;
+import io.capstan.v1.TakeCutResponse;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -34,6 +37,15 @@ public final class BackupCalls {
   public CompletableFuture<BeginCheckpointResponse> begin(
       String address, BeginCheckpointRequest request, Duration limit) {
     return call(stub(address, limit), BackupStub::beginCheckpoint, request);
+  }
+
+  public CompletableFuture<TakeCutResponse> takeCut(String address, Duration limit) {
+    return call(stub(address, limit), BackupStub::takeCut, TakeCutRequest.getDefaultInstance());
+  }
+
+  public CompletableFuture<BeginCheckpointResponse> advance(
+      String address, AdvanceCheckpointRequest request, Duration limit) {
+    return call(stub(address, limit), BackupStub::advanceCheckpoint, request);
   }
 
   public CompletableFuture<ReadCheckpointResponse> read(

@@ -2,28 +2,30 @@ package io.capstan.server.node;
 
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
+import io.capstan.server.cluster.recovery.BackupCuts;
 import io.capstan.server.cluster.recovery.ClusterPauses;
 import io.capstan.server.cluster.recovery.Release2Backups;
 import io.capstan.server.cluster.recovery.StoreCheckpoints;
 import io.capstan.server.eventual.ingest.DeferredRows;
 import io.capstan.server.storage.StoreClosedException;
 import io.capstan.server.storage.StoreException;
-import io.capstan.server.strong.shard.LeaderCalls;
 import io.capstan.server.strong.shard.LocalShards;
 import java.util.HashSet;
 import java.util.Set;
 
 /**
- * The wiring of a node's part in backups: pauses of transactions, and checkpoints of its stores.
+ * The wiring of a node's part in backups: cuts, pauses of transactions, and checkpoints of its
+ * stores.
  */
-record Backups(ClusterPauses pauses, Release2Backups checkpoints) {
+record Backups(BackupCuts cuts, ClusterPauses pauses, Release2Backups checkpoints) {
   static Backups of(
       Seams seams,
       NodeStorage storage,
       Membership cluster,
-      LocalShards shards,
-      LeaderCalls leaders,
+      StrongShards strong,
+      Transactions transactions,
       NodeThreads threads) {
+    LocalShards shards = strong.local();
     var localCheckpoints =
         new StoreCheckpoints(
             storage.directory().checkpoints(),
@@ -35,7 +37,8 @@ record Backups(ClusterPauses pauses, Release2Backups checkpoints) {
             storage.disk()::hasPlenty,
             seams.ticker(),
             seams.random());
-    ClusterPauses pauses = new ClusterPauses(cluster.view(), leaders, seams.ticker());
+    ClusterPauses pauses =
+        new ClusterPauses(cluster.view(), transactions.leaders(), seams.ticker());
     Release2Backups checkpoints =
         new Release2Backups(
             cluster.id(),
@@ -48,7 +51,16 @@ record Backups(ClusterPauses pauses, Release2Backups checkpoints) {
             seams.ticker(),
             seams.timers(),
             seams.random());
-    return new Backups(pauses, checkpoints);
+    var cuts =
+        new BackupCuts(
+            localCheckpoints,
+            transactions.snapshots(),
+            cluster.view(),
+            shard -> shards.log(shard).flatMap(log -> strong.raft().group(log.group().lineage())),
+            strong.snapshots().holds(),
+            strong.states().sideloaded(),
+            seams.ticker());
+    return new Backups(cuts, pauses, checkpoints);
   }
 
   /** Ignores the writes that a rebuild defers, because they are not acknowledged. */

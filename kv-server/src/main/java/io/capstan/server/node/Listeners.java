@@ -146,6 +146,7 @@ final class Listeners {
             parts.threads.workers()),
         new BackupService(
             parts.backups.checkpoints(),
+            parts.backups.cuts(),
             parts.backups.pauses(),
             parts.loads.requests()::answer,
             users,

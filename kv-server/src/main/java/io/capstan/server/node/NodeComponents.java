@@ -137,7 +137,7 @@ final class NodeComponents {
     placement =
         PlacementTasks.keeper(
             config, seams, cluster, strong, eventual, decisions, resharding.migrations(), threads);
-    backups = Backups.of(seams, storage, cluster, shards, transactions.leaders(), threads);
+    backups = Backups.of(seams, storage, cluster, strong, transactions, threads);
 
     Limits limits = config.limits();
     inFlight = new InFlight(limits.inFlightBytes(), limits.latency(), seams.ticker());

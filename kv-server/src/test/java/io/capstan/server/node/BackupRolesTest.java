@@ -11,23 +11,26 @@ import io.capstan.server.testing.TestNode;
 import io.capstan.transport.TlsChannels;
 import io.capstan.transport.TlsFiles;
 import io.capstan.v1.AdminGrpc;
+import io.capstan.v1.AdvanceCheckpointRequest;
 import io.capstan.v1.BackupGrpc;
 import io.capstan.v1.GetNodeStatusRequest;
 import io.capstan.v1.LoadRequest;
 import io.capstan.v1.PauseTransactionsRequest;
 import io.capstan.v1.Role;
 import io.capstan.v1.SetUserRequest;
+import io.capstan.v1.TakeCutRequest;
 import io.grpc.StatusRuntimeException;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.function.Executable;
 import org.junit.jupiter.api.io.TempDir;
 
 class BackupRolesTest {
   @Test
-  void aPauseNeedsTheBackupRoleWhichAllowsNoLoad(@TempDir Path directory) throws IOException {
+  void aPauseOrCutNeedsTheBackupRoleWhichAllowsNoLoad(@TempDir Path directory) throws IOException {
     CompanyCa ca = CompanyCa.create(directory);
     ca.run(
         """
@@ -56,6 +59,18 @@ class BackupRolesTest {
         grant(admin, Role.ROLE_BACKUP);
         assertEquals(1, backup.pauseTransactions(pause).getShardsCount());
       }
+      var cut = TakeCutRequest.getDefaultInstance();
+      grant(admin, Role.ROLE_WRITE);
+      for (Executable call :
+          List.<Executable>of(
+              () -> backup.takeCut(cut),
+              () -> backup.advanceCheckpoint(AdvanceCheckpointRequest.getDefaultInstance()))) {
+        assertEquals(
+            Failure.PERMISSION_DENIED,
+            GrpcErrors.fromStatus(assertThrows(StatusRuntimeException.class, call)).failure());
+      }
+      grant(admin, Role.ROLE_BACKUP);
+      assertEquals(1, backup.takeCut(cut).getShardsCount());
       var load = LoadRequest.newBuilder().setGetPosition(true).build();
       var refusal = assertThrows(StatusRuntimeException.class, () -> backup.load(load));
       assertEquals(Failure.PERMISSION_DENIED, GrpcErrors.fromStatus(refusal).failure());

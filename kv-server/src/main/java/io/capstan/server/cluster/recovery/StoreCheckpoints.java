@@ -2,6 +2,7 @@ package io.capstan.server.cluster.recovery;
 
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
+import io.capstan.runtime.Futures;
 import io.capstan.runtime.Poll;
 import io.capstan.runtime.Ticker;
 import io.capstan.server.bulk.Chunks;
@@ -11,6 +12,7 @@ import io.capstan.server.storage.RowStore;
 import io.capstan.server.storage.ShardKeys;
 import io.capstan.server.storage.files.PrivateFiles;
 import io.capstan.server.storage.rocksdb.CheckpointFiles;
+import io.capstan.server.storage.rocksdb.RocksRowStore;
 import io.capstan.server.storage.rocksdb.StagedRows;
 import io.capstan.server.strong.apply.AppliedRecords;
 import io.capstan.server.strong.request.StrongShard;
@@ -32,6 +34,8 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BooleanSupplier;
 import java.util.function.IntFunction;
@@ -71,6 +75,7 @@ public final class StoreCheckpoints implements AutoCloseable {
   private static final class Open {
     private final Path directory;
     private final List<CheckpointFile> files;
+    private final CompletableFuture<Boolean> ended = new CompletableFuture<>();
     private volatile long usedNanos;
 
     Open(Path directory, List<CheckpointFile> files, long usedNanos) {
@@ -78,6 +83,16 @@ public final class StoreCheckpoints implements AutoCloseable {
       this.files = files;
       this.usedNanos = usedNanos;
     }
+
+    void delete() {
+      ended.complete(true);
+      StagedRows.delete(directory);
+    }
+  }
+
+  /** A change to the rows of a checkpoint. */
+  interface Rewrite {
+    void apply(RowStore rows) throws IOException;
   }
 
   /**
@@ -226,11 +241,46 @@ public final class StoreCheckpoints implements AutoCloseable {
     }
   }
 
+  /**
+   * Releases a checkpoint, and returns a changed copy. The changes go to new files, so the others
+   * remain links to those of the store.
+   */
+  BeginCheckpointResponse.Builder rewrite(long id, Rewrite change) {
+    Open original = open.remove(id);
+    if (original == null) {
+      throw released();
+    }
+    try (RowStore rows = RocksRowStore.openCheckpoint(original.directory)) {
+      change.apply(rows);
+      return create(rows);
+    } catch (CapstanException | CompletionException e) {
+      throw CapstanException.from(e);
+    } catch (IOException | RuntimeException e) {
+      throw CapstanException.of(Failure.UNAVAILABLE, "cannot advance the checkpoint: " + e);
+    } finally {
+      original.delete();
+    }
+  }
+
+  /** Runs an action when a checkpoint is released, or now if it already has been. */
+  void whenEnded(long id, Runnable action) {
+    Open checkpoint = open.get(id);
+    if (checkpoint == null) {
+      action.run();
+    } else {
+      Futures.reportFailure(checkpoint.ended.thenRun(action));
+    }
+  }
+
+  private static CapstanException released() {
+    return CapstanException.of(
+        Failure.UNAVAILABLE, "this node no longer has the checkpoint; start a new one");
+  }
+
   ReadCheckpointResponse read(ReadCheckpointRequest request) {
     Open checkpoint = open.get(request.getCheckpoint());
     if (checkpoint == null) {
-      throw CapstanException.of(
-          Failure.UNAVAILABLE, "this node no longer has the checkpoint; start a new one");
+      throw released();
     }
     checkpoint.usedNanos = ticker.nanos();
     CheckpointFile file =
@@ -257,7 +307,7 @@ public final class StoreCheckpoints implements AutoCloseable {
   void end(long checkpoint) {
     Open ended = open.remove(checkpoint);
     if (ended != null) {
-      StagedRows.delete(ended.directory);
+      ended.delete();
     }
   }
 

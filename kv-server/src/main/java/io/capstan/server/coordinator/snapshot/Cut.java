@@ -119,6 +119,11 @@ final class Cut implements AutoCloseable {
     return Objects.requireNonNull(pins.get(shard));
   }
 
+  /** Returns the commit records of the intents in a shard's pin. */
+  List<CommitRecord> commitsOfIntents(int shard) {
+    return pin(shard).getIntentsList().stream().map(commits::get).filter(Objects::nonNull).toList();
+  }
+
   String node(int shard) {
     return pin(shard).getNode();
   }

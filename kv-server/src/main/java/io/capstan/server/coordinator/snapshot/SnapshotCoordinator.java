@@ -13,6 +13,7 @@ import io.capstan.server.coordinator.strong.SnapshotRunner;
 import io.capstan.server.coordinator.transaction.Leaders;
 import io.capstan.server.strong.shard.ShardCalls;
 import io.capstan.v1.BatchGetResult;
+import io.capstan.v1.CutPosition;
 import io.capstan.v1.Get;
 import io.capstan.v1.Keyspace;
 import io.capstan.v1.Operation;
@@ -162,6 +163,13 @@ public final class SnapshotCoordinator implements SnapshotRunner {
               }
             })
         .thenApply(done -> handle);
+  }
+
+  /** Returns the log positions of all shards at one instant, and keeps no pins. */
+  public CompletionStage<List<CutPosition>> positions(ShardLayout layout, long deadlineNanos) {
+    CutPositions positions = new CutPositions(layout);
+    return new CutSearch<>(calls, paused, positions.shards(), 0, deadlineNanos, positions::read)
+        .run();
   }
 
   /** Releases a held snapshot on the reachable nodes. The stage never fails. */

@@ -246,7 +246,7 @@ public final class SnapshotParticipant implements ShardCalls {
         message,
         rows -> {
           SnapshotReply reply = rows.all(hold.getSlices());
-          if (PinnedRows.isValid(reply) && entry.pin().retain()) {
+          if (hold.getMillis() > 0 && PinnedRows.isValid(reply) && entry.pin().retain()) {
             pins.add(
                 new PinTable.Id(id.shard(), hold.getId()),
                 entry.heldWith(message.getDecisions()),

@@ -4,6 +4,7 @@ import io.capstan.server.security.Access;
 import io.capstan.server.security.Caller;
 import io.capstan.server.security.Need;
 import io.capstan.server.security.UserAccounts;
+import io.capstan.v1.AdvanceCheckpointRequest;
 import io.capstan.v1.BackupGrpc;
 import io.capstan.v1.BeginCheckpointRequest;
 import io.capstan.v1.BeginCheckpointResponse;
@@ -18,6 +19,8 @@ import io.capstan.v1.PauseTransactionsResponse;
 import io.capstan.v1.ReadCheckpointRequest;
 import io.capstan.v1.ReadCheckpointResponse;
 import io.capstan.v1.Role;
+import io.capstan.v1.TakeCutRequest;
+import io.capstan.v1.TakeCutResponse;
 import io.grpc.stub.StreamObserver;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -40,6 +43,17 @@ public final class BackupService extends BackupGrpc.BackupImplBase {
     void end(long checkpoint);
   }
 
+  /** Cuts of all STRONG shards, and the checkpoints that are advanced to them. */
+  public interface Cuts {
+    /** Creates a checkpoint that can be advanced. Blocks. */
+    BeginCheckpointResponse begin(BeginCheckpointRequest request);
+
+    CompletionStage<TakeCutResponse> take();
+
+    /** Replaces a checkpoint with one at a later cut. Blocks. */
+    BeginCheckpointResponse advance(AdvanceCheckpointRequest request);
+  }
+
   /** The cluster-wide pauses of transactions. */
   public interface Pauses {
     /** Starts or ends a pause without blocking. A start that fails may have paused some shards. */
@@ -49,6 +63,7 @@ public final class BackupService extends BackupGrpc.BackupImplBase {
   private static final Need UNAUDITED_BACKUP = Need.of(Role.ROLE_BACKUP, "");
 
   private final Checkpoints checkpoints;
+  private final Cuts cuts;
   private final Pauses pauses;
   private final Function<LoadRequest, CompletionStage<LoadResponse>> loads;
   private final UserAccounts users;
@@ -57,12 +72,14 @@ public final class BackupService extends BackupGrpc.BackupImplBase {
 
   public BackupService(
       Checkpoints checkpoints,
+      Cuts cuts,
       Pauses pauses,
       Function<LoadRequest, CompletionStage<LoadResponse>> loads,
       UserAccounts users,
       Access access,
       Executor blocking) {
     this.checkpoints = checkpoints;
+    this.cuts = cuts;
     this.pauses = pauses;
     this.loads = loads;
     this.users = users;
@@ -75,8 +92,22 @@ public final class BackupService extends BackupGrpc.BackupImplBase {
       BeginCheckpointRequest request, StreamObserver<BeginCheckpointResponse> answer) {
     runAsync(
         new Need(Role.ROLE_BACKUP, "", "back up", "store=" + request.getStore()),
-        () -> checkpoints.begin(request),
+        () ->
+            request.getAdvances()
+                ? CompletableFuture.completedFuture(cuts.begin(request))
+                : checkpoints.begin(request),
         answer);
+  }
+
+  @Override
+  public void takeCut(TakeCutRequest request, StreamObserver<TakeCutResponse> answer) {
+    runAsync(UNAUDITED_BACKUP, cuts::take, answer);
+  }
+
+  @Override
+  public void advanceCheckpoint(
+      AdvanceCheckpointRequest request, StreamObserver<BeginCheckpointResponse> answer) {
+    run(UNAUDITED_BACKUP, () -> cuts.advance(request), answer);
   }
 
   @Override

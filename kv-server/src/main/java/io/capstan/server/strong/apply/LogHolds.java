@@ -60,6 +60,11 @@ public final class LogHolds {
     holds.put(key, new Hold(lowest, Long.MAX_VALUE, ticker.nanos()));
   }
 
+  /** Ends the hold of a receiver that is not a replica, such as a backup. */
+  public synchronized void release(int shard, String receiver) {
+    holds.remove(new Key(shard, receiver));
+  }
+
   public synchronized boolean isEmpty() {
     return holds.isEmpty();
   }

@@ -1,0 +1,181 @@
+package io.capstan.backup;
+
+import static io.capstan.backup.Calls.await;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.capstan.backup.v1.BackupManifest;
+import io.capstan.backup.v1.StoredCheckpoint;
+import io.capstan.client.NodeCheckpoint;
+import io.capstan.error.CapstanException;
+import io.capstan.error.Failure;
+import io.capstan.runtime.Clocks;
+import io.capstan.runtime.Poll;
+import io.capstan.server.node.Seams;
+import io.capstan.v1.CutPosition;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Random;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Backups with writes and failures between their checkpoints and their cut. */
+@Timeout(300)
+class BackupCutTest {
+  @TempDir private Path root;
+  private final SteppedBackup tool = new SteppedBackup();
+  private final HeldResolves resolves = new HeldResolves();
+
+  @Test
+  void writesBetweenTheCheckpointsOfTwoNodesKeepTheirOrder() throws IOException {
+    assertEquals(List.of(2L, 2L), backUpAlternatingWrites());
+    assertEquals(0, tool.calls("PauseTransactions"));
+    assertFalse(tool.output().contains("not of one instant"), tool.output());
+  }
+
+  @Test
+  @Tag("slow")
+  void anUnfinishedUpgradeCausesAWarningBecauseTheyDoNot() throws IOException {
+    tool.withUnfinishedUpgrade();
+    assertEquals(List.of(0L, 2L), backUpAlternatingWrites().stream().sorted().toList());
+    assertTrue(tool.output().contains("not of one instant"), tool.output());
+  }
+
+  private List<Long> backUpAlternatingWrites() throws IOException {
+    try (Bank bank = bank(2, "--replication=1")) {
+      bank.run(0, "admin", "shard", "rebalance", "--shards", "2");
+      int a = bank.accountIn(0);
+      int b = bank.accountIn(1);
+      bank.transfer(a, b, 0);
+      Runnable alternate = () -> List.of(a, b, a, b).forEach(each -> bank.add("strong", each, 1));
+      // The first two checkpoints are trials.
+      tool.before("BeginCheckpoint", 4, alternate).before("AdvanceCheckpoint", 1, alternate);
+      backUpAndRestore(bank);
+      return List.of(bank.balance("copy", a), bank.balance("copy", b));
+    }
+  }
+
+  @Test
+  void aCommittedIntentIsAppliedWithoutWaitingForItsResolve() throws IOException {
+    try (Bank bank = bank(1, "--strong-shards=2")) {
+      int payer = bank.accountIn(1);
+      int payee = bank.accountIn(0);
+      resolves.holdFor(Integer.MAX_VALUE);
+      tool.before("TakeCut", 1, () -> bank.transfer(payer, payee, 5))
+          .run(bank, root.resolve("copy"));
+      resolves.holdFor(0);
+      bank.restore("copy");
+      assertEquals(
+          List.of(-5L, 5L), List.of(bank.balance("copy", payer), bank.balance("copy", payee)));
+    }
+  }
+
+  @Test
+  @Tag("slow")
+  void aNewKeyspaceAndASplitStartNewPassesAndHistoryIsCutToo() throws IOException {
+    try (Bank bank = bank(1, "--strong-shards=2")) {
+      tool.before("TakeCut", 1, () -> bank.run(0, "keyspace", "create", "log", "--history", "1h"))
+          .before("TakeCut", 2, () -> bank.run(0, "admin", "shard", "split", "0"))
+          .before("TakeCut", 3, () -> bank.add("log", 0, 7))
+          .before("AdvanceCheckpoint", 1, () -> bank.run(0, "keyspace", "drop", "log", "--yes"))
+          .run(bank, root.resolve("copy"));
+      bank.restore("copy", "log", "copy");
+      assertEquals(7, bank.balance("copy", 0));
+    }
+  }
+
+  @Test
+  @Tag("slow")
+  void oneNodeProvidesAllShardsAndAnotherTakesOverIfItIsLost() throws IOException {
+    try (Bank bank = bank(3, "--strong-shards=3")) {
+      bank.run(0, "keyspace", "drop", "eventual", "--yes");
+      bank.transfer(0, 1, 5);
+      tool.before("AdvanceCheckpoint", 1, () -> bank.stop("n0"));
+      BackupManifest backup = backUpAndRestore(bank);
+      assertEquals(
+          List.of(3),
+          backup.getCheckpointsList().stream().map(StoredCheckpoint::getShardsCount).toList());
+      assertEquals(5, bank.balance("copy", 1));
+    }
+  }
+
+  @Test
+  @Tag("slow")
+  void theNextBackupCopiesOnlyTheReplayedRows() throws IOException {
+    try (Bank bank = bank(1, "--strong-shards=2")) {
+      putMebibytes(bank, 32);
+      BackupManifest first = new SteppedBackup().run(bank, root.resolve("copy"));
+      assertTrue(
+          Poll.system()
+              .until(
+                  Bank.TIMEOUT,
+                  () -> !BackupIds.of(Clocks.system().instant()).equals(first.getId())));
+      BackupManifest second =
+          tool.before("TakeCut", 1, () -> putMebibytes(bank, 20)).run(bank, root.resolve("copy"));
+      assertEquals(
+          List.of(32L, 20L), List.of(first.getNewBytes() >> 20, second.getNewBytes() >> 20));
+    }
+  }
+
+  @Test
+  @Tag("slow")
+  void anEarlierOrIncompleteCutIsRefusedAndReleasesTheCheckpoint() throws IOException {
+    try (Bank bank = bank(1, "--strong-shards=2")) {
+      bank.transfer(0, 1, 5);
+      List<CutPosition> early = await(bank.admin().takeCut(bank.cluster(), "n0"));
+      bank.transfer(0, 1, 5);
+      for (List<CutPosition> cut : List.of(early, List.<CutPosition>of())) {
+        NodeCheckpoint checkpoint =
+            await(bank.admin().checkpointBeforeCut(bank.cluster(), "n0", List.of(0, 1)));
+        for (Failure expected : List.of(Failure.INVALID_ARGUMENT, Failure.UNAVAILABLE)) {
+          assertEquals(
+              expected,
+              assertThrows(CapstanException.class, () -> await(checkpoint.advance(cut))).failure());
+        }
+      }
+    }
+  }
+
+  @Test
+  @Tag("slow")
+  void aBackupSurvivesIngestedFilesAndADropInItsLog() throws IOException {
+    try (Bank bank = bank(1, "--strong-shards=2")) {
+      putMebibytes(bank, 20);
+      bank.backUp("large");
+      tool.before(
+          "TakeCut",
+          1,
+          () -> {
+            bank.restore("large");
+            bank.run(0, "keyspace", "drop", "large", "--yes");
+            bank.transfer(0, 1, 5);
+          });
+      backUpAndRestore(bank);
+      assertEquals(5, bank.balance("copy", 1));
+    }
+  }
+
+  private static void putMebibytes(Bank bank, int count) {
+    Random random = new Random(count);
+    for (int i = 0; i < count; i++) {
+      byte[] value = new byte[1 << 20];
+      random.nextBytes(value);
+      bank.put("strong", count + "/" + i, value);
+    }
+  }
+
+  private Bank bank(int nodes, String setting) throws IOException {
+    return new Bank(root, nodes, Seams.system().with(resolves), setting);
+  }
+
+  private BackupManifest backUpAndRestore(Bank bank) {
+    BackupManifest backup = tool.run(bank, root.resolve("copy"));
+    bank.restore("copy");
+    return backup;
+  }
+}
