@@ -356,7 +356,7 @@ public final class AsyncKeyspace {
 
   /** Like {@link #scan(ScanRange)}, but returns only the rows that match the filter, if any. */
   public Scanner scan(ScanRange range, @Nullable KeyFilter filter) {
-    return new Scanner(reads(), range, filter);
+    return new Scanner(reads(), range, filter, null);
   }
 
   /**
@@ -502,7 +502,7 @@ public final class AsyncKeyspace {
         outcome -> Results.rangeDeleted(outcome.getDeleteRange()));
   }
 
-  private ShardedReads reads() {
+  ShardedReads reads() {
     return new ShardedReads(requests, header, deadlineNanos, session);
   }
 

@@ -182,7 +182,7 @@ public final class Keyspace {
     return new Rows(async.scan(range));
   }
 
-  private static final class Rows implements Iterator<Row> {
+  static final class Rows implements Iterator<Row> {
     private final Scanner scanner;
     private Iterator<Row> page = List.<Row>of().iterator();
     private boolean last;

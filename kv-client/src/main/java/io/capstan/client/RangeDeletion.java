@@ -125,7 +125,7 @@ public final class RangeDeletion {
     if (scanner == null) {
       AsyncKeyspace listed =
           view.isEventual(rows.name()) ? rows : rows.with(rows.options().withLevel(Level.STRONG));
-      scanner = listed.scan(range.keysOnly(true), filter);
+      scanner = Scanner.perShard(listed.reads(), range.keysOnly(true), filter);
     }
     return scanner.nextPage();
   }

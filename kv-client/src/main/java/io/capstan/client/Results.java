@@ -2,6 +2,7 @@ package io.capstan.client;
 
 import com.google.protobuf.ByteString;
 import io.capstan.client.retry.Completion;
+import io.capstan.protocol.SnapshotRequests;
 import io.capstan.v1.BatchWriteResult;
 import io.capstan.v1.CompareAndSetResult;
 import io.capstan.v1.DeleteRangeResult;
@@ -74,6 +75,15 @@ final class Results {
   static BatchOutcome batch(BatchWriteResult result) {
     return new BatchOutcome(
         result.getApplied(), result.getResultsList().stream().map(Results::oneOfBatch).toList());
+  }
+
+  /** Returns the page of a scan in either direction, or of a transaction with one scan. */
+  static ScanResult page(Outcome outcome) {
+    return switch (outcome.getKindCase()) {
+      case TRANSACT -> SnapshotRequests.page(outcome);
+      case REVERSE_SCAN -> outcome.getReverseScan();
+      default -> outcome.getScan();
+    };
   }
 
   static Row row(ScanResult.Row row) {

@@ -6,6 +6,7 @@ import io.capstan.error.Failure;
 import io.capstan.limits.Limits;
 import io.capstan.ring.KeyRanges;
 import io.capstan.v1.KeyRange;
+import io.capstan.v1.Scan;
 
 /**
  * The key range, order and paging of a scan. Keys are compared as unsigned bytes.
@@ -88,6 +89,16 @@ public record ScanRange(
     return reverse
         ? new ScanRange(prefix, start, key, limit, keysOnly, pageRows, true)
         : new ScanRange(prefix, key, end, limit, keysOnly, pageRows);
+  }
+
+  /** Returns the request for the rows from a bound on: the start, or the end if reversed. */
+  Scan.Builder request(ByteString bound, int rows) {
+    return Scan.newBuilder()
+        .setPrefix(prefix)
+        .setStart(reverse ? start : bound)
+        .setEnd(reverse ? bound : end)
+        .setLimit(rows)
+        .setKeysOnly(keysOnly);
   }
 
   KeyRange keys() {

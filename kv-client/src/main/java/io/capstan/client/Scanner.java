@@ -3,7 +3,6 @@ package io.capstan.client;
 import com.google.protobuf.ByteString;
 import io.capstan.client.retry.Completion;
 import io.capstan.client.routing.Target;
-import io.capstan.v1.Outcome;
 import io.capstan.v1.Scan;
 import io.capstan.v1.ScanResult;
 import java.util.ArrayDeque;
@@ -20,8 +19,9 @@ import org.jspecify.annotations.Nullable;
 /**
  * A paginated scan that merges the rows of all shards in key order.
  *
- * <p>Each page of each shard is a separate read at the requested level, so the scan is not a
- * consistent snapshot. A failed page can be requested again.
+ * <p>At level STRONG in a STRONG keyspace without history, each page is one snapshot of all shards,
+ * unless an upgrade from release 3 is unfinished. Otherwise, each shard is read separately. Pages
+ * are consistent with each other only in a {@link Snapshot}. A failed page can be requested again.
  *
  * <p>Thread safety: request one page at a time. Different threads may request successive pages.
  */
@@ -29,10 +29,16 @@ public final class Scanner {
   private final ScanRange range;
   private final Comparator<ByteString> order;
   private final @Nullable KeyFilter filter;
+  private final @Nullable Snapshot snapshot;
   private ShardedReads reads;
   private ShardedReads.@Nullable Plan plan;
   private List<Cursor> cursors = List.of();
   private boolean started;
+  private boolean perShard;
+  private boolean ended;
+
+  /** The start of the rows that no page has covered, or their end in a reverse scan. */
+  private ByteString bound;
 
   /** The key to whose slice the scan is confined, if any. */
   private @Nullable ByteString neighbor;
@@ -43,7 +49,13 @@ public final class Scanner {
   private long emitted;
   private Optional<ScanPosition> position = Optional.empty();
 
-  Scanner(ShardedReads reads, ScanRange range, @Nullable KeyFilter filter) {
+  Scanner(
+      ShardedReads reads,
+      ScanRange range,
+      @Nullable KeyFilter filter,
+      @Nullable Snapshot snapshot) {
+    this.snapshot = snapshot;
+    this.bound = range.reverse() ? range.end() : range.start();
     this.filter = filter;
     this.reads = reads;
     this.range = range;
@@ -51,9 +63,16 @@ public final class Scanner {
     this.order = range.reverse() ? forward.reversed() : forward;
   }
 
+  /** Returns a scan that reads each shard separately at every level. */
+  static Scanner perShard(ShardedReads reads, ScanRange range, @Nullable KeyFilter filter) {
+    Scanner scanner = new Scanner(reads, range, filter, null);
+    scanner.perShard = true;
+    return scanner;
+  }
+
   /** Returns a scan of only the slice of a key. */
   static Scanner beside(ShardedReads reads, ScanRange range, ByteString key) {
-    Scanner scanner = new Scanner(reads, range, null);
+    Scanner scanner = perShard(reads, range, null);
     scanner.neighbor = key;
     return scanner;
   }
@@ -70,30 +89,88 @@ public final class Scanner {
 
   /** Returns the next page. After the last page, returns an empty page that is marked last. */
   public CompletionStage<ScanPage> nextPage() {
-    if (started) {
-      return fill();
-    }
-    return (neighbor == null ? reads.plan(range) : reads.planBeside(neighbor))
-        .thenCompose(this::start);
+    return read(1, Math.min(remainingRows(), range.pageRows()));
   }
 
-  private CompletionStage<ScanPage> start(ShardedReads.Plan current) {
-    plan = current;
-    begin(current.targets());
-    return fill();
+  /**
+   * Returns all remaining rows up to the range's limit as one page, which is one snapshot if any
+   * page is. It may take several requests, each with its own deadline. After a failure, start a new
+   * scan.
+   */
+  public CompletionStage<ScanPage> remaining() {
+    return collect(new ArrayList<>(), new ArrayList<>());
   }
 
-  private void begin(List<Target> targets) {
-    started = true;
-    ByteString first =
-        position.map(ScanPosition::key).orElse(range.reverse() ? range.end() : range.start());
-    cursors = targets.stream().map(target -> new Cursor(target, first)).toList();
+  private CompletionStage<ScanPage> collect(List<Row> rows, List<Receipt> receipts) {
+    return read(remainingRows(), remainingRows())
+        .thenCompose(
+            page -> {
+              rows.addAll(page.rows());
+              receipts.addAll(page.receipts());
+              return page.last()
+                  ? CompletableFuture.completedFuture(
+                      new ScanPage(rows, true, page.next(), receipts))
+                  : collect(rows, receipts);
+            });
   }
 
-  private CompletionStage<ScanPage> fill() {
-    if (remainingRows() == 0) {
+  /** Reads a page. The numbers of rows apply only if it is a snapshot. */
+  private CompletionStage<ScanPage> read(long rowsMin, long rowsMax) {
+    if (isFinished()) {
       return CompletableFuture.completedFuture(new ScanPage(List.of(), true, next(), List.of()));
     }
+    if (readsSnapshots()) {
+      started = false; // discards the buffered rows
+      return new SnapshotPages(reads, range, filter, rowsMin, rowsMax)
+          .read(bound, snapshot)
+          .thenApply(this::advance)
+          // A keyspace that was recreated as another kind has no snapshots.
+          .exceptionallyCompose(
+              failure ->
+                  readsSnapshots()
+                      ? CompletableFuture.failedFuture(failure)
+                      : read(rowsMin, rowsMax));
+    }
+    if (started) {
+      return fill()
+          .thenCompose(
+              page ->
+                  page.isPresent()
+                      ? CompletableFuture.completedFuture(page.get())
+                      : read(rowsMin, rowsMax));
+    }
+    return (neighbor == null ? reads.plan(range) : reads.planBeside(neighbor))
+        .thenAccept(this::start)
+        .thenCompose(planned -> read(rowsMin, rowsMax));
+  }
+
+  private boolean readsSnapshots() {
+    return snapshot != null || (!perShard && reads.scansSnapshots());
+  }
+
+  private ScanPage advance(SnapshotPages.Page page) {
+    emitted += page.rows().size();
+    movePast(page.rows());
+    bound = page.next();
+    ended = bound.isEmpty();
+    return new ScanPage(page.rows(), isFinished(), next(), page.receipts());
+  }
+
+  private void movePast(List<Row> rows) {
+    if (!rows.isEmpty()) {
+      position = Optional.of(ScanPosition.behind(range, rows.get(rows.size() - 1).key()));
+      bound = position.get().key();
+    }
+  }
+
+  private void start(ShardedReads.Plan current) {
+    plan = current;
+    started = true;
+    cursors = current.targets().stream().map(target -> new Cursor(target, bound)).toList();
+  }
+
+  /** Reads the shards that have no buffered rows. Returns no page if another round is needed. */
+  private CompletionStage<Optional<ScanPage>> fill() {
     cursors = cursors.stream().flatMap(this::followMigrations).toList();
     List<CompletableFuture<Completion>> fetches = new ArrayList<>();
     for (Cursor cursor : cursors) {
@@ -106,7 +183,7 @@ public final class Scanner {
     }
     return ShardedReads.allOf(fetches)
         .exceptionallyCompose(this::ignoreIfOutdated)
-        .thenCompose(this::merge);
+        .thenApply(this::merge);
   }
 
   /** Lets {@link #merge} plan again if the requests were planned for a dropped keyspace. */
@@ -125,18 +202,13 @@ public final class Scanner {
 
   private Scan.Builder request(Cursor cursor) {
     int wanted = (int) Math.min(remainingRows(), range.pageRows());
-    return Scan.newBuilder()
-        .setPrefix(range.prefix())
-        .setStart(range.reverse() ? range.start() : cursor.next)
-        .setEnd(range.reverse() ? cursor.next : range.end())
-        .setLimit(sparse ? Math.max(wanted, ScanRange.PAGE_ROWS) : wanted)
-        .setKeysOnly(range.keysOnly());
+    return range.request(cursor.next, sparse ? Math.max(wanted, ScanRange.PAGE_ROWS) : wanted);
   }
 
-  private CompletionStage<ScanPage> merge(List<Completion> fetched) {
-    if (plan != null && reads.isOutdated(plan)) {
+  private Optional<ScanPage> merge(List<Completion> fetched) {
+    if ((plan != null && reads.isOutdated(plan)) || readsSnapshots()) {
       started = false;
-      return nextPage();
+      return Optional.empty();
     }
     List<Row> rows = new ArrayList<>();
     while (rows.size() < range.pageRows() && remainingRows() > 0) {
@@ -147,23 +219,20 @@ public final class Scanner {
       rows.add(Results.row(next.rows.remove()));
       emitted++;
     }
-    if (!rows.isEmpty()) {
-      position = Optional.of(ScanPosition.behind(range, rows.get(rows.size() - 1).key()));
-    }
-    boolean last = remainingRows() == 0 || isExhausted();
+    movePast(rows);
+    ended = cursors.stream().allMatch(Cursor::isDone);
     // A size limit or tombstones can cut a shard's page short. Never return an empty page early.
-    return rows.isEmpty() && !last
-        ? fill()
-        : CompletableFuture.completedFuture(
-            new ScanPage(rows, last, next(), reads.receipts(fetched)));
+    return rows.isEmpty() && !isFinished()
+        ? Optional.empty()
+        : Optional.of(new ScanPage(rows, isFinished(), next(), reads.receipts(fetched)));
   }
 
   private Optional<ScanPosition> next() {
-    return isExhausted() ? Optional.empty() : position;
+    return ended ? Optional.empty() : position;
   }
 
-  private boolean isExhausted() {
-    return started && cursors.stream().allMatch(Cursor::isDone);
+  private boolean isFinished() {
+    return ended || remainingRows() == 0;
   }
 
   /** Returns the cursor with the next row, or null at the end or if a shard must be read first. */
@@ -197,8 +266,7 @@ public final class Scanner {
     }
 
     Completion take(Completion completion) {
-      Outcome outcome = completion.outcome();
-      ScanResult page = outcome.hasReverseScan() ? outcome.getReverseScan() : outcome.getScan();
+      ScanResult page = Results.page(completion.outcome());
       rows.addAll(page.getRowsList());
       next = page.getNext();
       if (filter != null) {

@@ -10,13 +10,16 @@ import io.capstan.client.session.HeldToken;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.limits.Limits;
+import io.capstan.protocol.Feature;
+import io.capstan.protocol.SnapshotRequests;
+import io.capstan.protocol.TransactSteps;
 import io.capstan.ring.KeySlices;
 import io.capstan.v1.GetResult;
 import io.capstan.v1.Level;
-import io.capstan.v1.Mode;
 import io.capstan.v1.Operation;
 import io.capstan.v1.OperationHeader;
 import io.capstan.v1.Scan;
+import io.capstan.v1.Transact;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -25,6 +28,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -93,13 +97,40 @@ final class ShardedReads {
 
   private boolean wantsSnapshot(ClusterView view) {
     return view.keyspace(header.getKeyspace())
-        .filter(keyspace -> keyspace.getMode() != Mode.MODE_EVENTUAL && !keyspace.hasHistory())
+        .filter(SnapshotRequests::supports)
         .map(
             keyspace ->
                 header.getLevel() == Level.LEVEL_UNSPECIFIED
                     ? keyspace.getOptions().getDefaultLevel()
                     : header.getLevel())
         .equals(Optional.of(Level.LEVEL_STRONG));
+  }
+
+  /** Returns true if each page of a scan must be one snapshot, according to the cached view. */
+  boolean scansSnapshots() {
+    ClusterView view = requests.cachedView();
+    return view != null && Feature.SNAPSHOT_READS.isIn(view.toProto()) && wantsSnapshot(view);
+  }
+
+  String keyspace() {
+    return header.getKeyspace();
+  }
+
+  boolean hasClientOf(ShardedReads other) {
+    return requests.equals(other.requests);
+  }
+
+  CompletionStage<ClusterView> viewWhere(Predicate<ClusterView> suitable) {
+    return requests.viewWhere(suitable, deadlineNanos);
+  }
+
+  /** Sends a transaction without writes, whose first step is in this keyspace. */
+  CompletableFuture<Completion> read(Transact.Builder transaction) {
+    ByteString first = TransactSteps.key(transaction.getSteps(0));
+    return send(
+        view -> view.targetOf(keyspace(), first),
+        SnapshotRequests.operation(transaction),
+        deadlineNanos);
   }
 
   /** Addresses all keys to the first key's shard, whose leader reads the other shards. */

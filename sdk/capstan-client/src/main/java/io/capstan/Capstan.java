@@ -128,6 +128,24 @@ public final class Capstan implements AutoCloseable {
     return new Transactions(client, client.transactions(), callbacks, listener, guard);
   }
 
+  /**
+   * Takes a snapshot of some keyspaces, which the cluster holds until it is closed, but no longer
+   * than {@code lifetime}. The request has the first keyspace's deadline and session.
+   *
+   * @throws IllegalArgumentException unless the lifetime is from 1 ms to 24 hours, and there are
+   *     one or more keyspaces of this client
+   * @throws RefusedException if a keyspace is EVENTUAL or has history, or until an upgrade from
+   *     release 3 is finished
+   * @throws UnavailableException if a shard has no reachable leader until the deadline
+   */
+  public Snapshot snapshot(Duration lifetime, Keyspace<?, ?>... keyspaces) {
+    List<Caller> callers = Arrays.stream(keyspaces).map(each -> each.async().caller()).toList();
+    if (callers.isEmpty() || !callers.stream().allMatch(caller -> caller.guard().equals(guard))) {
+      throw new IllegalArgumentException("a snapshot needs one or more keyspaces of this client");
+    }
+    return Snapshot.open(lifetime, callers);
+  }
+
   /** Returns a new, empty session for use with {@link Keyspace#in}. */
   public Session newSession() {
     return new Session(client.newSession());

@@ -571,8 +571,8 @@ public final class Keyspace<K, V> {
   }
 
   /**
-   * Returns all rows in the order of their encoded keys. Pages are fetched lazily, so the stream is
-   * not a consistent snapshot.
+   * Returns all rows in the order of their encoded keys. Pages are fetched lazily, and may reflect
+   * different instants. {@link Snapshot#scan(Keyspace)} reads all at one.
    *
    * <p>Requests are sent, and their exceptions thrown, while the stream is consumed. Each page has
    * its own deadline. The stream does not need to be closed.

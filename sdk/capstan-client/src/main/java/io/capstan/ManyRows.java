@@ -31,16 +31,18 @@ final class ManyRows {
     List<K> keys = List.copyOf(wanted);
     List<byte[]> bytes = keys.stream().map(codec::encode).toList();
     return get(caller, bytes, new ArrayList<>())
-        .thenApplyAsync(
-            rows -> {
-              Map<K, V> found = new LinkedHashMap<>();
-              for (int i = 0; i < keys.size(); i++) {
-                K key = keys.get(i);
-                rows.get(i).ifPresent(row -> found.put(key, decode.apply(key, row)));
-              }
-              return found;
-            },
-            caller.callbacks());
+        .thenApplyAsync(rows -> decoded(keys, rows, decode), caller.callbacks());
+  }
+
+  /** Pairs keys with their rows, and omits the absent ones. */
+  static <K, V> Map<K, V> decoded(
+      List<K> keys, List<Optional<Value>> rows, BiFunction<K, Value, V> decode) {
+    Map<K, V> found = new LinkedHashMap<>();
+    for (int i = 0; i < keys.size(); i++) {
+      K key = keys.get(i);
+      rows.get(i).ifPresent(row -> found.put(key, decode.apply(key, row)));
+    }
+    return found;
   }
 
   private static CompletionStage<List<Optional<Value>>> get(

@@ -1,6 +1,7 @@
 package io.capstan;
 
 import com.google.protobuf.ByteString;
+import io.capstan.client.Answer;
 import io.capstan.client.KeyFilter;
 import io.capstan.client.RangeDeletion;
 import io.capstan.client.Row;
@@ -8,11 +9,9 @@ import io.capstan.client.ScanPosition;
 import io.capstan.client.ScanRange;
 import io.capstan.client.Scanner;
 import io.capstan.limits.Limits;
-import java.util.ArrayList;
 import java.util.Comparator;
-import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -27,7 +26,8 @@ import org.jspecify.annotations.Nullable;
  * position = page.next().orElse(null);
  * }</pre>
  *
- * <p>A position is not a snapshot: a resumed scan sees the rows as they are when it resumes.
+ * <p>A position is not a snapshot: a resumed scan sees the rows as they are when it resumes, unless
+ * the range is {@link #in} one.
  *
  * @param <K> the type of keys
  * @param <V> the type of values
@@ -39,8 +39,18 @@ public final class RowRange<K, V> {
   private final AsyncKeyspace<K, V> rows;
   private final ScanRange range;
   private final @Nullable KeyFilter filter;
+  private final @Nullable Snapshot snapshot;
 
   RowRange(AsyncKeyspace<K, V> rows, ScanRange range, @Nullable KeyFilter filter) {
+    this(rows, range, filter, null);
+  }
+
+  private RowRange(
+      AsyncKeyspace<K, V> rows,
+      ScanRange range,
+      @Nullable KeyFilter filter,
+      @Nullable Snapshot snapshot) {
+    this.snapshot = snapshot;
     this.rows = rows;
     this.range = range;
     this.filter = filter;
@@ -60,10 +70,15 @@ public final class RowRange<K, V> {
             io.capstan.error.Failure.INVALID_ARGUMENT,
             "the position is outside the range; use the same bounds as the scan that returned it");
       }
-      return new RowRange<>(rows, rest, filter);
+      return new RowRange<>(rows, rest, filter, snapshot);
     } catch (io.capstan.error.CapstanException e) {
       throw Failures.withCallerStack(Failures.of(e, "scan of " + rows.name()));
     }
+  }
+
+  /** Returns this range as it is in a snapshot, from which all its pages are then read. */
+  public RowRange<K, V> in(Snapshot snapshot) {
+    return new RowRange<>(rows, range, filter, Objects.requireNonNull(snapshot));
   }
 
   /** Checks the bound that a position replaces. An empty end means that there is no upper bound. */
@@ -85,7 +100,8 @@ public final class RowRange<K, V> {
 
   /**
    * Returns the first {@code size} rows, or fewer at the end of the range. A large page takes
-   * several requests, each with its own deadline.
+   * several requests, each with its own deadline. At level STRONG in a STRONG keyspace without
+   * history, a page of any size is one snapshot.
    *
    * @throws IllegalArgumentException if {@code size} is less than 1
    * @throws UnavailableException if the rows cannot be read by the deadline; the call can be
@@ -140,7 +156,7 @@ public final class RowRange<K, V> {
   }
 
   private <T> PageReader<T> reader(ScanRange wanted, Function<Row, T> decode) {
-    return new PageReader<>(rows.caller(), rows.caller().keyspace().scan(wanted, filter), decode);
+    return new PageReader<>(rows.caller(), scanner(rows.caller(), wanted), decode);
   }
 
   private K key(Row row) {
@@ -156,22 +172,19 @@ public final class RowRange<K, V> {
     return caller.read(
         "scan",
         null,
-        sender -> fill(sender, sender.keyspace().scan(limited, filter), new ArrayList<>()),
-        page -> new RowPage<>(page.items().stream().map(decode).toList(), page.next()));
+        sender ->
+            scanner(sender, limited)
+                .remaining()
+                .thenApply(page -> sender.answered(new Answer<>(page, page.receipts()))),
+        page ->
+            new RowPage<>(
+                page.rows().stream().map(decode).toList(),
+                page.next().map(ScanPosition::toString)));
   }
 
-  private static CompletionStage<RowPage<Row>> fill(
-      Caller sender, Scanner scanner, List<Row> items) {
-    return scanner
-        .nextPage()
-        .thenCompose(
-            page -> {
-              sender.notifyListener(page.receipts());
-              items.addAll(page.rows());
-              return page.last()
-                  ? CompletableFuture.completedStage(
-                      new RowPage<>(items, page.next().map(ScanPosition::toString)))
-                  : fill(sender, scanner, items);
-            });
+  private Scanner scanner(Caller sender, ScanRange wanted) {
+    return snapshot == null
+        ? sender.keyspace().scan(wanted, filter)
+        : snapshot.raw().scanner(sender.keyspace(), wanted, filter);
   }
 }

@@ -5,7 +5,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
 
 /**
- * A paginated scan. Each page is a separate read, so the scan is not a consistent snapshot.
+ * A paginated scan. Each page is a separate read; use a {@link Snapshot} to read all at one
+ * instant.
  *
  * <p>Thread safety: request only one page at a time.
  *

@@ -23,6 +23,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Predicate;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
@@ -118,11 +119,17 @@ public final class Requests implements AutoCloseable {
    * cached view if the refresh fails or the deadline passes.
    */
   public CompletableFuture<ClusterView> viewWith(String keyspace, long deadlineNanos) {
+    return viewWhere(view -> view.keyspace(keyspace).isPresent(), deadlineNanos);
+  }
+
+  /** Like {@link #viewWith}, but refreshes a view that is not {@code suitable}. */
+  public CompletableFuture<ClusterView> viewWhere(
+      Predicate<ClusterView> suitable, long deadlineNanos) {
     long end = endAfter(deadlineNanos);
     return view(deadlineNanos)
         .thenCompose(
             view ->
-                view.keyspace(keyspace).isPresent()
+                suitable.test(view)
                     ? CompletableFuture.completedFuture(view)
                     : completeAt(
                         end, context.views.refresh().exceptionally(failure -> view), view));

@@ -27,6 +27,8 @@ final class Hints {
           "with history, give the keys the same {tag} in a keyspace with hash tags; otherwise run: kv admin upgrade --finish";
       case TRANSACTION_CONFLICT ->
           "start over with begin, and repeat the reads as well as the writes";
+      case SNAPSHOT_EXPIRED ->
+          "discard any output and run it again; if time ran out, raise --snapshot-lifetime";
       case NOT_A_NUMBER -> "increment works on rows that hold a decimal number; see: kv get KEY";
       case OLD_VALUE_TOO_LARGE ->
           "see the version with kv get KEY --json, then write with kv cas KEY --version HEX";

@@ -164,6 +164,14 @@ class HttpSecurityTest {
     order.apply("delete", "prices").expect(403, "role 'write'", "prices");
     order.apply("check", "secrets").expect(403, "role 'read'", "secrets");
     order.apply("check", "prices").expect(200, "'value':1,");
+    anonymous.transact("strong", "{'op':'scan','keyspace':'prices'}", token).expect(200);
+    anonymous.transact("strong", "{'op':'scan','keyspace':'secrets'}", token).expect(403);
+    anonymous
+        .transact("strong", "{'op':'check_range','keyspace':'secrets','rows':[]}", token)
+        .expect(403);
+    anonymous.transact("prices", "{'op':'increment','key':'k','min':0}", token).expect(403);
+    anonymous.get("prices/keys?snapshot=1m", token).expect(200);
+    anonymous.get("secrets/keys?snapshot=1m", token).expect(403);
   }
 
   @Test

@@ -33,9 +33,10 @@ import picocli.CommandLine.Parameters;
       "  kv scan log: --reverse --limit 5     the last five, the last one first",
       "  kv scan --limit 20 --continue AbCd   the next 20, from the position that the last run"
           + " gave",
-      "%nRows are read page by page at the requested level, so different pages may reflect"
-          + " different",
-      "points in time. If --limit ends a scan early, the position to continue from is printed on",
+      "  kv scan account: --snapshot          all rows as of one instant",
+      "%nRows are read page by page. At level strong, each page of a STRONG keyspace without history",
+      "reflects one instant; with --snapshot, all pages of one run reflect the same one.",
+      "If --limit ends a scan early, the position to continue from is printed on",
       "standard error or as one more object.",
       "A page of an EVENTUAL keyspace is read from as many replicas as a get; at level session it",
       "needs all replicas if the session has seen rows that only a few replicas had.",
@@ -48,6 +49,7 @@ import picocli.CommandLine.Parameters;
 public final class ScanCommand implements Callable<Integer> {
   @Mixin private RequestFlags request = new RequestFlags();
   @Mixin private KeyForm form = new KeyForm();
+  @Mixin private SnapshotFlags snapshot = new SnapshotFlags();
 
   @Parameters(
       arity = "0..1",
@@ -103,6 +105,12 @@ public final class ScanCommand implements Callable<Integer> {
 
   @Override
   public Integer call() {
+    checkOptions();
+    ScanRange range = range();
+    return request.run(terminal, rows -> scan(rows, range));
+  }
+
+  private void checkOptions() {
     if ((keysOnly ? 1 : 0) + (valuesOnly ? 1 : 0) + (count ? 1 : 0) > 1) {
       throw CommandFailed.usage(
           "--keys-only, --values-only and --count are mutually exclusive", "leave all but one out");
@@ -120,8 +128,6 @@ public final class ScanCommand implements Callable<Integer> {
           (reverse ? "--end" : "--start") + " and --continue are mutually exclusive",
           "leave one out");
     }
-    ScanRange range = range();
-    return request.run(terminal, rows -> scan(rows, range));
   }
 
   private ScanRange range() {
@@ -137,10 +143,15 @@ public final class ScanCommand implements Callable<Integer> {
   }
 
   private int scan(Keyspace rows, ScanRange range) {
+    try (var open = snapshot.open(rows.async(), range)) {
+      return print(rows, open.scanner());
+    }
+  }
+
+  private int print(Keyspace rows, Scanner scanner) {
     boolean siblings = SiblingValues.areIn(rows);
     var printer = new RowPrinter(terminal, request.json(), keysOnly, valuesOnly);
     var answers = new Answers(terminal, request.json());
-    Scanner scanner = rows.async().scan(range);
     List<Receipt> receipts = new ArrayList<>();
     long total = 0;
     ScanPage page;
@@ -153,7 +164,9 @@ public final class ScanCommand implements Callable<Integer> {
             .forEach(printer::print);
       }
       receipts.addAll(page.receipts());
-    } while (!page.last() && !terminal.out().checkError());
+    } while (!page.last()
+        && !terminal.out().checkError()
+        && !Thread.currentThread().isInterrupted());
     printer.finish();
     if (count) {
       printCount(answers, total, receipts);

@@ -1,8 +1,11 @@
 package io.capstan.server.coordinator.gateway;
 
+import com.google.protobuf.ByteString;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
+import io.capstan.protocol.SnapshotRequests;
 import io.capstan.ring.KeyspaceIncarnations;
+import io.capstan.runtime.Futures;
 import io.capstan.runtime.Ticker;
 import io.capstan.server.cluster.metadata.ClusterState;
 import io.capstan.server.coordinator.request.OperationRequest;
@@ -13,8 +16,10 @@ import io.capstan.server.strong.migration.ShardWriter;
 import io.capstan.session.SessionToken;
 import io.capstan.v1.Operation;
 import io.capstan.v1.OperationHeader;
+import io.capstan.v1.Outcome;
 import io.capstan.v1.RequestContext;
 import io.capstan.v1.Scan;
+import io.capstan.v1.ScanKeyspaceRequest;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -96,11 +101,16 @@ public final class Gateway {
                     state.keyspace(request.header().getKeyspace(), 0),
                     operation.getBatchGet().getKeysList()));
           }
-          SessionToken session = state.session(request.header().getSession());
-          return relay
-              .execute(caller, request)
-              .thenApply(response -> Sessions.merged(state, session, response));
+          return inSession(state, caller, request);
         });
+  }
+
+  private CompletionStage<OperationResponse> inSession(
+      ClusterState state, Caller caller, OperationRequest request) {
+    SessionToken session = state.session(request.header().getSession());
+    return relay
+        .execute(caller, request)
+        .thenApply(response -> Sessions.merged(state, session, response));
   }
 
   /** Executes a pipelined request that was routed before a migration. */
@@ -135,7 +145,47 @@ public final class Gateway {
     return admit(
         caller,
         request,
-        state -> split(state, caller, request, KeyspaceScan.of(state, keyspace, scan, reverse)));
+        state -> {
+          KeyspaceScan page = KeyspaceScan.of(state, keyspace, scan, reverse);
+          // The relay takes the snapshot if a single initial shard has split.
+          return page.parts() > 1 && SnapshotScans.areRequired(state, request.header())
+              ? inSession(state, caller, SnapshotScans.latest(request, reverse))
+                  .thenApply(response -> SnapshotScans.asPage(request, response))
+              : split(state, caller, request, page);
+        });
+  }
+
+  /** Reads a page of a held snapshot. The outcome is that of {@link SnapshotScans#held}. */
+  public CompletionStage<OperationResponse> scanHeld(
+      Caller caller, OperationRequest request, ScanKeyspaceRequest page) {
+    return admit(
+            caller,
+            request,
+            state ->
+                inSession(
+                    state, caller, SnapshotScans.replace(request, SnapshotScans.held(state, page))))
+        .thenApply(
+            response -> {
+              Outcome outcome = response.outcome();
+              if (page.getReleaseAtEnd()
+                  && !outcome.hasError()
+                  && SnapshotRequests.page(outcome).getNext().isEmpty()) {
+                release(
+                    caller, request.header().getKeyspace(), SnapshotScans.snapshot(page, outcome));
+              }
+              return response;
+            });
+  }
+
+  /** Releases a held snapshot in the background. If that fails, the snapshot expires later. */
+  public void release(Caller caller, String keyspace, ByteString snapshot) {
+    OperationHeader header = OperationHeader.newBuilder().setKeyspace(keyspace).build();
+    Futures.ignoreFailure(
+        execute(
+            caller,
+            header,
+            SnapshotRequests.operation(SnapshotRequests.release(snapshot)),
+            timeoutMax));
   }
 
   private CompletionStage<OperationResponse> split(

@@ -48,11 +48,15 @@ final class KeyspaceScan implements SplitRead {
     this.rows = new TreeMap<>(order);
   }
 
-  static KeyspaceScan of(ClusterState state, String keyspace, Scan scan, boolean reverse) {
+  static void requireWhole(Scan scan) {
     if (scan.getShard() != 0 || scan.getSlicesCount() > 0) {
       throw CapstanException.of(
           Failure.INVALID_ARGUMENT, "a scan of a whole keyspace names no shard or slices");
     }
+  }
+
+  static KeyspaceScan of(ClusterState state, String keyspace, Scan scan, boolean reverse) {
+    requireWhole(scan);
     Stream<Scan.Builder> parts =
         state.isEventual(keyspace)
             ? sliceGroups(state, state.keyspace(keyspace, 0), scan).stream()

@@ -3,6 +3,7 @@ package io.capstan.server.coordinator.gateway;
 import io.capstan.error.Failure;
 import io.capstan.log.v1.Command;
 import io.capstan.ring.SliceRanges;
+import io.capstan.ring.Token;
 import io.capstan.runtime.Timers;
 import io.capstan.server.cluster.metadata.ClusterState;
 import io.capstan.server.coordinator.request.OperationRequest;
@@ -91,7 +92,12 @@ final class Relay {
   private CompletionStage<OperationResponse> divide(
       ClusterState state, Caller caller, OperationRequest request, ShardAddress address) {
     Operation operation = request.operation();
-
+    if (Scans.isScan(operation)
+        && coversAllSlices(address)
+        && SnapshotScans.areRequired(state, request.header())) {
+      return execute(caller, SnapshotScans.latest(request, operation.hasReverseScan()))
+          .thenApply(response -> SnapshotScans.asPage(request, response));
+    }
     List<OperationHeader> headers =
         address.parts().stream().map(part -> narrow(request, address, part.slices())).toList();
     if (Scans.isScan(operation)) {
@@ -113,6 +119,11 @@ final class Relay {
             done ->
                 DividedWrites.combine(
                     state, operation, parts.stream().map(CompletableFuture::join).toList()));
+  }
+
+  private static boolean coversAllSlices(ShardAddress address) {
+    return address.parts().stream().mapToInt(part -> part.slices().getCount()).sum()
+        == Token.SLICES;
   }
 
   private static OperationHeader narrow(

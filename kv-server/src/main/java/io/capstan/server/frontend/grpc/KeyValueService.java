@@ -1,9 +1,11 @@
 package io.capstan.server.frontend.grpc;
 
 import io.capstan.error.CapstanException;
+import io.capstan.protocol.SnapshotRequests;
 import io.capstan.runtime.Ticker;
 import io.capstan.server.coordinator.Coordinator;
 import io.capstan.server.coordinator.gateway.Gateway;
+import io.capstan.server.coordinator.gateway.SnapshotScans;
 import io.capstan.server.coordinator.request.OperationRequest;
 import io.capstan.server.coordinator.request.OperationResponse;
 import io.capstan.server.node.config.Timeouts;
@@ -298,8 +300,21 @@ public final class KeyValueService extends KeyValueGrpc.KeyValueImplBase {
     OperationRequest whole =
         new OperationRequest(
             request.getContext(), request.getHeader(), scan, caller.name(), deadline());
-    respond(
-        whole, gateway.scan(caller, whole, request.getReverse()), answer, KeyValueService::page);
+    if (request.getHoldMillis() == 0 && request.getSnapshot().isEmpty()) {
+      respond(
+          whole, gateway.scan(caller, whole, request.getReverse()), answer, KeyValueService::page);
+    } else {
+      respond(
+          whole, gateway.scanHeld(caller, whole, request), answer, done -> heldPage(request, done));
+    }
+  }
+
+  private static ScanResponse heldPage(ScanKeyspaceRequest request, OperationResponse done) {
+    return ScanResponse.newBuilder()
+        .setHeader(done.header())
+        .setResult(SnapshotRequests.page(done.outcome()))
+        .setSnapshot(SnapshotScans.snapshot(request, done.outcome()))
+        .build();
   }
 
   private static ScanResponse page(OperationResponse done) {

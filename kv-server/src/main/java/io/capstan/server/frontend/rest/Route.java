@@ -58,7 +58,8 @@ enum Route {
     return switch (this) {
       case OPENAPI, KEYSPACES, GET_KEYSPACE -> List.of();
       case DROP_KEYSPACE -> List.of("confirm", "timeout");
-      case SCAN -> ofRead("prefix", "start", "end", "limit", "reverse", "keys_only", "cursor");
+      case SCAN ->
+          ofRead("prefix", "start", "end", "limit", "reverse", "keys_only", "cursor", "snapshot");
       case GET, HEAD, GET_COUNTER, DELETE_COUNTER -> ofRead("key");
       case PUT -> List.of("key", "ttl", "keep_expiry", "quorum", "timeout");
       case DELETE -> List.of("key", "quorum", "timeout");

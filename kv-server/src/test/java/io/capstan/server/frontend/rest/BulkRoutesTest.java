@@ -1,11 +1,18 @@
 package io.capstan.server.frontend.rest;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import com.google.gson.JsonObject;
+import com.google.protobuf.ByteString;
+import io.capstan.error.Failure;
+import io.capstan.error.GrpcErrors;
 import io.capstan.server.frontend.rest.ApiClient.Reply;
+import io.capstan.server.testing.Await;
 import io.capstan.server.testing.TestNode;
 import io.capstan.session.SessionToken;
+import io.capstan.v1.ScanKeyspaceRequest;
+import io.grpc.StatusRuntimeException;
 import java.io.IOException;
 import java.net.http.HttpRequest;
 import java.net.http.HttpRequest.BodyPublishers;
@@ -66,6 +73,63 @@ class BulkRoutesTest {
     String cursor =
         api.get(keyspace + "/keys?prefix=p/&limit=1").json().get("cursor").getAsString();
     api.get(keyspace + "/keys?cursor=" + cursor).expect(400, "same prefix");
+  }
+
+  @Test
+  void aCursorCarriesItsSnapshotUntilTheLastPage() {
+    putAll("s/", 6, "old");
+    String path = "strong/keys?prefix=s/&limit=4&reverse";
+    String cursor = api.get(path + "&snapshot=5m").expect(200).json().get("cursor").getAsString();
+    putAll("s/", 6, "new");
+
+    api.get(path + "&cursor=" + cursor.split("\\.", 2)[0]).expect(400, "not from this scan");
+    Reply last = api.get(path + "&snapshot=5m&cursor=" + cursor).expect(200);
+    assertEquals(List.of("old", "old"), ApiClient.column(last.json(), "rows", "value"));
+    Await.until(
+        "the snapshot is released", () -> api.get(path + "&cursor=" + cursor).status() != 200);
+    api.get(path + "&cursor=" + cursor).expect(410, "SNAPSHOT_EXPIRED");
+    assertEquals(scan(path), scan(path + "&level=strong"));
+  }
+
+  @Test
+  void aGrpcScanHoldsItsSnapshotUntilItAsksForTheRelease() {
+    putAll("g/", 6, "old");
+    var data = node.data();
+    var request = ScanKeyspaceRequest.newBuilder().setHoldMillis(300_000);
+    request.getHeaderBuilder().setKeyspace("strong");
+    request.getScanBuilder().setPrefix(ByteString.copyFromUtf8("g/")).setLimit(4);
+    var first = data.scanKeyspace(request.build());
+    putAll("g/", 8, "new");
+
+    request.setSnapshot(first.getSnapshot()).getScanBuilder().setStart(first.getResult().getNext());
+    assertEquals(2, data.scanKeyspace(request.build()).getResult().getRowsCount());
+    assertEquals(
+        first.getSnapshot(),
+        data.scanKeyspace(request.setReleaseAtEnd(true).build()).getSnapshot());
+    var gone =
+        assertThrows(
+            StatusRuntimeException.class,
+            () -> {
+              while (true) {
+                var unused = data.scanKeyspace(request.setReleaseAtEnd(false).build());
+              }
+            });
+    assertEquals(Failure.SNAPSHOT_EXPIRED, GrpcErrors.fromStatus(gone).failure());
+  }
+
+  @Test
+  void anImpossibleSnapshotIsRefused() {
+    api.get("eventual/keys?snapshot=1m").expect(422, "'eventual' is EVENTUAL");
+    api.get("tagged/keys?snapshot=1m").expect(422, "'tagged' has history");
+    api.get("strong/keys?snapshot=1m&level=session").expect(400, "omit the level");
+    api.get("strong/keys?snapshot=25h").expect(400, "snapshot cannot be");
+    api.get("strong/keys?snapshot=true").expect(400, "such as");
+  }
+
+  private static void putAll(String prefix, int count, String value) {
+    Stream<String> keys = IntStream.range(0, count).mapToObj(i -> prefix + i);
+    api.batch("strong", batch("writes", keys, "{'op':'put','key':'%s','value':'" + value + "'}"))
+        .expect(200);
   }
 
   private static List<String> scan(String path) {

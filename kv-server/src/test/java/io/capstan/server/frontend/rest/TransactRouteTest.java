@@ -151,6 +151,15 @@ class TransactRouteTest {
           """
           ``                                                                  | 400 | is empty
           {'key':'k'}                                                         | 400 | check or get
+          {'op':'increment','key':'k','min':2,'max':1}                        | 400 | max cannot be
+          {'op':'scan','key':'k'}                                             | 400 | does not take [key]
+          {'op':'scan','limit':0}                                             | 400 | limit cannot be
+          {'op':'scan'},{'op':'delete','key':'l'}                             | 400 | write
+          {'op':'check_range'}                                                | 400 | rows is missing
+          {'op':'check_range','rows':[{'key':'k'}]}                           | 400 | needs its version
+          {'op':'check_range','rows':[{'rows':[]}]}                           | 400 | unexpected field
+          {'op':'check_range','rows':[1]}                                     | 400 | expected an object
+          {'op':'scan','keyspace':'eventual'}                                 | 422 | is EVENTUAL
           {'op':'check','key':'k'}                                            | 400 | steps[0]: a check needs
           {'op':'get','key':'k','if_exists':true}                             | 400 | does not take [if_exists]
           {'op':'get','key':'k','keyspace':''}                                | 400 | steps[0]
@@ -163,6 +172,40 @@ class TransactRouteTest {
           """)
   void anInvalidTransactionIsRefused(String steps, int status, String message) {
     api.transact("strong", steps).expect(status, message);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"false, 1x, 8x", "true, 8x, 1x"})
+  void theCheckOfAScanCoversItsPage(boolean reverse, String inside, String outside) {
+    String put = "{'op':'put','keyspace':'other','key':'" + reverse + "/#','value':'v'}";
+    api.transact("strong", steps(10, put)).expect(200);
+    String scan = "{'op':'scan','prefix':'%s/','limit':4,'reverse':%s}".formatted(reverse, reverse);
+    var page =
+        api.transact("other", scan)
+            .expect(200, "'next':")
+            .json()
+            .getAsJsonArray("results")
+            .get(0)
+            .getAsJsonObject();
+    assertEquals(4, page.getAsJsonArray("rows").size());
+    String check = page.get("check").toString();
+
+    api.transact("strong", check + "," + put.replace("#", outside)).expect(200);
+    api.transact("strong", check).expect(200);
+    api.transact("strong", check + "," + put.replace("#", inside)).expect(200);
+    api.transact("strong", put + "," + check).expect(412, "'index':1");
+    api.transact("strong", check).expect(412, "'index':0");
+  }
+
+  @Test
+  void anIncrementOutOfBoundsFailsItsTransaction() {
+    api.put("strong/keys/stock", "1").expect(200);
+    String buy =
+        "{'op':'increment','key':'sold','max':'5'},{'op':'increment','key':'stock','by':-1,'min':0}";
+    api.transact("strong", buy).expect(200, "[{},{}]");
+    api.transact("strong", buy).expect(412, "'index':1");
+    assertEquals("1", api.get("strong/keys/sold?level=strong").text());
+    api.batch("strong", "{'writes':[" + buy + "]}").expect(400, "use /transact");
   }
 
   /** Repeats a step, with its position in place of #. */

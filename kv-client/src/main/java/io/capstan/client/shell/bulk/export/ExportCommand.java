@@ -21,6 +21,7 @@ import io.capstan.client.shell.data.ConnectionFlags;
 import io.capstan.client.shell.data.KeyspaceFlag;
 import io.capstan.client.shell.data.LevelFlag;
 import io.capstan.client.shell.data.QuorumFlag;
+import io.capstan.client.shell.data.SnapshotFlags;
 import io.capstan.client.shell.output.Durations;
 import io.capstan.runtime.Ticker;
 import io.capstan.v1.Mode;
@@ -45,6 +46,7 @@ import picocli.CommandLine.Parameters;
       "%nExamples:",
       "  kv export rows.csv                        key and value; quotes where they are needed",
       "  kv export -k orders --format jsonl | gzip > orders.jsonl.gz",
+      "  kv export accounts.csv --snapshot         all rows as of one instant",
       "  kv export lines.txt --format lines        what was loaded with --value line",
       "  kv export -k copy --verify orders.jsonl   whether another keyspace has the same rows",
       "%nTo read a csv or tsv back: kv load FILE --key 0 --value 1; a jsonl: --key key --value"
@@ -53,7 +55,7 @@ import picocli.CommandLine.Parameters;
           + " row's",
       "expiry time goes in capstan_expires_at, which kv load honors.",
       "FILE is created or replaced atomically, only when the export is complete.",
-      "Rows are read page by page, so different pages may reflect different points in time.",
+      "Without --snapshot, different pages of rows may reflect different points in time.",
       "--verify prints the key of each row that is missing, added or changed, or that expires more",
       "than 10 s earlier or later, and exits with 3 if there are any.",
       "An export does not use the session of other kv runs. By default, a STRONG keyspace",
@@ -67,6 +69,7 @@ public final class ExportCommand implements Callable<Integer> {
   @Mixin private LevelFlag level = new LevelFlag();
   @Mixin private QuorumFlag quorum = new QuorumFlag();
   @Mixin private FormatFlags formats = new FormatFlags();
+  @Mixin private SnapshotFlags snapshot = new SnapshotFlags();
 
   @Parameters(
       arity = "0..1",
@@ -189,20 +192,18 @@ public final class ExportCommand implements Callable<Integer> {
           client
               .keyspaceAsync(keyspace.keyspace())
               .with(RequestOptions.DEFAULT.withLevel(level(cluster)).withQuorum(quorum.quorum()));
-      var scanner = rows.scan(ScanRange.prefix(prefix.getBytes(StandardCharsets.UTF_8)));
-      var pages =
-          new Pages(
-              scanner,
-              retryTimeout,
-              ticker,
-              stop::asked,
-              why ->
-                  meter.say(
-                      "kv: retrying for up to "
-                          + retryTimeout.toSeconds()
-                          + " s: "
-                          + why.getMessage()));
-      return job.run(rows, pages, meter);
+      try (var open =
+          snapshot.open(rows, ScanRange.prefix(prefix.getBytes(StandardCharsets.UTF_8)))) {
+        String retrying = "kv: retrying for up to " + retryTimeout.toSeconds() + " s: ";
+        var pages =
+            new Pages(
+                open.scanner(),
+                retryTimeout,
+                ticker,
+                stop::asked,
+                why -> meter.say(retrying + why.getMessage()));
+        return job.run(rows, pages, meter);
+      }
     }
   }
 

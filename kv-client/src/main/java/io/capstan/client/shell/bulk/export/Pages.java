@@ -53,6 +53,9 @@ final class Pages {
         return await(scanner.nextPage().toCompletableFuture());
       } catch (ExecutionException e) {
         CapstanException cause = GrpcErrors.fromStatus(e);
+        if (stop.getAsBoolean()) {
+          break; // the shutdown may have released the snapshot
+        }
         if (!cause.failure().retryable() || ticker.nanos() - startNanos >= retryTimeout.toNanos()) {
           throw cause;
         }

@@ -7,6 +7,7 @@ import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.limits.Limits;
 import io.capstan.server.cluster.metadata.ClusterState;
+import io.capstan.server.coordinator.gateway.SnapshotScans;
 import io.capstan.server.coordinator.request.IdempotencyKeys;
 import io.capstan.server.frontend.http.WebRequest;
 import io.capstan.server.frontend.http.WebResponse;
@@ -22,6 +23,7 @@ import io.capstan.v1.OutcomeHeader;
 import io.capstan.v1.Quorum;
 import io.capstan.v1.Receipt;
 import io.capstan.v1.Scan;
+import io.capstan.v1.ScanKeyspaceRequest;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.EnumSet;
@@ -226,6 +228,16 @@ public final class Call {
     return backend
         .gateway()
         .scan(caller, headerFor(KindCase.SCAN), scan, reverse, operationTimeout())
+        .thenApply(done -> note(done.header(), done.outcome()));
+  }
+
+  /** Reads a page of a held snapshot. The outcome is that of {@link SnapshotScans#held}. */
+  public CompletionStage<Outcome> scanHeld(ScanKeyspaceRequest page) {
+    OperationHeader sent = headerFor(KindCase.SCAN);
+    Operation read = SnapshotScans.held(backend.state(), page.toBuilder().setHeader(sent).build());
+    return backend
+        .gateway()
+        .execute(caller, sent, read, operationTimeout())
         .thenApply(done -> note(done.header(), done.outcome()));
   }
 

@@ -7,22 +7,25 @@ import io.capstan.limits.Limits;
 import io.capstan.server.frontend.rest.call.Errors;
 import io.capstan.server.frontend.rest.call.Scalars;
 import io.capstan.v1.BatchWrite;
+import io.capstan.v1.BoundedIncrement;
 import io.capstan.v1.Check;
 import io.capstan.v1.CompareAndSet;
 import io.capstan.v1.Delete;
 import io.capstan.v1.Get;
 import io.capstan.v1.Increment;
 import io.capstan.v1.Put;
+import io.capstan.v1.RangeCheck;
 import io.capstan.v1.Transact;
 import java.io.IOException;
+import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
 /**
- * One element of a batch or transaction: a JSON object of scalars. Every field must be used exactly
- * once.
+ * One element of a batch or transaction: a JSON object of scalars, except for a range check's rows.
+ * Every field must be used exactly once.
  */
 public final class BatchItem {
   public static final List<String> FIELDS =
@@ -39,31 +42,64 @@ public final class BatchItem {
           "if_version",
           "if_exists",
           "if_value",
-          "if_value_base64");
+          "if_value_base64",
+          "min",
+          "max",
+          "prefix",
+          "prefix_base64",
+          "start",
+          "start_base64",
+          "end",
+          "end_base64",
+          "limit",
+          "reverse",
+          "keys_only",
+          "rows");
+
+  private static final List<String> ROW_FIELDS = List.of("key", "key_base64", "version");
 
   private final Map<String, String> unread = new LinkedHashMap<>();
+  private final List<RangeCheck.Row> rows = new ArrayList<>();
 
   /** Reads the object that starts at the parser's current token. */
   BatchItem(JsonParser json) throws IOException {
+    this(json, FIELDS);
+  }
+
+  private BatchItem(JsonParser json, List<String> allowed) throws IOException {
     Errors.require(json.hasToken(JsonToken.START_OBJECT), "expected an object with a key field");
     while (json.nextToken() == JsonToken.FIELD_NAME) {
       String name = json.currentName();
-      if (!FIELDS.contains(name)) {
-        throw Errors.unknown("field", name, FIELDS);
+      if (!allowed.contains(name)) {
+        throw Errors.unknown("field", name, allowed);
       }
       checkType(name, json.nextToken());
       Errors.require(unread.put(name, json.getText()) == null, name + " appears twice");
+      while (name.equals("rows") && json.nextToken() != JsonToken.END_ARRAY) {
+        Limits.checkTransactionRows(rows.size() + 1);
+        rows.add(new BatchItem(json, ROW_FIELDS).toRow());
+      }
     }
   }
 
   private static void checkType(String name, JsonToken token) {
     boolean isString = token == JsonToken.VALUE_STRING;
     switch (name) {
-      case "if_exists", "keep_expiry" ->
+      case "if_exists", "keep_expiry", "reverse", "keys_only" ->
           Errors.require(token.isBoolean(), name + " must be true or false");
-      case "by" -> Errors.require(isString || token.isNumeric(), "by must be an integer");
+      case "rows" -> Errors.require(token == JsonToken.START_ARRAY, "rows must be an array");
+      case "by", "min", "max", "limit" ->
+          Errors.require(isString || token.isNumeric(), name + " must be an integer");
       default -> Errors.require(isString, name + " must be a string");
     }
+  }
+
+  private RangeCheck.Row toRow() {
+    String version = take("version").orElseThrow(() -> Errors.invalid("a row needs its version"));
+    return RangeCheck.Row.newBuilder()
+        .setKey(key())
+        .setVersion(version("version", version))
+        .build();
   }
 
   ByteString toGet() {
@@ -75,6 +111,8 @@ public final class BatchItem {
   BatchWrite.Write toWrite() {
     String op = take("op").orElse("");
     BatchWrite.Write write = write(op, "put, delete or increment").build();
+    Errors.require(
+        !(write.hasIncrement() && hasBounds()), "a batch has no min or max; use /transact");
     requireAllRead("op " + op);
     return write;
   }
@@ -87,7 +125,10 @@ public final class BatchItem {
         switch (op) {
           case "get" -> Transact.Step.newBuilder().setGet(Get.newBuilder().setKey(key()));
           case "check" -> Transact.Step.newBuilder().setCheck(check(key()));
-          default -> step(write(op, "put, delete, increment, check or get"));
+          case "scan" -> Transact.Step.newBuilder().setScan(RangeSteps.scan(this));
+          case "check_range" -> Transact.Step.newBuilder().setCheckRange(RangeSteps.check(this));
+          case "increment" -> hasBounds() ? boundedIncrement() : step(increment(key()));
+          default -> step(write(op, "put, delete, increment, scan, check_range, check or get"));
         };
     requireAllRead("op " + op);
     return step.setKeyspace(keyspace).build();
@@ -102,6 +143,18 @@ public final class BatchItem {
       case INCREMENT -> step.setIncrement(write.getIncrement());
       case KIND_NOT_SET -> step;
     };
+  }
+
+  private boolean hasBounds() {
+    return unread.containsKey("min") || unread.containsKey("max");
+  }
+
+  private Transact.Step.Builder boundedIncrement() {
+    var bounded = BoundedIncrement.newBuilder().setIncrement(increment(key()).getIncrement());
+    integer("min", Long.MIN_VALUE, Long.MAX_VALUE).ifPresent(bounded::setMin);
+    integer("max", bounded.hasMin() ? bounded.getMin() : Long.MIN_VALUE, Long.MAX_VALUE)
+        .ifPresent(bounded::setMax);
+    return Transact.Step.newBuilder().setBoundedIncrement(bounded);
   }
 
   private Check.Builder check(ByteString key) {
@@ -127,7 +180,7 @@ public final class BatchItem {
   }
 
   private BatchWrite.Write.Builder put(ByteString key, ByteString value, long ttl) {
-    boolean keep = take("keep_expiry").filter("true"::equals).isPresent();
+    boolean keep = flag("keep_expiry");
     BatchWrite.Write.Builder write = BatchWrite.Write.newBuilder();
     return condition()
         .map(
@@ -152,7 +205,7 @@ public final class BatchItem {
   }
 
   private BatchWrite.Write.Builder increment(ByteString key) {
-    long delta = Scalars.integer("by", take("by").orElse("1"), Long.MIN_VALUE, Long.MAX_VALUE);
+    long delta = integer("by", Long.MIN_VALUE, Long.MAX_VALUE).orElse(1L);
     return BatchWrite.Write.newBuilder()
         .setIncrement(Increment.newBuilder().setKey(key).setDelta(delta).setTtlMillis(ttl()));
   }
@@ -164,14 +217,13 @@ public final class BatchItem {
     CompareAndSet.Builder when = CompareAndSet.newBuilder();
     return take("if_exists")
         .map(exists -> exists.equals("true") ? when.setPresent(true) : when.setAbsent(true))
-        .or(() -> take("if_version").map(BatchItem::version).map(when::setVersion))
+        .or(() -> take("if_version").map(text -> version("if_version", text)).map(when::setVersion))
         .or(() -> bytes("if_value").map(when::setExpectedValue));
   }
 
-  private static ByteString version(String text) {
+  private static ByteString version(String name, String text) {
     return Scalars.version(Scalars.unquoted(text))
-        .orElseThrow(
-            () -> Scalars.invalid("if_version", text, "send a version as it was received"));
+        .orElseThrow(() -> Scalars.invalid(name, text, "send a version as it was received"));
   }
 
   private ByteString key() {
@@ -188,7 +240,22 @@ public final class BatchItem {
     return bytes(name).orElseThrow(() -> Errors.invalid(name + " is missing"));
   }
 
-  private Optional<ByteString> bytes(String name) {
+  boolean flag(String name) {
+    return take(name).filter("true"::equals).isPresent();
+  }
+
+  Optional<Long> integer(String name, long min, long max) {
+    return take(name).map(text -> Scalars.integer(name, text, min, max));
+  }
+
+  List<RangeCheck.Row> rows() {
+    Errors.require(
+        take("rows").isPresent(),
+        "rows is missing; send the check that a scan step returned, or [] for an empty range");
+    return rows;
+  }
+
+  Optional<ByteString> bytes(String name) {
     String encoded = name + "_base64";
     Optional<String> text = take(name);
     if (text.isEmpty()) {

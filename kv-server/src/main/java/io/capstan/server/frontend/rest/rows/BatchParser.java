@@ -9,6 +9,7 @@ import io.capstan.server.frontend.rest.call.Errors;
 import io.capstan.server.frontend.rest.call.Scalars;
 import io.capstan.util.JsonWriter;
 import io.capstan.v1.Operation;
+import io.capstan.v1.Transact;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -22,6 +23,7 @@ final class BatchParser {
   private final List<String> arrays;
   private final String shape;
   private final String defaultKeyspace;
+  private int checkedRows;
 
   private BatchParser(String kind, List<String> arrays, String defaultKeyspace) {
     this.arrays = arrays;
@@ -66,12 +68,16 @@ final class BatchParser {
       case "writes" ->
           batch.getBatchWriteBuilder().addAllWrites(items(json, name, BatchItem::toWrite));
       case "gets" -> batch.getBatchGetBuilder().addAllKeys(items(json, name, BatchItem::toGet));
-      default ->
-          batch
-              .getTransactBuilder()
-              .addAllSteps(items(json, name, item -> item.toStep(defaultKeyspace)));
+      default -> batch.getTransactBuilder().addAllSteps(items(json, name, this::step));
     }
     return batch.build();
+  }
+
+  private Transact.Step step(BatchItem item) {
+    Transact.Step step = item.toStep(defaultKeyspace);
+    checkedRows += step.getCheckRange().getRowsCount();
+    Limits.checkTransactionRows(checkedRows);
+    return step;
   }
 
   private <T> List<T> items(JsonParser json, String name, Function<BatchItem, T> convert)

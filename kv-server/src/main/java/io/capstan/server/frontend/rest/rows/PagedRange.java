@@ -14,9 +14,9 @@ import java.util.zip.CRC32C;
 /**
  * A range of keys that takes several requests. A cursor is the next request's bound, after a
  * checksum that ties it to the range and purpose, so that a changed query cannot silently skip or
- * add rows.
+ * add rows. The cursor of a held snapshot continues with a dot and the snapshot.
  */
-record PagedRange(String keyspace, Scan range, Purpose purpose) {
+record PagedRange(String keyspace, Scan range, Purpose purpose, ByteString snapshot) {
   enum Purpose {
     SCAN(0),
     REVERSE_SCAN(1),
@@ -36,7 +36,18 @@ record PagedRange(String keyspace, Scan range, Purpose purpose) {
             .setStart(call.query.bytes("start"))
             .setEnd(call.query.bytes("end"))
             .build();
-    return new PagedRange(call.keyspace().getName(), range, purpose);
+    String[] cursor = parts(call.query.text("cursor"));
+    ByteString snapshot =
+        cursor.length == 1 ? ByteString.EMPTY : Scalars.base64("the cursor's snapshot", cursor[1]);
+    return new PagedRange(call.keyspace().getName(), range, purpose, snapshot);
+  }
+
+  private static String[] parts(String cursor) {
+    return cursor.split("\\.", 2);
+  }
+
+  PagedRange in(ByteString held) {
+    return new PagedRange(keyspace, range, purpose, held);
   }
 
   /** Returns the part of the range from a cursor on, or all of it if the text is empty. */
@@ -44,7 +55,7 @@ record PagedRange(String keyspace, Scan range, Purpose purpose) {
     if (text.isEmpty()) {
       return range.toBuilder();
     }
-    ByteString cursor = Scalars.decodeBase64(text).orElse(ByteString.EMPTY);
+    ByteString cursor = Scalars.decodeBase64(parts(text)[0]).orElse(ByteString.EMPTY);
     ByteString bound = cursor.substring(Math.min(Integer.BYTES, cursor.size()));
     Errors.require(
         cursor.equals(cursor(bound)),
@@ -59,7 +70,9 @@ record PagedRange(String keyspace, Scan range, Purpose purpose) {
   /** Writes the cursor for a bound, unless that is empty because the range has ended. */
   void writeCursor(JsonWriter json, ByteString next) {
     if (!next.isEmpty()) {
-      json.field("cursor", Scalars.token(cursor(next)));
+      json.field(
+          "cursor",
+          Scalars.token(cursor(next)) + (snapshot.isEmpty() ? "" : "." + Scalars.token(snapshot)));
     }
   }
 
@@ -67,6 +80,7 @@ record PagedRange(String keyspace, Scan range, Purpose purpose) {
     CRC32C checksum = new CRC32C();
     checksum.update(keyspace.getBytes(UTF_8));
     checksum.update(purpose.code);
+    checksum.update(snapshot.toByteArray());
     checksum.update(range.toByteArray());
     checksum.update(bound.toByteArray());
     byte[] head = ByteBuffer.allocate(Integer.BYTES).putInt((int) checksum.getValue()).array();

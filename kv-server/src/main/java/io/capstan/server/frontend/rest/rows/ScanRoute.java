@@ -1,13 +1,19 @@
 package io.capstan.server.frontend.rest.rows;
 
+import com.google.protobuf.ByteString;
 import io.capstan.limits.Limits;
+import io.capstan.protocol.SnapshotRequests;
+import io.capstan.server.coordinator.gateway.SnapshotScans;
+import io.capstan.server.frontend.http.BodyBuffer;
 import io.capstan.server.frontend.http.WebResponse;
 import io.capstan.server.frontend.rest.call.BulkWork;
 import io.capstan.server.frontend.rest.call.Call;
 import io.capstan.server.frontend.rest.call.Json;
 import io.capstan.server.frontend.rest.call.Query;
 import io.capstan.util.JsonWriter;
+import io.capstan.v1.Outcome;
 import io.capstan.v1.Scan;
+import io.capstan.v1.ScanKeyspaceRequest;
 import io.capstan.v1.ScanResult;
 import java.util.concurrent.CompletionStage;
 
@@ -26,11 +32,47 @@ public final class ScanRoute {
             .setLimit((int) query.integer("limit", 1, Limits.SCAN_ROWS_MAX, Limits.SCAN_ROWS_MAX))
             .setKeysOnly(query.flag("keys_only"))
             .build();
+    int holdMillis = (int) query.millis("snapshot", SnapshotRequests.LIFETIME_MAX.toMillis());
+    if (holdMillis != 0 || !range.snapshot().isEmpty()) {
+      var request =
+          ScanKeyspaceRequest.newBuilder()
+              .setScan(scan)
+              .setReverse(reverse)
+              .setHoldMillis(holdMillis)
+              .setSnapshot(range.snapshot())
+              .build();
+      return work.readStrong(
+          call,
+          () ->
+              call.scanHeld(request)
+                  .thenApply(outcome -> body -> heldPage(call, range, request, outcome, body)));
+    }
     return work.read(
         call,
         () ->
             call.scan(scan, reverse)
                 .thenApply(outcome -> page(range, outcome.getScan(), scan.getKeysOnly())));
+  }
+
+  /**
+   * Encodes a page, and releases its snapshot unless the client has a cursor with which to continue
+   * or retry.
+   */
+  private static WebResponse heldPage(
+      Call call, PagedRange range, ScanKeyspaceRequest request, Outcome outcome, BodyBuffer body) {
+    ByteString snapshot = SnapshotScans.snapshot(request, outcome);
+    ScanResult page = SnapshotRequests.page(outcome);
+    boolean needed = !request.getSnapshot().isEmpty();
+    try {
+      WebResponse response =
+          Json.response(200, page(range.in(snapshot), page, request.getScan().getKeysOnly()), body);
+      needed = !page.getNext().isEmpty();
+      return response;
+    } finally {
+      if (!needed) {
+        call.backend.gateway().release(call.caller, range.keyspace(), snapshot);
+      }
+    }
   }
 
   private static JsonWriter.Fields page(PagedRange range, ScanResult page, boolean keysOnly) {
@@ -40,7 +82,7 @@ public final class ScanRoute {
     };
   }
 
-  private static void row(JsonWriter json, ScanResult.Row row, boolean keysOnly) {
+  static void row(JsonWriter json, ScanResult.Row row, boolean keysOnly) {
     json.bytes("key", row.getKey());
     if (!keysOnly) {
       json.bytes("value", row.getValue());

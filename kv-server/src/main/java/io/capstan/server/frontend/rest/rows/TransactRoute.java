@@ -74,8 +74,9 @@ public record TransactRoute(Call call, BulkWork work) {
               IncrementResult.newBuilder().setVersion(version).setValue(result.getValue()).build());
       case CHECK -> json -> Json.version(json, version);
       case GET -> json -> Json.row(json, step.getGet().getKey(), result.getRow());
-      case SCAN, CHECK_RANGE, BOUNDED_INCREMENT, KIND_NOT_SET ->
-          throw new IllegalStateException("a step has no JSON form");
+      case SCAN -> RangeSteps.result(step, result.getPage());
+      case CHECK_RANGE, BOUNDED_INCREMENT -> json -> {};
+      case KIND_NOT_SET -> throw new IllegalStateException("a step has no kind");
     };
   }
 }

@@ -1,0 +1,83 @@
+package io.capstan.server.coordinator.gateway;
+
+import com.google.protobuf.ByteString;
+import io.capstan.error.CapstanException;
+import io.capstan.error.Failure;
+import io.capstan.protocol.Feature;
+import io.capstan.protocol.SnapshotRequests;
+import io.capstan.server.cluster.metadata.ClusterState;
+import io.capstan.server.coordinator.request.OperationRequest;
+import io.capstan.server.coordinator.request.OperationResponse;
+import io.capstan.server.coordinator.request.Routing;
+import io.capstan.server.coordinator.request.Scans;
+import io.capstan.v1.Keyspace;
+import io.capstan.v1.Level;
+import io.capstan.v1.Operation;
+import io.capstan.v1.OperationHeader;
+import io.capstan.v1.Outcome;
+import io.capstan.v1.Scan;
+import io.capstan.v1.ScanKeyspaceRequest;
+
+/**
+ * The conversion of scans of a whole keyspace into transactions, which read one snapshot of all
+ * shards.
+ */
+public final class SnapshotScans {
+  private SnapshotScans() {}
+
+  /** Returns true if a page with this header must be one snapshot. */
+  static boolean areRequired(ClusterState state, OperationHeader header) {
+    Keyspace keyspace = state.keyspace(header.getKeyspace(), 0);
+    return state.supports(Feature.SNAPSHOT_READS)
+        && SnapshotRequests.supports(keyspace)
+        && Routing.level(header, keyspace) == Level.LEVEL_STRONG;
+  }
+
+  /**
+   * Returns the transaction that reads a page of a held snapshot, or throws if there can be none.
+   */
+  public static Operation held(ClusterState state, ScanKeyspaceRequest request) {
+    OperationHeader header = request.getHeader();
+    SnapshotRequests.requireSupported(state.keyspace(header.getKeyspace(), 0));
+    state.require(Feature.SNAPSHOT_READS);
+    KeyspaceScan.requireWhole(request.getScan());
+    if (header.getLevel() != Level.LEVEL_UNSPECIFIED && header.getLevel() != Level.LEVEL_STRONG) {
+      throw CapstanException.of(
+          Failure.INVALID_ARGUMENT, "a snapshot is always taken at level STRONG; omit the level");
+    }
+    return SnapshotRequests.operation(
+        SnapshotRequests.scan(request.getScan(), request.getReverse())
+            .setSnapshot(request.getSnapshot())
+            .setHoldMillis(request.getSnapshot().isEmpty() ? request.getHoldMillis() : 0));
+  }
+
+  /** Returns the snapshot from which a {@link #held} page was read. */
+  public static ByteString snapshot(ScanKeyspaceRequest request, Outcome outcome) {
+    return request.getSnapshot().isEmpty()
+        ? outcome.getTransact().getSnapshot()
+        : request.getSnapshot();
+  }
+
+  /** Returns the transaction that reads a scan's page from a new snapshot. */
+  static OperationRequest latest(OperationRequest request, boolean reverse) {
+    Routing.checkStrong(request.header(), request.operation());
+    Scan scan = Scans.of(request.operation()).toBuilder().clearShard().build();
+    return replace(request, SnapshotRequests.operation(SnapshotRequests.scan(scan, reverse)));
+  }
+
+  /** Replaces a scan with a transaction, which is routed by its first step instead. */
+  static OperationRequest replace(OperationRequest scan, Operation transaction) {
+    return Gateway.derive(
+        scan, scan.header().toBuilder().clearShard().clearSlices().build(), transaction);
+  }
+
+  /** Converts a transaction's response into that of the scan that it replaced. */
+  static OperationResponse asPage(OperationRequest scan, OperationResponse response) {
+    return response.outcome().hasError()
+        ? response
+        : new OperationResponse(
+            response.header(),
+            Scans.outcome(
+                SnapshotRequests.page(response.outcome()), Scans.order(scan.operation())));
+  }
+}
