@@ -29,6 +29,7 @@ final class Hints {
           "start over with begin, and repeat the reads as well as the writes";
       case SNAPSHOT_EXPIRED ->
           "discard any output and run it again; if time ran out, raise --snapshot-lifetime";
+      case OUT_OF_BOUNDS -> "the sum must be within --min and --max; see: kv get KEY";
       case NOT_A_NUMBER -> "increment works on rows that hold a decimal number; see: kv get KEY";
       case OLD_VALUE_TOO_LARGE ->
           "see the version with kv get KEY --json, then write with kv cas KEY --version HEX";

@@ -1,7 +1,9 @@
 package io.capstan.client.shell.data;
 
 import io.capstan.client.Answer;
+import io.capstan.client.Bounds;
 import io.capstan.client.Keyspace;
+import io.capstan.client.TransactionContext;
 import io.capstan.client.WriteResult;
 import io.capstan.client.shell.CommandFailed;
 import io.capstan.client.shell.Exit;
@@ -30,10 +32,13 @@ import picocli.CommandLine.Spec;
       "%nExamples:",
       "  kv incr visits             a row that does not exist counts as 0",
       "  kv incr stock -5",
+      "  kv incr stock -1 --min 0   exits with 3, and changes nothing, if none is left",
       "  kv incr hits:ann --ttl 1m  a new count every minute",
-      "  kv incr sold -k carts --request-id order-17"
+      "  kv incr sold -k carts --request-id order-17",
+      "%nWith --min or --max, or between begin and commit, the sum is not printed, and the keyspace",
+      "must be STRONG without history."
     })
-public final class IncrementCommand implements Callable<Integer>, WritingCommand {
+public final class IncrementCommand implements Callable<Integer>, TransactionStep, WritingCommand {
   private static final Pattern NEGATIVE = Pattern.compile("-\\d+");
 
   @Mixin private RequestFlags request = new RequestFlags();
@@ -53,6 +58,15 @@ public final class IncrementCommand implements Callable<Integer>, WritingCommand
           "In a keyspace with siblings: deduplicates the increment, so retries with this id count"
               + " once.")
   private @Nullable String requestId;
+
+  @Option(names = "--min", paramLabel = "N", description = "Fails if the sum would be less than N.")
+  private @Nullable Long min;
+
+  @Option(
+      names = "--max",
+      paramLabel = "N",
+      description = "Fails if the sum would be greater than N.")
+  private @Nullable Long max;
 
   @Parameters(index = "0", paramLabel = "KEY", description = "The key.")
   private String key = "";
@@ -76,6 +90,9 @@ public final class IncrementCommand implements Callable<Integer>, WritingCommand
   public Integer call() {
     requireKey();
     byte[] bytes = form.bytes(key);
+    if (min != null || max != null) {
+      return incrementWithin(bounds(), bytes);
+    }
     return request.run(
         terminal,
         rows -> {
@@ -92,6 +109,46 @@ public final class IncrementCommand implements Callable<Integer>, WritingCommand
           }
           return new SiblingValues(terminal, request.json(), rows).count(bytes, delta, requestId);
         });
+  }
+
+  @Override
+  public List<String> ownOptions() {
+    return List.of("--min", "--max");
+  }
+
+  @Override
+  public int runIn(TransactionContext transaction) {
+    requireKey();
+    byte[] bytes = form.bytes(key);
+    transaction.increment(request.keyspace(), bytes, delta, bounds(), ttl);
+    new Answers(terminal, request.json()).queued(bytes);
+    return Exit.OK.code();
+  }
+
+  private int incrementWithin(Bounds bounds, byte[] bytes) {
+    if (requestId != null) {
+      throw CommandFailed.usage(
+          "--request-id is for keyspaces that keep siblings, whose counters have no bounds",
+          "leave out either it, or --min and --max");
+    }
+    int code =
+        request.transact(
+            terminal, tx -> tx.increment(request.keyspace(), bytes, delta, bounds, ttl));
+    var answers = new Answers(terminal, request.json());
+    answers.print(
+        List.of(),
+        json -> json.bytes("key", bytes).field("applied", true),
+        () -> answers.line("applied"));
+    return code;
+  }
+
+  private Bounds bounds() {
+    long least = min == null ? Long.MIN_VALUE : min;
+    long greatest = max == null ? Long.MAX_VALUE : max;
+    if (least > greatest) {
+      throw CommandFailed.usage("--min " + min + " is greater than --max " + max, "swap them");
+    }
+    return Bounds.between(least, greatest);
   }
 
   /**

@@ -3,14 +3,17 @@ package io.capstan.client.shell.data;
 import io.capstan.client.CapstanClient;
 import io.capstan.client.Keyspace;
 import io.capstan.client.RequestOptions;
+import io.capstan.client.TransactionContext;
 import io.capstan.client.routing.ClusterView;
 import io.capstan.client.shell.CommandFailed;
+import io.capstan.client.shell.Exit;
 import io.capstan.client.shell.Terminal;
 import io.capstan.client.shell.output.FileErrors;
 import io.capstan.error.CapstanException;
 import io.capstan.session.SessionToken;
 import java.io.IOException;
 import java.util.Optional;
+import java.util.function.Consumer;
 import java.util.function.ToIntFunction;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Mixin;
@@ -59,9 +62,26 @@ public final class RequestFlags {
    * token. Inside the kv shell, uses the shell's session by default.
    */
   int run(Terminal terminal, ToIntFunction<Keyspace> work) {
+    return withClient(terminal, client -> work.applyAsInt(rows(client)));
+  }
+
+  /** Like {@link #run}, but commits {@code body} as a transaction, which has no receipts. */
+  int transact(Terminal terminal, Consumer<TransactionContext> body) {
+    if (receipt) {
+      terminal.warn("this command runs as a transaction, which has no receipt");
+    }
+    return withClient(
+        terminal,
+        client -> {
+          client.transactions().with(rows(client).async().options()).run(body);
+          return Exit.OK.code();
+        });
+  }
+
+  private int withClient(Terminal terminal, ToIntFunction<CapstanClient> work) {
     Optional<SharedClient> shell = terminal.shared().filter(shared -> session == null);
     if (shell.isPresent() && !connection.namesNode()) {
-      return shell.get().use(client -> work.applyAsInt(rows(client)));
+      return shell.get().use(work::applyAsInt);
     }
     try (CapstanClient client = connection.open(terminal)) {
       Optional<SessionStore> store =
@@ -70,7 +90,7 @@ public final class RequestFlags {
               : file(terminal, client);
       store.ifPresent(stored -> client.session().merge(stored.read()));
       try {
-        return work.applyAsInt(rows(client));
+        return work.applyAsInt(client);
       } finally {
         store.ifPresent(stored -> remember(stored, client.session().token(), terminal));
       }

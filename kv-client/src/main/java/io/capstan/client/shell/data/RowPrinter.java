@@ -59,7 +59,9 @@ final class RowPrinter {
           if (values) {
             fields.bytes("value", row.value());
           }
-          fields.field("version", Bytes.hex(row.version()));
+          if (row.version().length > 0) { // a transaction's own write has none yet
+            fields.field("version", Bytes.hex(row.version()));
+          }
         });
   }
 }

@@ -2,10 +2,12 @@ package io.capstan.client.shell.data;
 
 import io.capstan.client.Keyspace;
 import io.capstan.client.Receipt;
+import io.capstan.client.Row;
 import io.capstan.client.ScanPage;
 import io.capstan.client.ScanPosition;
 import io.capstan.client.ScanRange;
 import io.capstan.client.Scanner;
+import io.capstan.client.TransactionContext;
 import io.capstan.client.shell.CommandFailed;
 import io.capstan.client.shell.Exit;
 import io.capstan.client.shell.Terminal;
@@ -46,7 +48,7 @@ import picocli.CommandLine.Parameters;
           + " a",
       "set (shown as KEY/NAME), and each client's contribution to a counter."
     })
-public final class ScanCommand implements Callable<Integer> {
+public final class ScanCommand implements Callable<Integer>, TransactionStep {
   @Mixin private RequestFlags request = new RequestFlags();
   @Mixin private KeyForm form = new KeyForm();
   @Mixin private SnapshotFlags snapshot = new SnapshotFlags();
@@ -108,6 +110,26 @@ public final class ScanCommand implements Callable<Integer> {
     checkOptions();
     ScanRange range = range();
     return request.run(terminal, rows -> scan(rows, range));
+  }
+
+  @Override
+  public List<String> ownOptions() {
+    return List.of(
+        "--start", "--end", "--reverse", "--limit", "--keys-only", "--values-only", "--count");
+  }
+
+  @Override
+  public int runIn(TransactionContext transaction) {
+    checkOptions();
+    List<Row> rows = transaction.scan(request.keyspace(), range());
+    if (count) {
+      printCount(new Answers(terminal, request.json()), rows.size(), List.of());
+    } else {
+      var printer = new RowPrinter(terminal, request.json(), keysOnly, valuesOnly);
+      rows.forEach(printer::print);
+      printer.finish();
+    }
+    return Exit.OK.code();
   }
 
   private void checkOptions() {

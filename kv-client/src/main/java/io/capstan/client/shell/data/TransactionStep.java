@@ -5,7 +5,7 @@ import java.util.List;
 
 /** A command that can be part of a transaction in the kv shell. */
 public interface TransactionStep {
-  /** The options that {@link #runIn} honors. The caller must refuse all others. */
+  /** The options that {@link #runIn} honors in every command that has them. */
   List<String> OPTIONS =
       List.of(
           "--keyspace",
@@ -16,6 +16,11 @@ public interface TransactionStep {
           "--value-required",
           "--ttl",
           "--keep-expiry");
+
+  /** Returns the other options that {@link #runIn} honors. The caller must refuse the rest. */
+  default List<String> ownOptions() {
+    return List.of();
+  }
 
   /** Runs the command in the transaction, and returns its exit code. */
   int runIn(TransactionContext transaction);

@@ -29,7 +29,7 @@ import picocli.CommandLine.Option;
       "%nIn the shell, help lists the commands: those of kv without the word kv, and",
       "  use KEYSPACE, level LEVEL      what the prompt shows: capstan(KEYSPACE @LEVEL*)>",
       "  session new|off|show           * in the prompt: reads are never older than what was seen",
-      "  begin, commit, rollback        a transaction of get, put and del",
+      "  begin, commit, rollback        a transaction of get, scan, put, incr and del",
       "  receipt on|off, timing on|off, explain COMMAND, history, clear, exit",
       "%nTab completes. Ctrl-C stops a command, Ctrl-D ends the shell. A quote that is open, or a",
       "backslash at the end, continues on the next line; so does a value between \"\"\".",

@@ -45,7 +45,7 @@ final class ShellTransaction {
     open = begun;
   }
 
-  /** Returns the target of gets, puts and deletes, or throws if the transaction has failed. */
+  /** Returns the target of reads and writes, or throws if the transaction has failed. */
   synchronized TransactionContext steps() {
     if (open == null) {
       throw CommandFailed.usage(

@@ -43,9 +43,12 @@ abstract class TransactionCommand implements Callable<Integer> {
         "  get ann",
         "  put ann 70",
         "  put 1042 'ann pays 30' -k orders",
+        "  scan ann/ --count -k orders     the commit fails if this range has changed",
+        "  incr stock -1 --min 0           the commit fails if the stock has run out",
         "  commit",
-        "%nA transaction can get, put and del single keys, with -k, --json, --ttl, --file, --key-hex",
-        "and --key-base64. Gets see its own writes. It locks nothing, and lasts at most 10 minutes.",
+        "%nA transaction can scan ranges, and get, put, incr and del single keys, with -k, --json,",
+        "--ttl, --file, --key-hex and --key-base64. Its reads see its own writes. It locks nothing",
+        "before its commit, and lasts at most 10 minutes.",
         "%nAfter any error other than an absent row, the transaction can only be rolled back."
       })
   static final class Begin extends TransactionCommand {
@@ -56,7 +59,7 @@ abstract class TransactionCommand implements Callable<Integer> {
 
   @Command(
       name = "commit",
-      description = "Applies all writes of the transaction, unless a row that it read has changed.",
+      description = "Applies all writes of the transaction, unless what it read has changed.",
       footer = {
         "%nExamples:",
         "  commit",

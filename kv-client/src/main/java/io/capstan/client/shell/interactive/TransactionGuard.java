@@ -50,7 +50,8 @@ record TransactionGuard(ShellTransaction transaction, IExecutionStrategy ordinar
       throw unsupported(name);
     }
     for (OptionSpec option : command.matchedOptions()) {
-      if (!TransactionStep.OPTIONS.contains(option.longestName())) {
+      if (!TransactionStep.OPTIONS.contains(option.longestName())
+          && !step.ownOptions().contains(option.longestName())) {
         throw unsupported(name + " " + option.longestName());
       }
     }
@@ -60,6 +61,6 @@ record TransactionGuard(ShellTransaction transaction, IExecutionStrategy ordinar
   private static CommandFailed unsupported(String command) {
     return CommandFailed.usage(
         command + " cannot be part of a transaction, and was not run",
-        "a transaction can get, put and del single keys, always at level strong; see: help begin");
+        "a transaction can scan, and get, put, incr and del single keys, always at level strong; see: help begin");
   }
 }

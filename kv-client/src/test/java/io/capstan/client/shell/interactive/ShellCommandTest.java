@@ -262,8 +262,10 @@ final class ShellCommandTest {
   @ParameterizedTest
   @ValueSource(
       strings = {
-        "scan",
-        "incr a",
+        "scan --snapshot",
+        "incr a --request-id r",
+        "incr a --min 2 --max 1",
+        "del --start a --end b",
         "del --prefix a --yes",
         "put c 1 --node n2",
         "get a --level eventual",
@@ -283,6 +285,28 @@ final class ShellCommandTest {
     assertEquals("started\nqueued\n", result.out());
     assertTrue(result.err().contains("the transaction was rolled back"), result.err());
     assertEquals(0, cluster.node(1).receivedCount());
+  }
+
+  @Test
+  void aTransactionChecksItsScanAndBoundsItsIncrement() throws InterruptedException {
+    cluster.formatIs(10);
+    Outcome.Builder applied = Outcome.newBuilder();
+    applied.getTransactBuilder().setApplied(true).addResultsBuilder();
+    cluster.node(1).next(Behaviour.answer(applied.build()), Behaviour.answer(applied.build()));
+
+    Result result =
+        runs("begin", "put o/1 tea", "scan o/ --json", "incr stock -1 --min 0", "commit");
+
+    assertEquals(
+        new Result(
+            0, "started\nqueued\n{\"key\":\"o/1\",\"value\":\"tea\"}\nqueued\ncommitted\n", ""),
+        result);
+    assertTrue(cluster.node(1).received().getOperation().getTransact().getSteps(0).hasScan());
+    var steps = cluster.node(1).received().getOperation().getTransact().getStepsList();
+    assertTrue(
+        steps.stream()
+            .anyMatch(step -> step.getCheckRange().getPrefix().toStringUtf8().equals("o/")));
+    assertTrue(steps.stream().anyMatch(step -> step.getBoundedIncrement().hasMin()));
   }
 
   @Test
