@@ -68,7 +68,7 @@ public final class Snapshot implements AutoCloseable {
   public static CompletionStage<Snapshot> openAsync(
       Duration lifetime, List<AsyncKeyspace> keyspaces) {
     if (lifetime.compareTo(Duration.ofMillis(1)) < 0
-        || lifetime.compareTo(SnapshotRequests.LIFETIME_MAX) > 0) {
+        || lifetime.compareTo(Duration.ofMillis(Limits.SNAPSHOT_MILLIS_MAX)) > 0) {
       throw new IllegalArgumentException(
           "a snapshot's lifetime must be from 1 ms to 24 hours, not " + lifetime);
     }

@@ -17,9 +17,6 @@ import java.util.List;
 
 /** The transactions with which clients and gateways hold, scan and release snapshots. */
 public final class SnapshotRequests {
-  /** The longest lifetime of a held snapshot. */
-  public static final Duration LIFETIME_MAX = Duration.ofHours(24);
-
   /** The key of a step that exists only to name its keyspace. */
   private static final Get ANY_KEY =
       Get.newBuilder().setKey(ByteString.copyFrom(new byte[1])).build();

@@ -32,7 +32,7 @@ public final class ScanRoute {
             .setLimit((int) query.integer("limit", 1, Limits.SCAN_ROWS_MAX, Limits.SCAN_ROWS_MAX))
             .setKeysOnly(query.flag("keys_only"))
             .build();
-    int holdMillis = (int) query.millis("snapshot", SnapshotRequests.LIFETIME_MAX.toMillis());
+    int holdMillis = (int) query.millis("snapshot", Limits.SNAPSHOT_MILLIS_MAX);
     if (holdMillis != 0 || !range.snapshot().isEmpty()) {
       var request =
           ScanKeyspaceRequest.newBuilder()
