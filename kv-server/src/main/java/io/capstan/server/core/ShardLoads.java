@@ -44,7 +44,7 @@ public final class ShardLoads {
    *
    * @return true if the caller must ingest the file
    */
-  public boolean accept(LoadStep step) {
+  boolean accept(LoadStep step) {
     LoadRecord load = records.get(step.getFile().getKeyspaceIncarnation());
     LoadStep.Ingest file = step.getIngest();
     if (load == null
@@ -61,12 +61,6 @@ public final class ShardLoads {
             .setBytes(before.getBytes() + file.getBytes());
     records.put(load.getKeyspaceIncarnation(), load.toBuilder().setPosition(after).build());
     return true;
-  }
-
-  /** Returns true if files may still add rows to the keyspace. */
-  boolean isLoading(int keyspace) {
-    return !records.isEmpty()
-        && isOpen(records.getOrDefault(keyspace, LoadRecord.getDefaultInstance()));
   }
 
   private static boolean isOpen(LoadRecord load) {

@@ -59,6 +59,8 @@ public final class ShardState {
   // The same for the records of transactions, and release 3.
   private boolean format3;
   private long entryIndex;
+  // The commands of the entry being applied whose files have met a lock.
+  private final List<Command> blockedFiles = new ArrayList<>();
   private final ShardSessions sessions = new ShardSessions();
   private final Histories histories = new Histories();
   private final IdempotencyTable idempotency = new IdempotencyTable();
@@ -267,16 +269,27 @@ public final class ShardState {
         format3,
         rows,
         droppedKeyspaces,
-        loads,
         decided -> versionOffset = decided.index() + 1 - entryIndex);
   }
 
-  /** Ingested files bypass locks, so a load begins only when its keyspace has none. */
+  /**
+   * Returns true if the caller must ingest a command's file. Called before the command's entry is
+   * applied. A file conflicts with every lock that its keyspace has at that point.
+   */
+  public boolean acceptFile(Command command) {
+    if (transactions.blocks(command)) {
+      blockedFiles.add(command);
+      return false;
+    }
+    return loads.accept(command.getLoad());
+  }
+
   private WriteOutcome load(Command command, LogVersion at) {
+    boolean blocked = blockedFiles.remove(command);
     if (droppedKeyspaces.contains(command.getKeyspaceIncarnation())) {
       return Outcomes.dropped(command.getKeyspaceIncarnation());
     }
-    return transactions.blocks(command) ? Steps.CONFLICT : loads.apply(command.getLoad(), at, time);
+    return blocked ? Steps.CONFLICT : loads.apply(command.getLoad(), at, time);
   }
 
   /** Intents do not migrate, and a shard that will be removed must first finish its commits. */

@@ -54,7 +54,6 @@ public final class TransactionTable {
       boolean format3,
       MutableRows rows,
       Set<Integer> dropped,
-      ShardLoads loads,
       Consumer<LogVersion> raiseVersions) {
     /** Adds the lowest version and commit time that this shard allows. */
     WriteOutcome.Builder withProposal(WriteOutcome outcome) {
@@ -254,9 +253,6 @@ public final class TransactionTable {
     for (TransactionStep step : steps) {
       if (at.dropped.contains(step.getKeyspaceIncarnation())) {
         return Evaluation.failed(step, Outcomes.dropped(step.getKeyspaceIncarnation()));
-      }
-      if (at.loads.isLoading(step.getKeyspaceIncarnation())) {
-        return Evaluation.failed(step, Steps.CONFLICT);
       }
       hasRanges |= step.hasRange();
     }

@@ -37,15 +37,8 @@ public record ShardLoader(
 
   /** Begins the load in a shard if necessary, and returns its position. */
   LoadPosition position(LoadFile shard) {
-    Command begin = command(shard, LoadStep.newBuilder().setBegin(true));
-    long start = ticker.nanos();
-    CompletableFuture<WriteOutcome> begun;
-    do {
-      begun = leaders.call(shard.getShard(), begin).toCompletableFuture();
-    } while (begun.join().getConflict()
-        && ticker.nanos() - start < LOCK_WAIT.toNanos()
-        && new Poll(ticker, POLL).pause());
-    return positionIn(begun);
+    return positionIn(
+        leaders.call(shard.getShard(), command(shard, LoadStep.newBuilder().setBegin(true))));
   }
 
   void seal(RowCheck check, long size) throws IOException {
@@ -74,9 +67,21 @@ public record ShardLoader(
                         Failure.UNAVAILABLE, "the node lacks the file; send it again"));
     Command command =
         command(file, LoadStep.newBuilder().setIngest(summary.toBuilder().setAfter(after)));
-    return positionIn(
-        log.write(command, ticker.nanos() + LeaderCalls.TIMEOUT.toNanos())
-            .thenApply(CommandResult::outcome));
+    return positionIn(writeOnceUnlocked(log, command));
+  }
+
+  private CompletionStage<WriteOutcome> writeOnceUnlocked(StrongShard log, Command command) {
+    long start = ticker.nanos();
+    CompletableFuture<WriteOutcome> written;
+    do {
+      written =
+          log.write(command, ticker.nanos() + LeaderCalls.TIMEOUT.toNanos())
+              .thenApply(CommandResult::outcome)
+              .toCompletableFuture();
+    } while (written.join().getConflict()
+        && ticker.nanos() - start < LOCK_WAIT.toNanos()
+        && new Poll(ticker, POLL).pause());
+    return written;
   }
 
   /** Makes a shard ignore all later files of the load. */

@@ -102,7 +102,7 @@ public record Claim(Map<Key, Mode> keys, List<Range> ranges) {
     if (command.getMigration().hasFreeze()) {
       return of(new Range(null, KeyRanges.ALL, Mode.EXCLUSIVE));
     }
-    if (command.getLoad().hasBegin()) {
+    if (command.getLoad().hasIngest()) {
       return of(new Range(keyspace, KeyRanges.ALL, Mode.EXCLUSIVE));
     }
     if (command.hasDeleteRange()) {

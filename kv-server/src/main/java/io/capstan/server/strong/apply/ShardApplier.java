@@ -182,7 +182,7 @@ public final class ShardApplier implements LogApplier {
   private void ingestFiles(ShardEntry entry) {
     for (Command command : entry.getCommandsList()) {
       LoadStep step = command.getLoad();
-      if (step.hasIngest() && state.loads().accept(step)) {
+      if (step.hasIngest() && state.acceptFile(command)) {
         files.ingest(store, step, state.time().millis());
         if (step.getIngest().hasEarliestExpiryMillis()) {
           expiries.add(

@@ -16,6 +16,7 @@ import io.capstan.log.v1.WriteOutcome;
 import io.capstan.ring.ShardLayout;
 import io.capstan.server.core.EntryCodec;
 import io.capstan.server.core.Row;
+import io.capstan.server.core.transaction.Plans;
 import io.capstan.server.storage.LoadPaths;
 import io.capstan.server.storage.RowCodec;
 import io.capstan.server.storage.RowKey;
@@ -118,6 +119,24 @@ class ShardIngestionTest {
   @AfterEach
   void close() {
     stores.forEach(RowStore::close);
+  }
+
+  @Test
+  void aFileIsRefusedIfItsEntryBeginsUnderARangeLock() throws IOException {
+    Replica replica = new Replica();
+    Command file = file("", 0, "a");
+    var message = Command.newBuilder();
+    message.getTransactionBuilder().setPrepare(true).addAllSteps(Plans.of(0, "0#").steps(0));
+    assertTrue(replica.apply(0, message.build()).getApplied());
+    message.getTransactionBuilder().setResolve(0).clearSteps();
+
+    var outcomes =
+        replica.applier.apply(new LogPosition(1, 3), entry(0, message.build(), file)).outcomes();
+
+    assertTrue(outcomes.get(1).getConflict());
+    assertEquals(List.of(), replica.rows());
+    assertTrue(replica.apply(0, file).getApplied());
+    assertEquals(List.of("a=backup"), replica.rows());
   }
 
   @Test

@@ -133,25 +133,6 @@ class RangeLocksTest {
   }
 
   @Test
-  void aLoadAndTheLocksOfItsKeyspaceExcludeEachOther() {
-    var load = Command.newBuilder().setKeyspaceIncarnation(KEYSPACE);
-    load.getLoadBuilder()
-        .setBegin(true)
-        .getFileBuilder()
-        .setKeyspaceIncarnation(KEYSPACE)
-        .setLoad(1);
-    WriteOutcome vote = shard.prepare(shard.unchanged("b"));
-
-    assertEquals("conflict", kind(shard.apply(load.build())));
-    shard.resolve(vote, false);
-    assertEquals("applied", kind(shard.apply(load.build())));
-    assertEquals("conflict", kind(shard.prepare(shard.unchanged("b"))));
-    load.getLoadBuilder().setEnd(true);
-    shard.apply(load.build());
-    assertEquals("applied", kind(shard.prepare(shard.unchanged("b"))));
-  }
-
-  @Test
   void theBytesOfACommandAndOfAnEntryAreLimited() {
     shard.write(put("b", "v".repeat(Limits.VALUE_BYTES_MAX)));
     TransactionStep range = shard.unchanged("b");
