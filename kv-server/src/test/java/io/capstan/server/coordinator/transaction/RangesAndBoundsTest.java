@@ -136,6 +136,7 @@ class RangesAndBoundsTest {
         () -> node.transact(range.build(), put(node.keyIn(0), "")));
   }
 
+  @Tag("slow")
   @Test
   void unresolvedIncrementsShareTheirRowAndAreVisibleToSnapshots() {
     ByteString a = node.keyIn(0);
@@ -159,18 +160,29 @@ class RangesAndBoundsTest {
             .getValue());
   }
 
+  @Test
+  void buyersGetExactlyTheStock() {
+    assertSellsOut(10, 3, 0);
+  }
+
+  @Tag("slow")
   @ParameterizedTest
   @ValueSource(longs = {0, 3_600_000})
   void aHundredBuyersGetExactlyTheStock(long ttlMillis) {
+    assertSellsOut(100, 30, ttlMillis);
+  }
+
+  private static void assertSellsOut(int buyers, int units, long ttlMillis) {
     ByteString stock = node.keyIn(1);
-    List<ByteString> orders = IntStream.range(0, 100).mapToObj(i -> node.keyIn(i % 3)).toList();
-    node.transact(expiring(stock, "30", ttlMillis));
+    List<ByteString> orders = IntStream.range(0, buyers).mapToObj(i -> node.keyIn(i % 3)).toList();
+    node.transact(expiring(stock, Integer.toString(units), ttlMillis));
 
     long sold =
         concurrently(
-            100, buyer -> node.transact(put(orders.get(buyer), ""), take(stock, 0)).getApplied());
+            buyers,
+            buyer -> node.transact(put(orders.get(buyer), ""), take(stock, 0)).getApplied());
 
-    assertEquals(30, sold);
+    assertEquals(units, sold);
     assertEquals("0", node.read(stock));
   }
 
