@@ -23,11 +23,13 @@ public record Resharder(CapstanClient client) {
   /** Queues the migration of the upper half of a shard's slices to a new shard. */
   public void split(Shard shard) {
     ChangeShardsRequest.Builder request = ChangeShardsRequest.newBuilder();
-    request
-        .getSplitBuilder()
-        .setShard(shard.getId())
-        .setAtSlice(shard.getFirstSlice() + shard.getSlices() / 2);
+    request.getSplitBuilder().setShard(shard.getId()).setAtSlice(splitPoint(shard));
     queue(request, shards().size() + 1);
+  }
+
+  /** Returns the first slice of the shard that {@link #split} creates. */
+  public static int splitPoint(Shard shard) {
+    return shard.getFirstSlice() + shard.getSlices() / 2;
   }
 
   /** Queues the merge of two adjacent shards. */

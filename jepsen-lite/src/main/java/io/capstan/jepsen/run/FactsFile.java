@@ -102,7 +102,8 @@ public final class FactsFile {
       boolean localReads,
       List<String> levels,
       @Nullable Boolean merges,
-      @Nullable Boolean coordinates) {
+      @Nullable Boolean coordinates,
+      @Nullable List<Integer> shardStarts) {
     static StoredLane of(Lane lane) {
       return new StoredLane(
           lane.name(),
@@ -115,7 +116,8 @@ public final class FactsFile {
           lane.localReads(),
           sorted(lane.levels()),
           lane.merges() ? true : null,
-          lane.coordinates() ? true : null);
+          lane.coordinates() ? true : null,
+          lane.shardStarts().isEmpty() ? null : sorted(lane.shardStarts()));
     }
 
     Lane toLane() {
@@ -130,7 +132,8 @@ public final class FactsFile {
           localReads,
           Set.copyOf(levels),
           merges != null && merges,
-          coordinates != null && coordinates);
+          coordinates != null && coordinates,
+          shardStarts == null ? Set.of() : Set.copyOf(shardStarts));
     }
   }
 

@@ -11,7 +11,6 @@ import io.capstan.jepsen.nemesis.Injection;
 import io.capstan.jepsen.nemesis.Nemesis;
 import io.capstan.jepsen.network.FaultyNetwork;
 import io.capstan.jepsen.network.Link;
-import io.capstan.jepsen.store.ScalingFault;
 import io.capstan.jepsen.store.Target;
 import io.capstan.jepsen.workload.Guarantee;
 import io.capstan.jepsen.workload.Lane;
@@ -120,9 +119,11 @@ public record Harness(
     Plan effectivePlan = run.effectivePlan();
     directory.writePlan(directory.plan(), effectivePlan);
     LivenessFacts liveness = new LivenessFacts(stores.timeout(), run.unexpectedExits());
+    List<Lane> judged =
+        lanes.stream().map(lane -> lane.withShardStarts(target.shardStarts())).toList();
     StoredRun stored =
         new StoredRun(
-            effectivePlan, Facts.of(version, begun, enough, lanes, recorded, liveness), recorded);
+            effectivePlan, Facts.of(version, begun, enough, judged, recorded, liveness), recorded);
     directory.writeFacts(stored.facts());
     directory.writePlan(directory.executedPlan(), withActualTargets(effectivePlan, recorded));
     progress.accept("checking " + recorded.events().size() + " events");
@@ -157,11 +158,6 @@ public record Harness(
         plan.steps().stream()
             .anyMatch(
                 step -> Faults.isClockFault(step.fault()) || Faults.isLongPauseFault(step.fault()));
-    // Session guarantees order keys only within a shard, and a split can separate any two.
-    boolean splits =
-        plan.steps().stream()
-            .flatMap(step -> ScalingFault.of(step.fault()).stream())
-            .anyMatch(ScalingFault::migrates);
     boolean suitsUsual = target.lanes().stream().filter(target::isUsual).anyMatch(workload::suits);
     for (Lane lane : target.lanes()) {
       boolean chosen =
@@ -171,7 +167,6 @@ public record Harness(
       if (chosen && workload.suits(lane)) {
         Lane kept = losesData ? target.withReplicaDataLoss(lane) : lane;
         kept = skewsClocks ? kept.without(Guarantee.LEASE_TIME) : kept;
-        kept = splits ? kept.withSessionsPerKey() : kept;
         lanes.add(promised.map(lane::withPromised).orElse(kept));
       } else if (chosen && !plan.lanes().isEmpty()) {
         throw new IllegalArgumentException(

@@ -5,6 +5,7 @@ import io.capstan.jepsen.cluster.SyncDelay;
 import io.capstan.jepsen.workload.Lane;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.random.RandomGenerator;
 
 /**
@@ -88,6 +89,11 @@ public interface Target extends AutoCloseable {
   /** Returns the change that a scaling fault makes, or empty if the store does not support it. */
   default Optional<ScalingChange> scaling(ScalingFault fault, RandomGenerator random) {
     return Optional.empty();
+  }
+
+  /** Returns every slice at which a shard may have begun before or after a scaling fault. */
+  default Set<Integer> shardStarts() {
+    return Set.of();
   }
 
   /**

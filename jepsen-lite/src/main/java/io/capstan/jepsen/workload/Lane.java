@@ -1,5 +1,8 @@
 package io.capstan.jepsen.workload;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.capstan.ring.Token;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -24,6 +27,8 @@ import org.jspecify.annotations.Nullable;
  *     cannot
  * @param merges whether keys hold CRDT sets or counters rather than single values
  * @param coordinates whether watches, leases and locks are supported
+ * @param shardStarts the slices at which a shard began at any time; empty if the run had no split
+ *     or merge
  */
 public record Lane(
     String name,
@@ -36,7 +41,8 @@ public record Lane(
     boolean localReads,
     Set<String> levels,
     boolean merges,
-    boolean coordinates) {
+    boolean coordinates,
+    Set<Integer> shardStarts) {
   /** The level of linearizable reads. */
   public static final String STRONG = "strong";
 
@@ -52,6 +58,35 @@ public record Lane(
   public Lane {
     promised = Set.copyOf(promised);
     levels = Set.copyOf(levels);
+    shardStarts = Set.copyOf(shardStarts);
+  }
+
+  /** Creates a lane whose keys no split has separated. */
+  public Lane(
+      String name,
+      String mode,
+      String reads,
+      Set<Guarantee> promised,
+      Optional<Duration> stalenessMax,
+      boolean conditional,
+      boolean sessionsPerKey,
+      boolean localReads,
+      Set<String> levels,
+      boolean merges,
+      boolean coordinates) {
+    this(
+        name,
+        mode,
+        reads,
+        promised,
+        stalenessMax,
+        conditional,
+        sessionsPerKey,
+        localReads,
+        levels,
+        merges,
+        coordinates,
+        Set.of());
   }
 
   /** Creates a lane whose keys hold single values. */
@@ -101,8 +136,8 @@ public record Lane(
         Set.of());
   }
 
-  /** Returns this lane with session guarantees that apply to each key separately. */
-  public Lane withSessionsPerKey() {
+  /** Returns this lane with the shard boundaries of a run. */
+  public Lane withShardStarts(Set<Integer> slices) {
     return new Lane(
         name,
         mode,
@@ -110,11 +145,29 @@ public record Lane(
         promised,
         stalenessMax,
         conditional,
-        true,
+        sessionsPerKey,
         localReads,
         levels,
         merges,
-        coordinates);
+        coordinates,
+        slices);
+  }
+
+  /** Returns the key under which the store holds a key of this lane's history. */
+  String storedKey(String key) {
+    return name + ":" + key;
+  }
+
+  /**
+   * Names the group of keys among which sessions are ordered: those that never were in different
+   * shards.
+   */
+  String sessionScope(String key) {
+    if (sessionsPerKey) {
+      return key;
+    }
+    int slice = Token.sliceOf(storedKey(key).getBytes(UTF_8));
+    return Long.toString(shardStarts.stream().filter(start -> start <= slice).count());
   }
 
   /**
@@ -167,7 +220,8 @@ public record Lane(
         localReads,
         levels,
         merges,
-        coordinates);
+        coordinates,
+        shardStarts);
   }
 
   public Lane withPromised(Set<Guarantee> others) {
@@ -182,7 +236,8 @@ public record Lane(
         localReads,
         levels,
         merges,
-        coordinates);
+        coordinates,
+        shardStarts);
   }
 
   public Lane without(Guarantee guarantee) {

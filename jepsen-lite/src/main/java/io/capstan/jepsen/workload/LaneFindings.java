@@ -121,7 +121,7 @@ final class LaneFindings {
   }
 
   void checkSessionGuarantees(List<Operation> operations) {
-    SessionGuarantees found = SessionGuarantees.of(operations, lane.lane().sessionsPerKey());
+    SessionGuarantees found = SessionGuarantees.of(operations, lane.lane()::sessionScope);
     put(Guarantee.READ_YOUR_WRITES, found.readYourWrites());
     put(Guarantee.MONOTONIC_READS, found.monotonicReads());
     put(Guarantee.MONOTONIC_WRITES, found.monotonicWrites());

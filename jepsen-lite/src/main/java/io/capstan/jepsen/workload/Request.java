@@ -34,6 +34,6 @@ import org.jspecify.annotations.Nullable;
 public record Request(String operation, String key, @Nullable String value, String node) {
   /** Returns a copy whose key is prefixed with the lane's name, so that lanes never share keys. */
   public Request prefixedWith(Lane lane) {
-    return new Request(operation, lane.name() + ":" + key, value, node);
+    return new Request(operation, lane.storedKey(key), value, node);
   }
 }

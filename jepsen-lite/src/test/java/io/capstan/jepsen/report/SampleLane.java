@@ -155,7 +155,7 @@ final class SampleLane {
     List<KeyFinding> findings =
         Linearizability.check(
             history, Specs.named("register", null), Bounds.defaults(Ticker.system()));
-    SessionGuarantees sessions = SessionGuarantees.of(operations, false);
+    SessionGuarantees sessions = SessionGuarantees.of(operations, key -> "");
     Map<Guarantee, Verdict> verdicts = new EnumMap<>(Guarantee.class);
     verdicts.put(Guarantee.LINEARIZABLE, Linearizability.overall(findings));
     verdicts.put(Guarantee.READ_YOUR_WRITES, sessions.readYourWrites());

@@ -119,7 +119,7 @@ class FactsFileTest {
     String flagged =
         RELEASE_2.replace(
             "\"levels\" : [ ]",
-            "\"levels\" : [ ],\n    \"merges\" : true,\n    \"coordinates\" : true");
+            "\"levels\" : [ ],\n    \"merges\" : true,\n    \"coordinates\" : true,\n    \"shard_starts\" : [ 0, 128 ]");
     StringWriter out = new StringWriter();
     FactsFile.write(FactsFile.read(new StringReader(flagged.replace("{", "{\"x\":[1],"))), out);
     assertEquals(flagged, out.toString());

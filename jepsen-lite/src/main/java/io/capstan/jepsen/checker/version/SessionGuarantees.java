@@ -9,12 +9,13 @@ import java.util.HashMap;
 import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.UnaryOperator;
 
 /**
  * The verdicts on the four session guarantees (Terry et al. 1994), where each process is a session.
- * Read-your-writes and monotonic reads apply per key. The other two apply across keys, or
- * optionally per key, in which case observing a write implies nothing about its session's earlier
- * operations on other keys.
+ * Read-your-writes and monotonic reads apply per key. The other two apply within a scope, such as
+ * one key or one shard: observing a write implies nothing about its session's earlier operations in
+ * other scopes.
  *
  * @param readYourWrites no read is older than an earlier acknowledged write of its session
  * @param monotonicReads no read is older than an earlier read of its session
@@ -32,11 +33,11 @@ public record SessionGuarantees(
    * Checks a history of reads and writes.
    *
    * @param operations the operations in invocation order
-   * @param perKey whether each key is checked separately
+   * @param scopeOf returns the name of a key's scope
    * @throws IllegalArgumentException if an operation is neither a read nor a write
    */
-  public static SessionGuarantees of(List<Operation> operations, boolean perKey) {
-    Judge judge = new Judge(new Versions(Access.of(operations)), perKey);
+  public static SessionGuarantees of(List<Operation> operations, UnaryOperator<String> scopeOf) {
+    Judge judge = new Judge(new Versions(Access.of(operations)), scopeOf);
     judge.gather();
     judge.judge();
     return judge.verdicts();
@@ -81,7 +82,7 @@ public record SessionGuarantees(
 
   private record Floor(String key, int start) {}
 
-  /** A session's writes and reads in order, on one key if keys are checked separately. */
+  /** A session's writes and reads in order, within one scope. */
   private static final class SessionLog {
     private final List<Floor> written = new ArrayList<>();
     private final List<Floor> read = new ArrayList<>();
@@ -97,22 +98,22 @@ public record SessionGuarantees(
 
   private static final class Judge {
     private final Versions versions;
-    private final boolean perKey;
+    private final UnaryOperator<String> scopeOf;
     private final Map<Integer, Before> beforeWrite = new HashMap<>();
     private final Tally readYourWrites = new Tally("reads after own writes");
     private final Tally monotonicReads = new Tally("reads after own reads");
     private final Tally monotonicWrites = new Tally("reads after writes that follow writes");
     private final Tally writesFollowReads = new Tally("reads after writes that follow reads");
 
-    Judge(Versions versions, boolean perKey) {
+    Judge(Versions versions, UnaryOperator<String> scopeOf) {
       this.versions = versions;
-      this.perKey = perKey;
+      this.scopeOf = scopeOf;
     }
 
     void gather() {
       Map<String, SessionLog> all = new HashMap<>();
       for (Access access : versions.accesses()) {
-        String sessionKey = access.process() + (perKey ? " " + access.key() : "");
+        String sessionKey = access.process() + " " + scopeOf.apply(access.key());
         SessionLog deeds = all.computeIfAbsent(sessionKey, added -> new SessionLog());
         Seen seen = access.write() ? null : versions.seen(access);
         if (access.write()) {

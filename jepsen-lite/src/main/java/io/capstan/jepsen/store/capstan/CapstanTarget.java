@@ -101,6 +101,7 @@ public final class CapstanTarget implements Target {
 
   private final HttpClient http = HttpClient.newHttpClient();
   private final Map<String, ChannelFactory> channelsBeside = new ConcurrentHashMap<>();
+  private final Set<Integer> shardStarts = ConcurrentHashMap.newKeySet();
   private final ClusterProbe probe;
   private final TransactionProbe transactions;
 
@@ -353,8 +354,14 @@ public final class CapstanTarget implements Target {
     }
     return Optional.of(
         fault.migrates()
-            ? new SplitOrMerge(fault, new Resharder(adminClient), cluster, probe, random)
+            ? new SplitOrMerge(
+                fault, new Resharder(adminClient), cluster, probe, random, shardStarts::add)
             : new ReplicationChange(members, nodes().size(), probe, random));
+  }
+
+  @Override
+  public Set<Integer> shardStarts() {
+    return Set.copyOf(shardStarts);
   }
 
   private Optional<NodeChange> withSpare(Supplier<NodeChange> change) {

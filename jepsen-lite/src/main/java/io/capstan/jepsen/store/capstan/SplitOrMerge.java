@@ -13,6 +13,7 @@ import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.IntConsumer;
 import java.util.function.Supplier;
 import java.util.random.RandomGenerator;
 
@@ -35,6 +36,10 @@ final class SplitOrMerge implements ScalingChange {
   private final ProcessCluster cluster;
   private final ClusterProbe probe;
   private final RandomGenerator random;
+
+  /** Receives the first slice of every shard, before the request that may create the shard. */
+  private final IntConsumer shardStarts;
+
   private int shardsAfter;
   private String evidence = "no migration was queued";
 
@@ -43,12 +48,14 @@ final class SplitOrMerge implements ScalingChange {
       Resharder resharder,
       ProcessCluster cluster,
       ClusterProbe probe,
-      RandomGenerator random) {
+      RandomGenerator random,
+      IntConsumer shardStarts) {
     this.fault = fault;
     this.resharder = resharder;
     this.cluster = cluster;
     this.probe = probe;
     this.random = random;
+    this.shardStarts = shardStarts;
   }
 
   @Override
@@ -73,8 +80,11 @@ final class SplitOrMerge implements ScalingChange {
   private void queue(boolean split) {
     List<Shard> shards = resharder.shards();
     shardsAfter = shards.size() + (split ? 1 : -1);
+    shards.forEach(shard -> shardStarts.accept(shard.getFirstSlice()));
     if (split) {
-      resharder.split(Collections.max(shards, Comparator.comparingInt(Shard::getSlices)));
+      Shard widest = Collections.max(shards, Comparator.comparingInt(Shard::getSlices));
+      shardStarts.accept(Resharder.splitPoint(widest));
+      resharder.split(widest);
     } else {
       int first = random.nextInt(shards.size() - 1);
       resharder.merge(shards.get(first), shards.get(first + 1));

@@ -105,7 +105,8 @@ class SessionGuaranteesTest {
   }
 
   private static String letters(String events, boolean perKey) {
-    SessionGuarantees found = SessionGuarantees.of(HistoryText.of(events).operations(), perKey);
+    SessionGuarantees found =
+        SessionGuarantees.of(HistoryText.of(events).operations(), key -> perKey ? key : "");
     return letter(found.readYourWrites())
         + letter(found.monotonicReads())
         + letter(found.monotonicWrites())
