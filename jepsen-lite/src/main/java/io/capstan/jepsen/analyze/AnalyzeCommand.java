@@ -78,7 +78,7 @@ final class AnalyzeCommand implements Callable<Integer> {
       paramLabel = "M",
       description =
           "register, cas-register, kv, mutex, counter or set; for transactions,"
-              + " list-append, rw-register, multi-register or bank.")
+              + " list-append, rw-register, multi-register, bank or orders.")
   private @Nullable String model;
 
   @Option(names = "--format", paramLabel = "F", description = "One of ${COMPLETION-CANDIDATES}.")

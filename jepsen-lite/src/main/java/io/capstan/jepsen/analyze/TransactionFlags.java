@@ -6,6 +6,8 @@ import io.capstan.jepsen.checker.linear.KeyFinding;
 import io.capstan.jepsen.checker.model.Specs;
 import io.capstan.jepsen.checker.transaction.BankChecker;
 import io.capstan.jepsen.checker.transaction.DataModel;
+import io.capstan.jepsen.checker.transaction.OrderChecker;
+import io.capstan.jepsen.checker.transaction.Orders;
 import io.capstan.jepsen.checker.transaction.Serializability;
 import io.capstan.jepsen.checker.transaction.TransactionFindings;
 import io.capstan.jepsen.history.Event;
@@ -24,13 +26,14 @@ import picocli.CommandLine.Option;
 /** The options of {@code kv jepsen analyze} that select and configure a transactional checker. */
 final class TransactionFlags {
   private static final String BANK = "bank";
+  private static final String ORDERS = "orders";
   private static final String LISTS = "list-append";
   private static final String RW_REGISTER = "rw-register";
   private static final String MULTI_REGISTER = "multi-register";
   private static final String STRICT = "strict-serializable";
   private static final String SERIALIZABLE = "serializable";
 
-  static final List<String> MODELS = List.of(LISTS, RW_REGISTER, MULTI_REGISTER, BANK);
+  static final List<String> MODELS = List.of(LISTS, RW_REGISTER, MULTI_REGISTER, BANK, ORDERS);
 
   /** The verb of a write step, which identifies the model. */
   private static final Pattern WRITE = Pattern.compile("\\[\"?:?(append|write|w)\"? ");
@@ -63,8 +66,10 @@ final class TransactionFlags {
   /** Infers the model from the operations. */
   static String inferModel(History history) {
     for (Event event : history.events()) {
-      if (event.operation().equals("transfer")) {
+      if (BankChecker.isTransfer(event)) {
         return BANK;
+      } else if (Orders.isVerb(event.operation())) {
+        return ORDERS;
       }
       Matcher write = WRITE.matcher(String.valueOf(event.value()));
       if (TransactionSyntax.isTransaction(event) && write.find()) {
@@ -86,7 +91,8 @@ final class TransactionFlags {
       throw CommandFailed.usage(
           "unknown consistency \"" + consistency + "\"",
           "choose " + STRICT + " or " + SERIALIZABLE);
-    } else if (consistency != null && (model.equals(BANK) || !MODELS.contains(model))) {
+    } else if (consistency != null
+        && !List.of(LISTS, RW_REGISTER, MULTI_REGISTER).contains(model)) {
       throw CommandFailed.usage(
           "--consistency does not apply to the model " + model,
           "omit it, or choose --model list-append, rw-register or multi-register");
@@ -114,6 +120,11 @@ final class TransactionFlags {
           new Analysis(history, format, model, List.of()),
           "constant-total",
           new BankChecker(Optional.ofNullable(total), allowNegative).check(history));
+    } else if (model.equals(ORDERS)) {
+      return new TransactionAnalysis(
+          new Analysis(history, format, model, List.of()),
+          "no-phantoms",
+          OrderChecker.check(history));
     }
     boolean strict = !SERIALIZABLE.equals(consistency);
     DataModel data = dataModel(model, format, initial);

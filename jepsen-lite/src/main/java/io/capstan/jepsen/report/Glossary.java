@@ -19,6 +19,9 @@ final class Glossary {
               + " its response.";
       case CONSTANT_TOTAL ->
           "Every read of all accounts shows the same total, and no negative balance.";
+      case NO_PHANTOMS ->
+          "No row enters or leaves a range between a transaction's read of it and the commit,"
+              + " so a limit on the number of rows holds.";
       case READ_COMMITTED ->
           "Reads at weak levels return only values that a transaction committed.";
       case READ_YOUR_WRITES -> "A process always sees its own earlier writes.";

@@ -13,6 +13,8 @@ public enum Guarantee {
   STRICT_SERIALIZABLE("strictly serializable"),
   /** Every read of all accounts shows the same total, and no negative balance. */
   CONSTANT_TOTAL("constant total"),
+  /** No row enters or leaves a range between a transaction's read of it and the commit. */
+  NO_PHANTOMS("no phantoms"),
   /** Reads at weak levels return only values that a transaction committed. */
   READ_COMMITTED("read committed"),
   READ_YOUR_WRITES("read your writes"),

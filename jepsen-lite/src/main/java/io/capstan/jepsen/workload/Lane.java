@@ -203,6 +203,10 @@ public record Lane(
     return !merges;
   }
 
+  boolean supportsTransactions() {
+    return name.equals(STRONG) && levels.containsAll(LEVELS);
+  }
+
   boolean supportsCounters() {
     return conditional || merges;
   }

@@ -20,7 +20,8 @@ import org.jspecify.annotations.Nullable;
  *   <li>{@code read-all} key: reads those rows in one batch. Returns their common value, or null if
  *       they are absent. If they differ, returns all values as {@code [a b]}, which matches no
  *       write.
- *   <li>The operations of {@link Coordination} and {@link TransactionRequests}.
+ *   <li>The operations of {@link Coordination}, {@link TransactionRequests} and {@link
+ *       RangeRequests}.
  * </ul>
  *
  * <p>A collection or counter that was never modified may be read as null, or as {@code []} or

@@ -34,9 +34,8 @@ public final class TransactionRequests implements Workload.Requests {
   public static final String CROSS_SHARD = "across shards";
 
   static final List<String> ROWS = List.of("a0", "a1", "a2", "b0", "b1", "b2");
-  private static final List<String> ROWS_OF_ONE_KEYSPACE =
-      List.of("a0", "a1", "a2", "a3", "a4", "a5");
-  private static final Shape SHAPE = new Shape(1, 500, 0.4);
+  static final List<String> ROWS_OF_ONE_KEYSPACE = List.of("a0", "a1", "a2", "a3", "a4", "a5");
+  static final Shape SHAPE = new Shape(1, 500, 0.4);
   private static final String BANK = "bank-";
 
   private final Client client;
@@ -128,7 +127,7 @@ public final class TransactionRequests implements Workload.Requests {
     return new Request(operation, group, MicroOp.format(steps), client.anyOf(nodes));
   }
 
-  private static List<MicroOp> reads(List<String> rows) {
+  static List<MicroOp> reads(List<String> rows) {
     return rows.stream().map(row -> MicroOp.read(row, List.of())).toList();
   }
 }

@@ -30,7 +30,7 @@ record TransactionWorkload(String name, String description, boolean banks, boole
 
   @Override
   public boolean suits(Lane lane) {
-    return lane.name().equals(Lane.STRONG) && lane.levels().containsAll(Lane.LEVELS);
+    return lane.supportsTransactions();
   }
 
   @Override

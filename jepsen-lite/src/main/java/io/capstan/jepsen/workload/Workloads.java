@@ -129,13 +129,15 @@ public final class Workloads {
 
   /** Returns true if the named workload runs transactions, which need several shards. */
   public static boolean isTransactional(String name) {
-    return TransactionWorkload.ALL.stream().anyMatch(workload -> workload.name().equals(name));
+    return transactional().anyMatch(workload -> workload.name().equals(name));
+  }
+
+  private static Stream<Workload> transactional() {
+    return Stream.concat(TransactionWorkload.ALL.stream(), RangeWorkload.ALL.stream());
   }
 
   private static List<Workload> others(Shape shape) {
-    return Stream.<Workload>concat(
-            Coordination.all(shape).stream(), TransactionWorkload.ALL.stream())
-        .toList();
+    return Stream.<Workload>concat(Coordination.all(shape).stream(), transactional()).toList();
   }
 
   /**

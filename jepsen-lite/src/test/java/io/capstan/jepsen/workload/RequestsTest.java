@@ -133,7 +133,8 @@ class RequestsTest {
     assertEquals(
         "workload \"registre\" is not one of register, cas, set, counter, append, session,"
             + " session-keys, delete, batch, mixed, session-set, session-counter, cas-counter,"
-            + " watch, lock, lock-unfenced, lease, coordination, bank, list-append, transactions",
+            + " watch, lock, lock-unfenced, lease, coordination, bank, list-append, transactions,"
+            + " bank-scan, orders, list-scan, ranges",
         refusal.getMessage());
   }
 

@@ -2,6 +2,7 @@ package io.capstan.jepsen.checker.shrink;
 
 import io.capstan.jepsen.checker.Elements;
 import io.capstan.jepsen.checker.transaction.MicroOp;
+import io.capstan.jepsen.checker.transaction.Orders;
 import io.capstan.jepsen.history.Event;
 import io.capstan.jepsen.history.Operation;
 import io.capstan.jepsen.history.TransactionSyntax;
@@ -13,6 +14,7 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.stream.Collectors;
 
@@ -22,7 +24,7 @@ import java.util.stream.Collectors;
  * removed one.
  */
 final class Sources {
-  private static final Set<String> READS = Set.of("read", "get", "r", "read-all", "read-accounts");
+  private static final Set<String> READS = Set.of("read", "get", "r", "read-all");
   private static final Set<String> WRITES = Set.of("write", "put", "w", "write-all", "delete");
   private static final Set<String> ADDITIONS =
       Set.of("add", "append", "increment", "inc", "incr", "decrement", "dec");
@@ -32,10 +34,12 @@ final class Sources {
 
   private final List<Operation> operations;
   private final Set<String> summedKeys;
+  private final Map<String, Orders> customers;
   private final Map<Effect, List<Integer>> producers = new HashMap<>();
 
   Sources(List<Operation> operations) {
     this.operations = operations;
+    this.customers = Orders.byCustomer(operations);
     this.summedKeys =
         operations.stream()
             .map(Operation::invoke)
@@ -76,7 +80,9 @@ final class Sources {
     String value = String.valueOf(invoke.value());
     if (TransactionSyntax.isTransaction(invoke)) {
       return elements(invoke, false);
-    } else if (READS.contains(verb)) {
+    } else if (Orders.isVerb(verb)) {
+      return List.of(whole(operation));
+    } else if (isRead(verb)) {
       return List.of();
     } else if (WRITES.contains(verb) || ADDITIONS.contains(verb)) {
       String written = verb.equals("delete") ? String.valueOf((Object) null) : value;
@@ -93,7 +99,11 @@ final class Sources {
     String verb = invoke.operation();
     if (TransactionSyntax.isTransaction(invoke)) {
       return operation.acknowledged() ? elements(operation.end(), true) : List.of();
-    } else if (READS.contains(verb)) {
+    } else if (Orders.isVerb(verb)) {
+      return Objects.requireNonNull(customers.get(invoke.key())).sources(operation).stream()
+          .map(Sources::whole)
+          .toList();
+    } else if (isRead(verb)) {
       return operation.acknowledged() ? read(operation.end()) : List.of();
     } else if (verb.equals("cas")) {
       boolean missed = operation.acknowledged() && "false".equals(operation.end().value());
@@ -135,6 +145,15 @@ final class Sources {
       throw new IllegalArgumentException("a cas needs [from to], not " + cas.value());
     }
     return pair;
+  }
+
+  private static boolean isRead(String verb) {
+    return READS.contains(verb) || verb.startsWith("read-accounts");
+  }
+
+  /** Returns an effect that only this operation has. */
+  private static Effect whole(Operation operation) {
+    return one(operation.invoke(), "event " + operation.start());
   }
 
   private static Effect one(Event event, String value) {

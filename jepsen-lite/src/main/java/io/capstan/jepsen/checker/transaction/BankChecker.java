@@ -8,6 +8,7 @@ import io.capstan.jepsen.history.foreign.Datum;
 import io.capstan.jepsen.history.foreign.EdnReader;
 import java.math.BigInteger;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.Collections;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -21,7 +22,6 @@ import java.util.function.Function;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
-import java.util.stream.Stream;
 
 /**
  * The checker of Jepsen's bank test: transfers move money between accounts, so every read of all
@@ -68,6 +68,15 @@ public record BankChecker(Optional<BigInteger> total, boolean allowNegative) {
             : new Verdict(Verdict.Kind.VALID, count + " reads show a constant total"));
   }
 
+  public static boolean isTransfer(Event event) {
+    return event.operation().startsWith("transfer");
+  }
+
+  /** Returns the balances of a read that {@link #check} accepts as well formed. */
+  public static Map<String, BigInteger> balances(Operation read) {
+    return numbers(fields(read));
+  }
+
   private Map<String, String> problems(Read read, BigInteger expected, Set<String> accounts) {
     Map<String, String> problems = new LinkedHashMap<>();
     if (read.nil) {
@@ -88,7 +97,9 @@ public record BankChecker(Optional<BigInteger> total, boolean allowNegative) {
   }
 
   private static Anomaly anomaly(History history, Operation read, String type, String problem) {
-    var reader = Anomaly.Participant.of(history, read, List.of("read " + read.end().value()));
+    var reader =
+        Anomaly.Participant.of(
+            history, read, List.of(read.invoke().operation() + " " + read.end().value()));
     return new Anomaly(type, reader.name() + " read " + problem, List.of(reader), List.of());
   }
 
@@ -102,7 +113,7 @@ public record BankChecker(Optional<BigInteger> total, boolean allowNegative) {
   private static Map<String, Set<String>> transferAccounts(History history) {
     Map<String, Set<String>> named = new HashMap<>();
     for (Event event : history.events()) {
-      if (event.operation().equals("transfer")) {
+      if (isTransfer(event)) {
         Set<String> accounts = named.computeIfAbsent(event.key(), added -> new HashSet<>());
         PARTY
             .matcher(String.valueOf(event.value()))
@@ -118,7 +129,7 @@ public record BankChecker(Optional<BigInteger> total, boolean allowNegative) {
     Map<Set<String>, Set<String>> accountSets = new HashMap<>();
     for (Operation operation : history.operations()) {
       String verb = operation.invoke().operation();
-      if (!verb.startsWith("read") && !verb.equals("transfer")) {
+      if (!verb.startsWith("read") && !isTransfer(operation.invoke())) {
         throw history.malformedAt(
             operation.start(),
             "operation \""
@@ -142,16 +153,8 @@ public record BankChecker(Optional<BigInteger> total, boolean allowNegative) {
 
   /** Parses a read. Reads of the same accounts share one set from {@code accountSets}. */
   private static Read read(Operation operation, Map<Set<String>, Set<String>> accountSets) {
-    Map<String, Datum> all =
-        balances(EdnReader.parse(Objects.requireNonNullElse(operation.end().value(), "{}")));
-    List<BigInteger> numbers =
-        all.values().stream()
-            .flatMap(balance -> Stream.ofNullable(balance.plain()))
-            .map(
-                text ->
-                    new BigInteger(
-                        text.endsWith("N") ? text.substring(0, text.length() - 1) : text))
-            .toList();
+    Map<String, Datum> all = fields(operation);
+    Collection<BigInteger> numbers = numbers(all).values();
     return new Read(
         operation,
         accountSets.computeIfAbsent(all.keySet(), first -> first),
@@ -160,7 +163,22 @@ public record BankChecker(Optional<BigInteger> total, boolean allowNegative) {
         all.isEmpty() || numbers.size() < all.size());
   }
 
-  private static Map<String, Datum> balances(Datum value) {
+  private static Map<String, BigInteger> numbers(Map<String, Datum> fields) {
+    Map<String, BigInteger> numbers = new LinkedHashMap<>();
+    fields.forEach(
+        (account, balance) -> {
+          String text = balance.plain();
+          if (text != null) {
+            numbers.put(
+                account,
+                new BigInteger(text.endsWith("N") ? text.substring(0, text.length() - 1) : text));
+          }
+        });
+    return numbers;
+  }
+
+  private static Map<String, Datum> fields(Operation read) {
+    Datum value = EdnReader.parse(Objects.requireNonNullElse(read.end().value(), "{}"));
     if (value instanceof Datum.Table table) {
       return table.fields();
     } else if (value instanceof Datum.Items items) {

@@ -41,6 +41,7 @@ record Labs(List<Lab> each) {
             FaultLabs.HONEST,
             BrokenLabs.REPLICATION,
             FaultLabs.TRANSACTIONS,
+            FaultLabs.RANGES,
             BrokenLabs.TRANSACTIONS,
             FaultLabs.CHURN,
             FaultLabs.COORDINATION,

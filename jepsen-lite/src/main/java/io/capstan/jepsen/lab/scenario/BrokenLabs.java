@@ -81,7 +81,9 @@ public final class BrokenLabs {
       List.of(
           new Bug("no-read-validation", "list-append", "strong", 5, List.of(), 5),
           new Bug("intents-visible", "list-append", "strong", 5, List.of(), 5),
-          new Bug("commit-before-prepares", "list-append", "strong", 5, List.of(), 5));
+          new Bug("commit-before-prepares", "list-append", "strong", 5, List.of(), 5),
+          new Bug("no-range-locks", "orders", "strong", 5, List.of(), 5),
+          new Bug("torn-snapshots", "bank-scan", "strong", 5, List.of(), 5));
 
   private static final List<Bug> SHARD_BUGS =
       List.of(
@@ -113,9 +115,9 @@ public final class BrokenLabs {
   public static final Lab TRANSACTIONS =
       new BrokenLab(
           "broken-transactions",
-          "the harness detects bugs injected into the commit protocol",
+          "the harness detects bugs injected into commits and snapshots",
           Duration.ofSeconds(20),
-          new Seeds(0, 29),
+          new Seeds(0, 10L * TRANSACTION_BUGS.size() - 1),
           BrokenLabs::runTransactionBug,
           /* keepsLateDetections= */ false,
           Required.NINE_IN_TEN_IN_TIME);

@@ -46,6 +46,22 @@ public final class FaultLabs {
               /* toleratesUnknown= */ false),
           FaultLabs::transactionDetails);
 
+  /**
+   * VALID requires the same as in {@link #TRANSACTIONS}, and that every kind of request succeeded.
+   */
+  public static final Lab RANGES =
+      new FaultLab(
+          "ranges",
+          "scans are snapshots, and range reads have no phantoms, under faults",
+          Duration.ofMinutes(1),
+          new Seeds(1, 10),
+          FaultPlans::ranges,
+          new FaultLab.Criteria(
+              new Sufficiency(1_500, 150, 1),
+              new Sufficiency(1_200, 30, 1),
+              /* toleratesUnknown= */ false),
+          FaultLabs::transactionDetails);
+
   public static final Lab CHURN =
       new FaultLab(
           "churn",

@@ -50,6 +50,8 @@ final class FaultPlans {
   private static final Set<String> DERIVED_WORKLOADS =
       Set.of("session-set", "session-counter", "cas-counter", "session-keys");
 
+  private static final List<String> ANY_INTERRUPTION = List.of("", "-kill", "-partition");
+
   private FaultPlans() {}
 
   /** Cycles through every workload and every fault. */
@@ -86,16 +88,33 @@ final class FaultPlans {
 
   /** Runs the bank and list-append workloads together under every kind of fault in turn. */
   static Plan transactions(long seed, boolean brief) {
-    List<String> interruptions = List.of("", "-kill", "-partition");
     List<String> faults =
         rotated(
             seed,
             "kill-leader",
-            "split" + pick(interruptions, seed),
+            "split" + pick(ANY_INTERRUPTION, seed),
             "pause-leader",
             "clock-jump",
             "partition-leader",
-            "merge" + pick(interruptions, seed - 1));
+            "merge" + pick(ANY_INTERRUPTION, seed - 1));
+    return inQuickSuccession(
+        "transactions", /* processes= */ 10, /* rate= */ 80, faults, seed, brief);
+  }
+
+  /** Runs all workloads with range reads under a kill, a split, a partition and a merge. */
+  static Plan ranges(long seed, boolean brief) {
+    List<String> faults =
+        rotated(
+            seed,
+            "kill-leader",
+            "split" + pick(ANY_INTERRUPTION, seed),
+            "partition-leader",
+            "merge");
+    return inQuickSuccession("ranges", /* processes= */ 15, /* rate= */ 120, faults, seed, brief);
+  }
+
+  private static Plan inQuickSuccession(
+      String workload, int processes, int rate, List<String> faults, long seed, boolean brief) {
     Duration length = Duration.ofSeconds(4);
     Duration gap = Duration.ofSeconds(3);
     List<Plan.Step> steps = new ArrayList<>();
@@ -105,12 +124,12 @@ final class FaultPlans {
       at = at.plus(length).plus(gap);
     }
     return LabRuns.plan(
-            "transactions",
+            workload,
             List.of("strong"),
             List.of(),
             /* nodes= */ 3,
-            /* processes= */ 10,
-            /* ratePerLane= */ 80,
+            processes,
+            rate,
             brief ? at.plus(Liveness.BOUND) : at,
             seed)
         .with(steps);

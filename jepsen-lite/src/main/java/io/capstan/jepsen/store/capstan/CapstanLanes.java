@@ -209,7 +209,10 @@ final class CapstanLanes {
             EVENTUAL_MODE,
             reads,
             EnumSet.complementOf(
-                EnumSet.of(Guarantee.STRICT_SERIALIZABLE, Guarantee.CONSTANT_TOTAL)),
+                EnumSet.of(
+                    Guarantee.STRICT_SERIALIZABLE,
+                    Guarantee.CONSTANT_TOTAL,
+                    Guarantee.NO_PHANTOMS)),
             Optional.of(Duration.ZERO),
             false,
             false,

@@ -1,19 +1,27 @@
 package io.capstan.jepsen.store.capstan;
 
+import static io.capstan.jepsen.workload.TransactionRequests.OPENING_BALANCE;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.capstan.client.Bounds;
 import io.capstan.client.CapstanClient;
 import io.capstan.client.CasOutcome;
 import io.capstan.client.Keyspace;
 import io.capstan.client.Level;
+import io.capstan.client.OutOfBoundsException;
 import io.capstan.client.RequestOptions;
+import io.capstan.client.Row;
 import io.capstan.client.TransactionContext;
 import io.capstan.client.Value;
 import io.capstan.jepsen.checker.transaction.MicroOp;
+import io.capstan.jepsen.checker.transaction.Orders;
+import io.capstan.jepsen.workload.RangeRequests;
 import io.capstan.jepsen.workload.Reply;
 import io.capstan.jepsen.workload.Request;
+import io.capstan.jepsen.workload.ScanMethod;
 import io.capstan.jepsen.workload.TransactionRequests;
 import java.time.Duration;
+import java.util.Arrays;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -28,7 +36,7 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
- * The execution of one of the {@link TransactionRequests}.
+ * The execution of one of the {@link TransactionRequests} or {@link RangeRequests}.
  *
  * @param options supplies the options of each store call, with the remaining time as deadline
  */
@@ -48,23 +56,68 @@ record TransactionCall(
           "read-eventual",
           Level.EVENTUAL);
   private static final Set<String> OTHERS =
-      Set.of("txn", "txn-cas", "read-txn", "read-batch", "transfer", "read-accounts");
+      Set.of(
+          "txn",
+          "txn-cas",
+          "read-txn",
+          "read-batch",
+          "transfer",
+          "read-accounts",
+          RangeRequests.SCANNING_TXN,
+          RangeRequests.INCREMENTS,
+          RangeRequests.READ_BALANCES);
   private static final Reply CONFLICT = Reply.fail("TRANSACTION_CONFLICT: the attempt was aborted");
+  private static final Reply OVERDRAWN = Reply.fail("INSUFFICIENT_FUNDS: nothing was written");
 
   static boolean handles(Request request) {
-    return GETS.containsKey(request.operation()) || OTHERS.contains(request.operation());
+    String operation = request.operation();
+    return GETS.containsKey(operation)
+        || OTHERS.contains(operation)
+        || Orders.isVerb(operation)
+        || ScanMethod.of(operation).isPresent();
   }
 
   Reply perform() {
+    if (Orders.isVerb(request.operation())) {
+      return OrderCall.of(client, request, options, probe).perform();
+    }
     String value = CapstanStoreClient.value(request);
     return switch (request.operation()) {
-      case "txn", "read-txn" -> attempt(MicroOp.parse(value));
+      case "txn", "read-txn", RangeRequests.SCANNING_TXN -> attempt(MicroOp.parse(value));
       case "txn-cas" -> compareAndSet(MicroOp.parse(value).get(1));
       case "read-batch" -> readBatch(MicroOp.parse(value).stream().map(MicroOp::key).toList());
       case "transfer" -> transfer(CapstanStoreClient.parseList(value));
-      case "read-accounts" -> readAccounts(CapstanStoreClient.parseList(value));
-      default -> ok(MicroOp.parse(value).stream().map(this::get).toList());
+      case RangeRequests.INCREMENTS -> transferByIncrements(CapstanStoreClient.parseList(value));
+      case "read-accounts", RangeRequests.READ_BALANCES ->
+          readAccounts(CapstanStoreClient.parseList(value));
+      default ->
+          ScanMethod.of(request.operation())
+              .map(method -> scan(method, value))
+              .orElseGet(() -> ok(MicroOp.parse(value).stream().map(this::get).toList()));
     };
+  }
+
+  private Reply scan(ScanMethod method, String wanted) {
+    List<Row> found = group().read(method);
+    if (request.operation().startsWith(RangeRequests.READ_ACCOUNTS)) {
+      List<String> accounts = CapstanStoreClient.parseList(wanted);
+      return balances(accounts, accounts.stream().map(account -> find(account, found)).toList());
+    }
+    return ok(
+        MicroOp.parse(wanted).stream()
+            .map(read -> MicroOp.read(read.key(), list(find(read.key(), found))))
+            .toList());
+  }
+
+  private PrefixReader group() {
+    return new PrefixReader(client, options, "strong", request.key() + "/");
+  }
+
+  private Optional<byte[]> find(String row, List<Row> scanned) {
+    return scanned.stream()
+        .filter(one -> Arrays.equals(one.key(), key(row)))
+        .findFirst()
+        .map(Row::value);
   }
 
   /** Leaves a retry empty, so that the history shows the first attempt as aborted. */
@@ -78,7 +131,12 @@ record TransactionCall(
   }
 
   private MicroOp apply(TransactionContext tx, MicroOp step) {
-    List<String> list = list(tx.get(keyspace(step.key()), key(step.key())));
+    boolean scans = request.operation().equals(RangeRequests.SCANNING_TXN);
+    List<String> list =
+        list(
+            scans
+                ? find(step.key(), group().readIn(tx))
+                : tx.get(keyspace(step.key()), key(step.key())));
     if (step.isRead()) {
       return MicroOp.read(step.key(), list);
     }
@@ -125,7 +183,7 @@ record TransactionCall(
         tx -> {
           long left = balance(tx.get(keyspace(from), key(from))) - amount;
           if (left < 0) {
-            return Reply.fail("INSUFFICIENT_FUNDS: nothing was written");
+            return OVERDRAWN;
           }
           setBalance(tx, from, left);
           setBalance(tx, to, balance(tx.get(keyspace(to), key(to))) + amount);
@@ -133,14 +191,34 @@ record TransactionCall(
         });
   }
 
+  private Reply transferByIncrements(List<String> arguments) {
+    String from = arguments.get(0);
+    String to = arguments.get(1);
+    long amount = Long.parseLong(arguments.get(2));
+    try {
+      return transact(
+          tx -> {
+            tx.increment(keyspace(from), key(from), -amount, Bounds.atLeast(-OPENING_BALANCE));
+            tx.increment(keyspace(to), key(to), amount);
+            return Reply.ok(request.value(), "", receipt(List.of(from, to)));
+          });
+    } catch (OutOfBoundsException e) {
+      return OVERDRAWN;
+    }
+  }
+
   /**
-   * Stores the opening balance as an absent row, which exercises deletes and conditions on absence.
+   * Stores the difference from the opening balance. Zero is an absent row, which exercises deletes
+   * and conditions on absence.
    */
   private void setBalance(TransactionContext tx, String account, long balance) {
-    if (balance == TransactionRequests.OPENING_BALANCE) {
+    if (balance == OPENING_BALANCE) {
       tx.delete(keyspace(account), key(account));
     } else {
-      tx.put(keyspace(account), key(account), Long.toString(balance).getBytes(UTF_8));
+      tx.put(
+          keyspace(account),
+          key(account),
+          Long.toString(balance - OPENING_BALANCE).getBytes(UTF_8));
     }
   }
 
@@ -159,6 +237,10 @@ record TransactionCall(
                     byKeyspace.entrySet().stream()
                         .flatMap(part -> tx.getAll(part.getKey(), keys(part.getValue())).stream())
                         .toList());
+    return balances(accounts, rows);
+  }
+
+  private static Reply balances(List<String> accounts, List<Optional<byte[]>> rows) {
     String balances =
         IntStream.range(0, accounts.size())
             .mapToObj(i -> accounts.get(i) + " " + balance(rows.get(i)))
@@ -198,8 +280,7 @@ record TransactionCall(
   }
 
   private static long balance(Optional<byte[]> row) {
-    return row.map(bytes -> Long.parseLong(new String(bytes, UTF_8)))
-        .orElse((long) TransactionRequests.OPENING_BALANCE);
+    return OPENING_BALANCE + row.map(bytes -> Long.parseLong(new String(bytes, UTF_8))).orElse(0L);
   }
 
   private static List<String> list(Optional<byte[]> row) {

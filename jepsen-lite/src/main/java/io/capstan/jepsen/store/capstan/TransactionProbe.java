@@ -16,12 +16,13 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The administrative side of a transactional workload: its second keyspace, the shard layout, and
- * the remaining intents. A separate client keeps the routing of the tested clients unaffected.
+ * The administrative side of a transactional workload: its keyspaces, the shard layout, and the
+ * remaining intents. A separate client keeps the routing of the tested clients unaffected.
  * Thread-safe.
  */
 final class TransactionProbe {
   static final String SECOND_KEYSPACE = "transactions";
+  static final String TAGGED_KEYSPACE = "transactions-tagged";
   private static final long REFRESH_NANOS = 1_000_000_000L;
 
   private final CapstanClient admin;
@@ -37,7 +38,7 @@ final class TransactionProbe {
     this.ticker = ticker;
   }
 
-  /** Creates the keyspace on the first call. Later calls refresh the layout in the background. */
+  /** Creates the keyspaces on the first call. Later calls refresh the layout in the background. */
   synchronized void beforeRequest() {
     if (view == null) {
       Keyspaces.ensure(
@@ -48,6 +49,13 @@ final class TransactionProbe {
                   .admin()
                   .createKeyspace(
                       SECOND_KEYSPACE, Mode.MODE_STRONG, KeyspaceOptions.getDefaultInstance()));
+      Keyspaces.ensure(
+          admin,
+          TAGGED_KEYSPACE,
+          () ->
+              admin
+                  .admin()
+                  .createTaggedKeyspace(TAGGED_KEYSPACE, KeyspaceOptions.getDefaultInstance()));
       view = new Resharder(admin).view();
       refreshedNanos = ticker.nanos();
     } else if (ticker.nanos() - refreshedNanos > REFRESH_NANOS) {

@@ -54,6 +54,18 @@ class FaultPlansTest {
   }
 
   @Test
+  void everySeedOfRangesHasAKillAPartitionAndASplit() {
+    for (long seed = 1; seed <= 10; seed++) {
+      for (String kind : List.of("kill", "partition", "split")) {
+        assertTrue(
+            FaultPlans.ranges(seed, false).steps().stream()
+                .anyMatch(step -> step.fault().startsWith(kind)),
+            kind + " in seed " + seed);
+      }
+    }
+  }
+
+  @Test
   void shortRunsLeaveTimeToJudgeLivenessAfterTheirFault() {
     for (Plan plan : List.of(FaultPlans.shards(4, true), FaultPlans.transactions(1, true))) {
       Plan.Step last = plan.steps().get(plan.steps().size() - 1);

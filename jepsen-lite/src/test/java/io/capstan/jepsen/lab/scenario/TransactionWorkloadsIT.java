@@ -12,18 +12,21 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** The control for {@link BrokenLabs#TRANSACTIONS}: the same contention, on correct servers. */
 @Tag("slow")
 @Tag("consistency")
 class TransactionWorkloadsIT {
-  @Test
-  void contendedTransactionsAreValid(@TempDir Path directory) throws IOException {
+  @ParameterizedTest
+  @CsvSource({"transactions, 10", "ranges, 15"})
+  void contendedTransactionsAreValid(String workload, int clients, @TempDir Path directory)
+      throws IOException {
     Plan plan =
         LabRuns.plan(
-            "transactions", List.of("strong"), List.of(), 3, 10, 1_000, Duration.ofSeconds(30), 1);
+            workload, List.of("strong"), List.of(), 3, clients, 1_000, Duration.ofSeconds(30), 1);
     RunResult result =
         LabRuns.runCold(
             plan,
