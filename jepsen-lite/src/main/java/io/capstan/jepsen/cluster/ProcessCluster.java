@@ -128,7 +128,12 @@ public final class ProcessCluster implements AutoCloseable {
    * @throws CommandFailed if the command does not succeed within two minutes
    */
   public void kv(String id, List<String> words) {
-    new KvProcess(jvm, node(id).plan()).run(words);
+    kv(id, words, jvm);
+  }
+
+  /** Like {@link #kv(String, List)}, but with another release. */
+  public void kv(String id, List<String> words, ServerJvm release) {
+    new KvProcess(release, node(id).plan()).run(words);
   }
 
   /** Creates a process that this cluster does not manage. The caller stops it. */

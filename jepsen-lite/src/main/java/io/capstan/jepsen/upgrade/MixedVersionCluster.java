@@ -14,12 +14,16 @@ import io.capstan.jepsen.cluster.Await;
 import io.capstan.jepsen.cluster.LoopbackNetwork;
 import io.capstan.jepsen.cluster.NodePlan;
 import io.capstan.jepsen.cluster.ProcessCluster;
+import io.capstan.jepsen.cluster.ReleaseClasses;
+import io.capstan.jepsen.cluster.Resharder;
 import io.capstan.jepsen.cluster.ServerJvm;
 import io.capstan.jepsen.cluster.ServerProcess;
 import io.capstan.jepsen.lab.LabCluster;
 import io.capstan.jepsen.lab.LabLiveness;
 import io.capstan.jepsen.lab.load.CheckedLoad;
+import io.capstan.protocol.Feature;
 import io.capstan.ring.SliceRanges;
+import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -27,11 +31,12 @@ import java.util.HashMap;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.CompletionException;
 
 /**
- * A three-node cluster in which each node runs one of two releases, under constant load from
- * clients of the current release. Not thread-safe.
+ * A three-node cluster in which each node runs one of two releases, under constant load. Not
+ * thread-safe.
  */
 final class MixedVersionCluster implements AutoCloseable {
   private static final int NODES = 3;
@@ -52,6 +57,7 @@ final class MixedVersionCluster implements AutoCloseable {
   private final List<NodePlan> plans;
   private final List<CheckedLoad> traffic = new ArrayList<>();
   private final boolean startedWithRelease1;
+  private Optional<BankLoad> bank = Optional.empty();
 
   /** Starts the nodes with the earlier release and waits until they are ready. */
   MixedVersionCluster(Path directory, ServerJvm earlier, ServerJvm current) {
@@ -91,10 +97,31 @@ final class MixedVersionCluster implements AutoCloseable {
     return plans;
   }
 
-  void startTraffic() {
+  /** Returns the transfers, which run only if the earlier release has transactions. */
+  Optional<BankLoad> bank() {
+    return bank;
+  }
+
+  /** Starts the clients. {@code lib} has the jars of the earlier release. */
+  void startTraffic(Path lib) throws IOException, ReflectiveOperationException {
+    if (!startedWithRelease1
+        && Feature.TRANSACTIONS.isIn(new Resharder(client()).view().toProto())) {
+      startTransfers(lib);
+    }
     RequestOptions usual = RequestOptions.DEFAULT;
     startLoad(client().keyspace("strong").with(usual.withLevel(Level.STRONG)));
     startLoad(client().keyspace("eventual").with(usual));
+  }
+
+  private void startTransfers(Path lib) throws IOException, ReflectiveOperationException {
+    BankLoad load = new BankLoad(client());
+    bank = Optional.of(load);
+    load.start("this release's client", new ClientTeller(nodes.addresses(), ANSWER_MAX));
+    load.start(
+        "the other release's client",
+        ReleaseClasses.link(lib, ClientTeller.class, Teller.class)
+            .getConstructor(List.class, Duration.class)
+            .newInstance(nodes.addresses(), ANSWER_MAX));
   }
 
   private void startLoad(Keyspace rows) {
@@ -102,9 +129,10 @@ final class MixedVersionCluster implements AutoCloseable {
         new CheckedLoad("client", rows, SliceRanges.ALL, WRITES_PER_SECOND, new LabLiveness()));
   }
 
-  /** Sleeps for the given time while the clients keep running. */
+  /** Lets the clients run for at least the given time. */
   void serveFor(Duration time) {
     Await.sleep(time);
+    bank.ifPresent(BankLoad::awaitProgress);
   }
 
   /** Stops a node with SIGTERM and restarts it on its data with the current or earlier release. */
@@ -126,9 +154,18 @@ final class MixedVersionCluster implements AutoCloseable {
     nodes.kv(id, all);
   }
 
+  /** Runs this release's {@code kv admin upgrade --finish}, which must succeed. */
+  void finishUpgrade() {
+    String server = nodes.node("n1").address();
+    nodes.kv(
+        "n1",
+        List.of("admin", "upgrade", "--finish", "--server", server, "--timeout", "1m"),
+        current);
+  }
+
   /** Stops the clients, checks every node for lost rows, and returns the problems found. */
   List<String> judge() {
-    List<String> faults = new ArrayList<>();
+    List<String> faults = new ArrayList<>(bank.map(BankLoad::judge).orElse(List.of()));
     for (CheckedLoad load : traffic) {
       load.close();
       faults.addAll(load.failedRequests());
@@ -167,6 +204,7 @@ final class MixedVersionCluster implements AutoCloseable {
 
   @Override
   public void close() {
+    bank.ifPresent(BankLoad::close);
     cluster.close();
   }
 }

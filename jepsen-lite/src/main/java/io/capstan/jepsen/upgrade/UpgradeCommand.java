@@ -35,7 +35,7 @@ import picocli.CommandLine.Option;
     exitCodeListHeading = "%nExit codes:%n",
     exitCodeList = {
       "0:no request failed and no row was lost",
-      "1:a request failed or a row was lost",
+      "1:a request failed, a row was lost, or a balance is wrong",
       "2:invalid command line",
       "5:the cluster is unavailable",
     },
@@ -43,7 +43,9 @@ import picocli.CommandLine.Option;
       "%nExamples:",
       "  kv lab upgrade --from capstan-0.1.0/lib",
       "  .ci/scenarios/upgrade ./kv      builds the latest release, then runs this test",
-      "%nStarts three local nodes and replaces them one at a time."
+      "%nStarts three local nodes and replaces them one at a time. From release 3 on, clients",
+      "of both releases also transfer money across shards, and the test ends with a second",
+      "upgrade, which it finishes."
     })
 public final class UpgradeCommand implements Callable<Integer> {
   private static final Duration BETWEEN = Duration.ofSeconds(1);
@@ -74,21 +76,23 @@ public final class UpgradeCommand implements Callable<Integer> {
   }
 
   @Override
-  public Integer call() throws IOException, InterruptedException {
+  public Integer call() throws IOException, ReflectiveOperationException {
     ServerJvm current = ServerJvm.ofThisProcess();
     ServerJvm earlier = current.withClasses(jars());
     Path directory = Files.createTempDirectory("kv-lab-upgrade-");
     List<String> faults = new ArrayList<>();
     try (MixedVersionCluster cluster = new MixedVersionCluster(directory, earlier, current)) {
       terminal.say("three nodes of the other release are ready");
-      cluster.startTraffic();
+      cluster.startTraffic(lib());
       cluster.serveFor(BETWEEN);
       replaceAll(cluster, true, faults);
       cluster.runEarlierKv("n1", "put", new String(KEY, UTF_8), "by the earlier client");
       cluster.runEarlierKv("n2", "get", new String(KEY, UTF_8));
       replaceAll(cluster, false, faults);
+      cluster.bank().ifPresent(bank -> upgradeAndFinish(cluster, bank, faults));
       faults.addAll(cluster.judge());
       terminal.out().printf("rows written: %d%nfaults: %d%n", cluster.rows(), faults.size());
+      cluster.bank().ifPresent(bank -> terminal.out().printf("transfers: %d%n", bank.transfers()));
     }
     faults.stream().limit(FAULTS_SHOWN).forEach(fault -> terminal.say("    " + fault));
     if (!faults.isEmpty()) {
@@ -99,8 +103,20 @@ public final class UpgradeCommand implements Callable<Integer> {
     return Exit.OK.code();
   }
 
+  private void upgradeAndFinish(MixedVersionCluster cluster, BankLoad bank, List<String> faults) {
+    replaceAll(cluster, true, faults);
+    cluster.finishUpgrade();
+    terminal.say("the upgrade is finished, after %d transfers".formatted(bank.transfers()));
+    bank.startNewCalls();
+    cluster.serveFor(BETWEEN.multipliedBy(3));
+  }
+
+  private Path lib() {
+    return from == null ? Path.of("") : from.toAbsolutePath();
+  }
+
   private String jars() throws IOException {
-    Path lib = from == null ? Path.of("") : from.toAbsolutePath();
+    Path lib = lib();
     if (!Files.isDirectory(lib)) {
       throw CommandFailed.usage(
           lib + " is not a directory", "specify the lib directory of a release");
@@ -120,6 +136,7 @@ public final class UpgradeCommand implements Callable<Integer> {
       cluster.serveFor(BETWEEN);
       readClusterState(cluster.client(), faults);
       touch(cluster, faults);
+      cluster.bank().ifPresent(BankLoad::expectRefusals);
       terminal.say(
           "%s runs %s release, after %d rows"
               .formatted(plan.id(), useCurrent ? "this" : "the other", cluster.rows()));

@@ -10,6 +10,7 @@ import io.capstan.client.merge.AsyncMaps;
 import io.capstan.client.merge.AsyncSets;
 import io.capstan.client.merge.AsyncSiblings;
 import io.capstan.client.merge.Seen;
+import io.capstan.jepsen.cluster.ReleaseClasses;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -39,7 +40,7 @@ public final class ClientCrdts implements Crdts {
   /** Returns an instance that is linked against the jars in {@code lib}, not against this build. */
   static Crdts ofRelease(Path lib, List<String> seeds, String keyspace)
       throws IOException, ReflectiveOperationException {
-    return Releases.link(lib, ClientCrdts.class, Crdts.class)
+    return ReleaseClasses.link(lib, ClientCrdts.class, Crdts.class)
         .getConstructor(List.class, String.class)
         .newInstance(seeds, keyspace);
   }

@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.capstan.client.CapstanClient;
 import io.capstan.jepsen.analyze.Shell;
 import io.capstan.jepsen.cluster.ProcessCluster;
+import io.capstan.jepsen.cluster.ReleaseClasses;
 import io.capstan.runtime.Threads;
 import io.capstan.v1.Mode;
 import java.nio.file.Path;
@@ -94,7 +95,7 @@ class ReleasesAcrossSplitsIT {
     for (String release : List.of(Releases.FIRST, Releases.SECOND)) {
       Lab.createKeyspace(cluster, name + release, Mode.MODE_STRONG);
       AutoCloseable old =
-          Releases.link(Releases.lib(release), CheckedRounds.class, AutoCloseable.class)
+          ReleaseClasses.link(Releases.lib(release), CheckedRounds.class, AutoCloseable.class)
               .getConstructor(List.class, String.class, int.class)
               .newInstance(
                   cluster.addresses(), name + release, release.equals(Releases.FIRST) ? 1 : 2);
