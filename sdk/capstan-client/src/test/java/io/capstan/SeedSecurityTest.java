@@ -27,6 +27,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -81,6 +82,7 @@ class SeedSecurityTest {
         assertEquals(
             Failure.PERMISSION_DENIED,
             assertThrows(CapstanException.class, () -> rows.put("k", "v")).failure());
+        assertTransactionsOnlyRead(client, operator);
       }
       try (var anonymous =
           new TlsChannels(
@@ -100,6 +102,25 @@ class SeedSecurityTest {
       String message = Await.failure(operator.admin().nodeStatus("n1")).toString();
       assertTrue(message.contains("not valid for the host name 127.0.0.3"), message);
     }
+  }
+
+  private static void assertTransactionsOnlyRead(Capstan reader, CapstanClient writer) {
+    Keyspace<String, String> rows = reader.keyspace("strong");
+    AtomicInteger runs = new AtomicInteger();
+    reader.transact(
+        tx -> {
+          tx.scan(rows, "a");
+          writer
+              .keyspace("strong")
+              .put(new byte[] {'a', (byte) runs.incrementAndGet()}, new byte[0]);
+          tx.scan(rows, "b");
+        });
+    assertEquals(2, runs.get());
+    assertEquals(
+        Failure.PERMISSION_DENIED,
+        assertThrows(
+                RefusedException.class, () -> reader.transact(tx -> tx.increment(rows, "k", 1)))
+            .failure());
   }
 
   /** Returns the error with which the node refuses to open a tunnel. */

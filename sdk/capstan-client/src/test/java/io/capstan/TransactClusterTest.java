@@ -2,8 +2,11 @@ package io.capstan;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import io.capstan.client.CapstanClient;
 import io.capstan.runtime.Threads;
+import io.capstan.server.testing.Await;
 import io.capstan.server.testing.ThreeNodes;
+import io.capstan.v1.ChangeShardsRequest;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -12,6 +15,8 @@ import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutorService;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -84,6 +89,68 @@ class TransactClusterTest {
       threads.shutdownNow();
     }
     assertEquals(Set.of(100L), Set.copyOf(accounts.getAll(KEYS).values()));
+  }
+
+  @Test
+  void aWriterScansAndIncrementsAcrossASplit() {
+    fill("writer", 1);
+    AtomicInteger runs = new AtomicInteger();
+    client.transact(
+        tx -> {
+          tx.scan(accounts, "writer").forEach(row -> tx.increment(accounts, row.key(), 1));
+          if (runs.incrementAndGet() == 1) {
+            split(0);
+          }
+        });
+    assertEquals(Collections.nCopies(40, 2L), accounts.scan("writer").map(Entry::value).toList());
+  }
+
+  @Test
+  void aReadersSnapshotSurvivesASplit() {
+    fill("reader", 0);
+    AtomicInteger runs = new AtomicInteger();
+    List<Long> seen =
+        client.transactAndGet(
+            tx -> {
+              tx.get(accounts, "reader0");
+              if (runs.incrementAndGet() == 2) {
+                split(1);
+              }
+              fill("reader", runs.get());
+              return tx.scan(accounts, "reader").stream().map(Entry::value).toList();
+            });
+    assertEquals(Collections.nCopies(40, 1L), seen);
+  }
+
+  private static void fill(String prefix, long value) {
+    try (Capstan other =
+        Capstan.builder().seeds(cluster.addresses()).deadline(Duration.ofMinutes(1)).build()) {
+      Batch<String, String> batch = other.keyspace("strong").batch();
+      IntStream.range(0, 40).forEach(i -> batch.put(prefix + i, "" + value));
+      batch.commit();
+    }
+  }
+
+  private static void split(int shard) {
+    try (CapstanClient operator =
+        CapstanClient.builder()
+            .seeds(cluster.addresses())
+            .deadline(Duration.ofMinutes(1))
+            .build()) {
+      Supplier<Integer> slices =
+          () -> Await.result(operator.cluster()).shards().get(shard).getSlices();
+      int before = slices.get();
+      var split =
+          ChangeShardsRequest.newBuilder()
+              .setSplit(ChangeShardsRequest.Split.newBuilder().setShard(shard))
+              .build();
+      Await.untilPollingSlowly(
+          "no other split is running",
+          () ->
+              Await.result(
+                  operator.admin().changeShards(split).handle((plan, failure) -> failure == null)));
+      Await.untilPollingSlowly("the shard has split", () -> slices.get() < before);
+    }
   }
 
   private static void transfer(int from, int to) {
