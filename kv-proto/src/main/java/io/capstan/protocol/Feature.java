@@ -107,6 +107,10 @@ public enum Feature {
       10,
       "a backup of one instant",
       "A backup pauses writes across shards, and captures each shard at a different instant."),
+  LOCKING_READS(
+      10,
+      "a locking read",
+      "Transactions and `Keyspace.update` back off after a conflict instead of queueing."),
   EVENTUAL_HASH_TAGS(10, "an EVENTUAL keyspace with hash tags"),
   REPEATED_EXPIRY(
       10,

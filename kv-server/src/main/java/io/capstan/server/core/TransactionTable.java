@@ -15,6 +15,7 @@ import io.capstan.server.core.transaction.Steps;
 import io.capstan.version.LogVersion;
 import io.capstan.version.Version;
 import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -68,7 +69,7 @@ public final class TransactionTable {
   private final ClaimIndex<AttemptId> locks = new ClaimIndex<>();
   private final Escrow escrow = new Escrow();
   private final RangeScans ranges = new RangeScans();
-  private Changes changes = new Changes(new HashMap<>(), new HashMap<>());
+  private Changes changes = new Changes(new LinkedHashMap<>(), new LinkedHashMap<>());
   private long abortedBelow;
   private long lastIntent;
 
@@ -105,7 +106,7 @@ public final class TransactionTable {
     if (taken.isEmpty()) {
       return Changes.NONE;
     }
-    changes = new Changes(new HashMap<>(), new HashMap<>());
+    changes = new Changes(new LinkedHashMap<>(), new LinkedHashMap<>());
     return taken;
   }
 
@@ -144,7 +145,7 @@ public final class TransactionTable {
       case INQUIRE -> inquire(attempt, at);
       case RESOLVE -> resolve(message, at);
       case CLEAN_UP -> Outcomes.DONE;
-      case READ, PAUSE, KIND_NOT_SET ->
+      case READ, PAUSE, RESERVE, UNRESERVE, KIND_NOT_SET ->
           throw new UnknownCommandException("unknown kind of transaction command");
     };
   }

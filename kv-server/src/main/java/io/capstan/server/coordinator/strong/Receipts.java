@@ -105,6 +105,19 @@ final class Receipts {
         read.outcome());
   }
 
+  /** Builds the response to a locking read, which has no receipt because it has no read point. */
+  OperationResponse reserved(WriteOutcome rows) {
+    Outcome.Builder outcome = StrongWrites.outcome(request.operation(), rows).toBuilder();
+    if (outcome.hasTransact()) {
+      outcome.getTransactBuilder().setContended(rows.getNumber() != 0);
+    }
+    return new OperationResponse(
+        OutcomeHeader.newBuilder()
+            .setSession(withFloors(sessionPart(replica.log().visibleIndex()), rows.getFloorsList()))
+            .build(),
+        outcome.build());
+  }
+
   /** Adds the other shards of a transaction to a session token fragment. */
   private ByteString withFloors(ByteString fragment, List<LogFloor> floors) {
     if (floors.isEmpty()) {

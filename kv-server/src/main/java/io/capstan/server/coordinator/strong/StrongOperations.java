@@ -62,6 +62,9 @@ public final class StrongOperations {
     Operation operation = request.operation();
     Part part = ShardAddress.of(state, keyspace, request).direct();
     request.span().note(RequestSpans.SHARD, part.shard().getId());
+    if (operation.getTransact().hasReserve()) {
+      return reserve(state, part, keyspace, request);
+    }
     if (operation.hasTransact() || TransactionRequests.spansShards(state, keyspace, operation)) {
       return transact(state, part, keyspace, request);
     }
@@ -120,6 +123,17 @@ public final class StrongOperations {
             rows ->
                 new SnapshotRunner.Result(
                     StrongWrites.outcome(request.operation(), rows), rows.getFloorsList()));
+  }
+
+  private CompletionStage<OperationResponse> reserve(
+      ClusterState state, Part part, Keyspace keyspace, OperationRequest request) {
+    state.require(Feature.LOCKING_READS);
+    ReserveRequests.check(request.operation().getTransact());
+    Receipts receipts = new Receipts(state, self, request, replica(part.shard()));
+    Plan plan = TransactionRequests.plan(state, keyspace, part, request);
+    return transactions
+        .reserve(plan, request.operation().getTransact().getReserve(), request.deadlineNanos())
+        .thenApply(receipts::reserved);
   }
 
   private CompletionStage<OperationResponse> write(

@@ -320,6 +320,17 @@ public final class StrongReads {
       }
       Claim claim = claim();
       long deadline = request.deadlineNanos();
+      if (awaitsWriters()) {
+        return waits
+            .awaitDecided(locks, claim, deadline)
+            .thenApply(
+                decided -> {
+                  if (!decided) {
+                    throw LockWaits.locked();
+                  }
+                  return read(point.withoutBound());
+                });
+      }
       return switch (given) {
         case LEVEL_STRONG -> waits.read(locks, claim, deadline, () -> read(point));
         case LEVEL_BOUNDED ->
@@ -331,6 +342,16 @@ public final class StrongReads {
                 .awaitResolved(locks, claim, floor, deadline)
                 .thenApply(done -> read(locks.blocks(claim) ? point.withoutBound() : point));
       };
+    }
+
+    private boolean awaitsWriters() {
+      return given == Level.LEVEL_SESSION && request.operation().getGet().getAwaitWriters();
+    }
+
+    private @Nullable Row rowAfterWait(ByteString key) {
+      return awaitsWriters()
+          ? locks.latest(replica.rows(), new Claim.Key(incarnation, key))
+          : replica.rows().get(incarnation, key);
     }
 
     private Scan range() {
@@ -374,7 +395,7 @@ public final class StrongReads {
           GetResult result =
               result(
                   mayHaveWaited
-                      ? replica.rows().get(incarnation, key)
+                      ? rowAfterWait(key)
                       : gets.get(replica.rows(), incarnation, key, point));
           version = result.getVersion();
           outcome.setGet(result);

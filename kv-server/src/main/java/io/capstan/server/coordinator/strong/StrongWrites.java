@@ -47,6 +47,7 @@ public final class StrongWrites {
     Command.Builder plain =
         command(write.operation(), id, keyspace.getIncarnation()).toBuilder()
             .setUser(write.user())
+            .setReservation(write.header().getReservation())
             .setHashTags(keyspace.getHashTags())
             .setPinned(keyspace.getPinned());
     if (id.hasShard() && id.getShard() != part.shard().getId()) {

@@ -3,6 +3,7 @@ package io.capstan.server.coordinator.strong;
 import io.capstan.log.v1.WriteOutcome;
 import io.capstan.server.core.transaction.Plan;
 import io.capstan.server.strong.request.CommandResult;
+import io.capstan.v1.Reserve;
 import java.util.concurrent.CompletionStage;
 
 /** The executor of transactions whose primary has a replica on this node. Thread-safe. */
@@ -14,6 +15,9 @@ public interface TransactionRunner {
 
   /** Counts a snapshot read in the metrics of transactions. */
   void countRead(boolean conditionsHeld);
+
+  /** Runs or cancels a locking read. The outcome is as for {@code TransactionCommand.reserve}. */
+  CompletionStage<WriteOutcome> reserve(Plan plan, Reserve request, long deadlineNanos);
 
   /** Evaluates a transaction without writes in a cluster that has no snapshot reads yet. */
   CompletionStage<WriteOutcome> read(Plan plan, ShardReplica primary, long deadlineNanos);

@@ -92,6 +92,16 @@ public final class Participant implements ShardCalls {
     return switch (message.getKindCase()) {
       case PREPARE -> prepare(replica, command, deadlineNanos);
       case RESOLVE -> resolve(replica, command, deadlineNanos);
+      case RESERVE ->
+          new ReservedRows(leaders, waits, clock, workers)
+              .reserve(replica, command, deadlineNanos)
+              .thenApply(outcome -> withFloors(replica, outcome));
+      case UNRESERVE -> {
+        waits
+            .reservations()
+            .release(replica.rows().transactions().locks(), command.getReservation());
+        yield CompletableFuture.completedFuture(Steps.NONE_YET);
+      }
       case READ ->
           afterLeadershipCheck(replica, deadlineNanos, () -> read(replica, command, deadlineNanos));
       case PAUSE ->

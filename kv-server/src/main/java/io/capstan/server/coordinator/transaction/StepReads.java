@@ -8,6 +8,7 @@ import io.capstan.ring.SliceRanges;
 import io.capstan.server.coordinator.strong.StrongReads;
 import io.capstan.server.core.Evaluation;
 import io.capstan.server.core.Row;
+import io.capstan.server.core.transaction.Claim;
 import io.capstan.server.core.transaction.Steps;
 import io.capstan.server.strong.apply.RowReader;
 import io.capstan.v1.GetResult;
@@ -46,10 +47,33 @@ record StepReads(RowReader rows, List<TransactionStep> steps) {
 
   /** Returns true if a step fails on this replica's current rows, which may be outdated. */
   boolean wouldFail() {
-    return !Evaluation.of(
-            steps, step -> rows.get(step.getKeyspaceIncarnation(), step.getWrite().getKey()), 0)
-        .outcome()
-        .getApplied();
+    return !Evaluation.of(steps, this::latestRow, 0).outcome().getApplied();
+  }
+
+  /**
+   * Returns the committed rows, which may be outdated. A part has no row if that has expired, is
+   * migrating or exceeds the limit.
+   */
+  WriteOutcome.Builder latest(long clockMillis, long valueBytesMax) {
+    WriteOutcome.Builder outcome = Steps.NONE_YET.toBuilder();
+    long room = serves(rows.ownership()) ? valueBytesMax : -1;
+    for (TransactionStep step : steps) {
+      WriteOutcome.Builder part = outcome.addPartsBuilder();
+      if (room >= 0 && !step.hasRange()) {
+        Row row = latestRow(step);
+        room -= row == null ? 0 : row.payload().size();
+        if (row == null) {
+          part.setRow(GetResult.getDefaultInstance());
+        } else if (room >= 0 && row.isLiveAt(clockMillis)) {
+          part.setRow(StrongReads.found(row));
+        }
+      }
+    }
+    return outcome;
+  }
+
+  private @Nullable Row latestRow(TransactionStep step) {
+    return rows.transactions().locks().latest(rows, Claim.Key.of(step));
   }
 
   /** Adds the rows to the outcome of a prepare. Its locks keep them unchanged. */

@@ -8,14 +8,19 @@ import io.capstan.runtime.Futures;
 import io.capstan.runtime.Ticker;
 import io.capstan.server.coordinator.strong.ShardReplica;
 import io.capstan.server.coordinator.strong.TransactionRunner;
+import io.capstan.server.core.transaction.Claim;
 import io.capstan.server.core.transaction.CommitRun;
+import io.capstan.server.core.transaction.CommitRun.Order;
 import io.capstan.server.core.transaction.Plan;
+import io.capstan.server.core.transaction.Steps;
 import io.capstan.server.observability.metrics.Metric;
 import io.capstan.server.observability.metrics.Metrics;
+import io.capstan.server.strong.apply.LockQueue;
 import io.capstan.server.strong.log.LogPosition;
 import io.capstan.server.strong.request.CommandResult;
 import io.capstan.server.strong.request.LockWaits;
 import io.capstan.server.strong.shard.ShardCalls;
+import io.capstan.v1.Reserve;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.AtomicLong;
@@ -65,6 +70,9 @@ public final class TransactionCoordinator implements TransactionRunner {
     metrics.count(Metric.TRANSACTION_LOCK_WAITS, waits::count);
     metrics.count(Metric.TRANSACTION_RECOVERIES, resolver::recoveries);
     metrics.watch(Metric.TRANSACTION_INTENTS, resolver::intents);
+    metrics.count(Metric.TRANSACTION_RESERVATIONS, waits.reservations()::grants);
+    metrics.count(Metric.TRANSACTION_EXPIRED_RESERVATIONS, waits.reservations()::expiries);
+    metrics.watch(Metric.TRANSACTION_QUEUED_READS, waits.reservations()::waiting);
   }
 
   @Override
@@ -73,17 +81,37 @@ public final class TransactionCoordinator implements TransactionRunner {
     leaders.requireLeading(plan.primary());
     Execution execution = new Execution(plan, primary, deadlineNanos);
     CompletionStage<WriteOutcome> outcome =
-        plan.parts().size() == 1
-            ? execution.decide(plan.asOneCommand())
-            : execution.attempt(false).thenCompose(execution::retryIfContended);
+        plan.parts().size() == 1 ? execution.decide(plan.asOneCommand()) : execution.acrossShards();
     return outcome.thenApply(done -> new CommandResult(countOutcome(done), execution.decidedAt));
+  }
+
+  @Override
+  public CompletionStage<WriteOutcome> reserve(Plan plan, Reserve request, long deadlineNanos) {
+    leaders.requireLeading(plan.primary());
+    if (request.getCancel()) {
+      LockingRead.release(request.getId(), plan.parts().keySet(), shards, ticker);
+      return CompletableFuture.completedFuture(Steps.NONE_YET);
+    }
+    ShardCalls observed =
+        (shard, command, deadline) ->
+            unreachable.observe(shard, shards.call(shard, command, deadline));
+    long deadline = callDeadline(deadlineNanos);
+    return unreachable
+        .awaitReachable(plan, deadline)
+        .thenCompose(reached -> new LockingRead(plan, request, observed, ticker).run(deadline));
+  }
+
+  /** Leaves time to tell the client that nothing was written. */
+  private long callDeadline(long deadlineNanos) {
+    long now = ticker.nanos();
+    return now + (deadlineNanos - now) / 4 * 3;
   }
 
   @Override
   public CompletionStage<WriteOutcome> read(Plan plan, ShardReplica primary, long deadlineNanos) {
     leaders.requireLeading(plan.primary());
     Execution execution = new Execution(plan, primary, deadlineNanos);
-    return new OptimisticRead(plan, limitingRows(), execution.callDeadline())
+    return new OptimisticRead(plan, limitingRows(), callDeadline(deadlineNanos))
         .run()
         .thenCompose(execution::retryIfContended)
         .thenApply(this::countOutcome);
@@ -127,6 +155,7 @@ public final class TransactionCoordinator implements TransactionRunner {
     private final ShardCalls participants = limitingRows();
     private LogPosition decidedAt = LogPosition.NOTHING;
     private boolean hasWaited;
+    private Order retryOrder = Order.BY_ID;
 
     Execution(Plan plan, ShardReplica primary, long deadlineNanos) {
       this.plan = plan;
@@ -134,21 +163,45 @@ public final class TransactionCoordinator implements TransactionRunner {
       this.deadlineNanos = deadlineNanos;
     }
 
-    CompletionStage<WriteOutcome> attempt(boolean contended) {
-      return unreachable
-          .awaitReachable(plan, callDeadline())
-          .thenCompose(reached -> begin(contended));
+    CompletionStage<WriteOutcome> acrossShards() {
+      long reservation = plan.identity().getReservation();
+      waits.reservations().committing(locks(), reservation);
+      return new EarlyValidation(shards, waits)
+          .failure(plan, primary.rows(), callDeadline(deadlineNanos))
+          .thenCompose(
+              failed ->
+                  failed.isPresent()
+                      ? decide(plan.asFailure(failed.get()))
+                      : attempt(Order.PARALLEL))
+          .whenComplete(
+              (outcome, failure) -> {
+                if (reservation != 0 && (failure != null || !outcome.getApplied())) {
+                  LockingRead.release(reservation, plan.parts().keySet(), shards, ticker);
+                }
+              });
     }
 
-    private CompletionStage<WriteOutcome> begin(boolean contended) {
+    private LockQueue locks() {
+      return primary.rows().transactions().locks();
+    }
+
+    private CompletionStage<WriteOutcome> attempt(Order order) {
+      return unreachable
+          .awaitReachable(plan, callDeadline(deadlineNanos))
+          .thenCompose(reached -> begin(order))
+          .thenCompose(this::retryIfContended);
+    }
+
+    private CompletionStage<WriteOutcome> begin(Order order) {
       AttemptId id =
           AttemptId.newBuilder()
               .setPrimary(plan.primary())
               .setBegun(Math.max(0, primary.log().visibleIndex()))
               .setNonce(nonces.incrementAndGet())
               .build();
-      CommitRun run = CommitRun.start(id, plan, contended);
-      hasWaited = run.ordered();
+      boolean contended =
+          locks().count() > 0 && locks().isContended(Claim.of(plan.steps(plan.primary())));
+      CommitRun run = CommitRun.start(id, plan, contended ? Order.BY_ID : order);
       running.add(id);
       return CompletableFuture.completedFuture(run)
           .thenCompose(this::drive)
@@ -162,12 +215,14 @@ public final class TransactionCoordinator implements TransactionRunner {
 
     CompletionStage<WriteOutcome> retryIfContended(WriteOutcome outcome) {
       return outcome.getConflict() && !hasWaited
-          ? attempt(true)
+          ? attempt(retryOrder)
           : CompletableFuture.completedFuture(outcome);
     }
 
     private CompletionStage<WriteOutcome> drive(CommitRun run) {
       if (!run.hasOutcome()) {
+        hasWaited = run.waits();
+        retryOrder = run.stage() == CommitRun.Stage.PREPARE ? Order.PRIMARY_LAST : Order.BY_ID;
         return Rounds.send(run.commands(), this::send)
             .thenApply(run::next)
             .thenCompose(this::drive);
@@ -187,7 +242,8 @@ public final class TransactionCoordinator implements TransactionRunner {
     private CompletionStage<WriteOutcome> send(int shard, Command command) {
       return command.getTransaction().hasDecide()
           ? decide(command)
-          : unreachable.observe(shard, participants.call(shard, command, callDeadline()));
+          : unreachable.observe(
+              shard, participants.call(shard, command, callDeadline(deadlineNanos)));
     }
 
     /** Writes to the local log only, because a decision must not be repeated. */
@@ -195,7 +251,7 @@ public final class TransactionCoordinator implements TransactionRunner {
       Command.Builder sent = command.toBuilder();
       sent.getTransactionBuilder().addAllForget(resolver.takeForgettable(plan.primary()));
       return waits
-          .write(primary.log(), primary.rows().transactions().locks(), sent.build(), deadlineNanos)
+          .write(primary.log(), locks(), sent.build(), deadlineNanos)
           .thenApply(
               written -> {
                 decidedAt = written.position();
@@ -204,12 +260,6 @@ public final class TransactionCoordinator implements TransactionRunner {
                 }
                 return written.outcome();
               });
-    }
-
-    /** Leaves time to tell the client that nothing was written. */
-    long callDeadline() {
-      long now = ticker.nanos();
-      return now + (deadlineNanos - now) / 4 * 3;
     }
   }
 }

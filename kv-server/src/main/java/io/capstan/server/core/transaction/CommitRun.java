@@ -21,7 +21,6 @@ import java.util.function.IntFunction;
  * <p>The driver sends all {@link #commands} of a stage, and passes their outcomes to {@link #next}.
  * A command that got no response has an outcome with an indefinite error.
  *
- * @param ordered true if the shards are locked one at a time, which makes it safe to wait for locks
  * @param intents the shards that may hold an intent, each with the index to commit, or 0 to discard
  *     it
  * @param outcome the client's outcome, once the run {@link #hasOutcome}, with the commit record
@@ -30,7 +29,7 @@ import java.util.function.IntFunction;
 public record CommitRun(
     AttemptId attempt,
     Plan plan,
-    boolean ordered,
+    Order order,
     Stage stage,
     SortedMap<Integer, Long> intents,
     WriteOutcome outcome) {
@@ -44,11 +43,37 @@ public record CommitRun(
     DONE
   }
 
-  /** Starts an attempt. A contended one waits for its locks. */
+  /** The order in which an attempt takes its locks. Only a wait in id order cannot deadlock. */
+  public enum Order {
+    /** The other shards at once, and then the primary, all without waiting. */
+    PARALLEL,
+    /**
+     * The other shards in id order, and then the primary, which needs no intent but cannot wait.
+     */
+    PRIMARY_LAST,
+    /** All shards in id order. */
+    BY_ID
+  }
+
+  /** Starts an attempt. A contended one waits for all its locks. */
   public static CommitRun start(AttemptId attempt, Plan plan, boolean contended) {
-    boolean inOrderAnyway = plan.parts().size() == 2 && plan.parts().lastKey() == plan.primary();
-    return new CommitRun(
-        attempt, plan, contended || inOrderAnyway, Stage.PREPARE, new TreeMap<>(), Steps.NONE_YET);
+    return start(attempt, plan, contended ? Order.BY_ID : Order.PARALLEL);
+  }
+
+  /** Starts an attempt in the given order, or in one that waits more at no extra cost. */
+  public static CommitRun start(AttemptId attempt, Plan plan, Order wanted) {
+    Order order =
+        wanted == Order.PARALLEL && plan.parts().size() == 2 ? Order.PRIMARY_LAST : wanted;
+    if (order == Order.PRIMARY_LAST
+        && (plan.parts().lastKey() == plan.primary() || !plan.writes())) {
+      order = Order.BY_ID;
+    }
+    return new CommitRun(attempt, plan, order, Stage.PREPARE, new TreeMap<>(), Steps.NONE_YET);
+  }
+
+  /** Returns true if this stage's commands wait for their locks. */
+  public boolean waits() {
+    return order == Order.BY_ID || (order == Order.PRIMARY_LAST && stage == Stage.PREPARE);
   }
 
   /** Starts the recovery of an attempt that has left an intent in a shard. */
@@ -64,7 +89,7 @@ public record CommitRun(
   private static CommitRun recovery(AttemptId attempt, Map<Integer, Long> intents) {
     Plan unknown = new Plan(attempt.getPrimary(), Command.getDefaultInstance(), new TreeMap<>());
     return new CommitRun(
-        attempt, unknown, false, Stage.INQUIRE, new TreeMap<>(intents), Steps.NONE_YET);
+        attempt, unknown, Order.PARALLEL, Stage.INQUIRE, new TreeMap<>(intents), Steps.NONE_YET);
   }
 
   /** Returns true if the client can be answered. The remaining stages only clean up. */
@@ -79,7 +104,7 @@ public record CommitRun(
           to(
               nextToPrepare(),
               shard ->
-                  message().setPrepare(true).addAllSteps(plan.steps(shard)).setNoWait(!ordered));
+                  message().setPrepare(true).addAllSteps(plan.steps(shard)).setNoWait(!waits()));
       case DECIDE -> Map.of(plan.primary(), decision());
       case INQUIRE -> to(List.of(plan.primary()), shard -> message().setInquire(true));
       case RESOLVE ->
@@ -111,10 +136,11 @@ public record CommitRun(
 
   /** The primary needs an intent only if its keys are read, or locked before another shard's. */
   private List<Integer> nextToPrepare() {
-    boolean decideLocks = plan.writes() && (!ordered || plan.parts().lastKey() == plan.primary());
+    boolean decideLocks =
+        plan.writes() && (order != Order.BY_ID || plan.parts().lastKey() == plan.primary());
     return plan.parts().keySet().stream()
         .filter(shard -> !intents.containsKey(shard) && !(decideLocks && shard == plan.primary()))
-        .limit(ordered ? 1 : Long.MAX_VALUE)
+        .limit(waits() ? 1 : Long.MAX_VALUE)
         .toList();
   }
 
@@ -141,11 +167,11 @@ public record CommitRun(
     if (outcome.getApplied() || Steps.failedOnRows(vote)) {
       combined = vote.getApplied() ? Steps.merge(outcome, steps, vote) : vote;
     }
-    return new CommitRun(attempt, plan, ordered, stage, held, combined);
+    return new CommitRun(attempt, plan, order, stage, held, combined);
   }
 
   private Command decision() {
-    TransactionCommand.Builder command = message().setNoWait(!ordered);
+    TransactionCommand.Builder command = message().setNoWait(!waits());
     if (outcome.getApplied()) {
       command.addAllSteps(
           intents.containsKey(plan.primary()) ? List.of() : plan.steps(plan.primary()));
@@ -171,7 +197,7 @@ public record CommitRun(
       return resolve(reply.getCommit(), reply.getApplied() ? outcome : definite(reply));
     }
     return isUnknown(reply)
-        ? new CommitRun(attempt, plan, ordered, Stage.INQUIRE, intents, reply)
+        ? new CommitRun(attempt, plan, order, Stage.INQUIRE, intents, reply)
         : resolve(reply.getCommit(), reply);
   }
 
@@ -186,12 +212,7 @@ public record CommitRun(
     decided.replaceAll((shard, index) -> 0L);
     commit.getIntentsList().forEach(intent -> decided.put(intent.getShard(), intent.getIndex()));
     return new CommitRun(
-        attempt,
-        plan,
-        ordered,
-        Stage.RESOLVE,
-        decided,
-        result.toBuilder().setCommit(commit).build());
+        attempt, plan, order, Stage.RESOLVE, decided, result.toBuilder().setCommit(commit).build());
   }
 
   private static boolean isUnknown(WriteOutcome reply) {
@@ -205,19 +226,26 @@ public record CommitRun(
   }
 
   private CommitRun at(Stage next) {
-    return new CommitRun(attempt, plan, ordered, next, intents, outcome);
+    return new CommitRun(attempt, plan, order, next, intents, outcome);
   }
 
   private TransactionCommand.Builder message() {
     return TransactionCommand.newBuilder().setAttempt(attempt);
   }
 
-  private static Map<Integer, Command> to(
+  private Map<Integer, Command> to(
       Collection<Integer> shards, IntFunction<TransactionCommand.Builder> message) {
+    // An aborted attempt keeps its reservation, because another one may follow.
+    long reservation = outcome.getApplied() ? plan.identity().getReservation() : 0;
     Map<Integer, Command> commands = new TreeMap<>();
     shards.forEach(
         shard ->
-            commands.put(shard, Command.newBuilder().setTransaction(message.apply(shard)).build()));
+            commands.put(
+                shard,
+                Command.newBuilder()
+                    .setReservation(reservation)
+                    .setTransaction(message.apply(shard))
+                    .build()));
     return commands;
   }
 }

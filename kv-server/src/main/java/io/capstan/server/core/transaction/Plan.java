@@ -28,6 +28,11 @@ public record Plan(int primary, Command identity, SortedMap<Integer, List<Transa
     return decide(TransactionCommand.newBuilder().addAllSteps(steps(primary)), Steps.NONE_YET);
   }
 
+  /** Returns the decision of a transaction whose condition has failed before it took any lock. */
+  public Command asFailure(WriteOutcome failure) {
+    return decide(TransactionCommand.newBuilder(), failure);
+  }
+
   Command decide(TransactionCommand.Builder command, WriteOutcome prepared) {
     command.getDecideBuilder().setSlice(steps(primary).get(0).getSlice()).setPrepared(prepared);
     return identity.toBuilder().setTransaction(command).build();

@@ -50,7 +50,9 @@ public final class CheckedOperations implements LocalOperations {
             .map(
                 step ->
                     Need.of(
-                        TransactSteps.writes(step) ? Role.ROLE_WRITE : Role.ROLE_READ,
+                        TransactSteps.writes(step) || operation.getTransact().hasReserve()
+                            ? Role.ROLE_WRITE
+                            : Role.ROLE_READ,
                         TransactSteps.keyspace(header, step)))
             .distinct()
             .forEach(need -> access.check(caller, need));

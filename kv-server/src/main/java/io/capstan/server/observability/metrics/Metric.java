@@ -169,6 +169,21 @@ public enum Metric {
       Kind.COUNTER,
       Labels.NONE,
       "times that a request waited for the locks of a transaction"),
+  TRANSACTION_RESERVATIONS(
+      "capstan_transaction_reservations_total",
+      Kind.COUNTER,
+      Labels.NONE,
+      "reservations granted to locking reads, one per shard"),
+  TRANSACTION_EXPIRED_RESERVATIONS(
+      "capstan_transaction_expired_reservations_total",
+      Kind.COUNTER,
+      Labels.NONE,
+      "reservations that expired because their transactions were slow or their clients had failed"),
+  TRANSACTION_QUEUED_READS(
+      "capstan_transaction_queued_reads",
+      Kind.GAUGE,
+      Labels.NONE,
+      "locking reads that are waiting for their turn"),
   TRANSACTION_RECOVERIES(
       "capstan_transaction_recoveries_total",
       Kind.COUNTER,

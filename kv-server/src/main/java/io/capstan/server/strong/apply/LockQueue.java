@@ -2,9 +2,12 @@ package io.capstan.server.strong.apply;
 
 import io.capstan.log.v1.AttemptId;
 import io.capstan.log.v1.Intent;
+import io.capstan.log.v1.TransactionCommand;
+import io.capstan.server.core.Effect;
+import io.capstan.server.core.Row;
 import io.capstan.server.core.transaction.Claim;
 import io.capstan.server.core.transaction.ClaimIndex;
-import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -13,6 +16,7 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -21,7 +25,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>An intent is listed from before its entry's rows are visible until after its own writes are.
  * Reads rely on that. Writes are checked again when they are applied, and queue here only for
- * fairness: a prepare also waits for all conflicting requests that arrived before it.
+ * fairness: a prepare also waits for all conflicting requests that arrived before it. A write need
+ * only follow an intent's resolution in the log, so the two can share an entry (R26).
  *
  * <p>Thread-safe. Futures may complete on the apply thread, so dependent work needs an executor.
  */
@@ -30,32 +35,14 @@ public final class LockQueue {
   private static final long BUSY = -1;
 
   // Guarded by this.
-  private final Map<AttemptId, Held> byAttempt = new HashMap<>();
-  private final ClaimIndex<Held> intents = new ClaimIndex<>();
+  private final Map<AttemptId, HeldIntent> byAttempt = new LinkedHashMap<>();
+  private final ClaimIndex<HeldIntent> intents = new ClaimIndex<>();
   private final ClaimIndex<Turn> turns = new ClaimIndex<>();
 
   private CompletableFuture<Boolean> nextFlush = new CompletableFuture<>();
 
   private final AtomicLong updates = new AtomicLong();
   private volatile int count;
-
-  private static final class Held {
-    final Intent intent;
-    final Claim claim;
-    final CompletableFuture<@Nullable Void> resolved = new CompletableFuture<>();
-    boolean overdue;
-    boolean awaited;
-
-    Held(Intent intent) {
-      this.intent = intent;
-      this.claim = Claim.of(intent);
-    }
-
-    CompletableFuture<?> await() {
-      awaited = true;
-      return overdue ? CompletableFuture.failedFuture(new TimeoutException()) : resolved;
-    }
-  }
 
   /** Returns the number of intents. */
   public int count() {
@@ -90,14 +77,80 @@ public final class LockQueue {
     return allOf(
         intents.conflicts(claim).stream()
             .filter(held -> held.intent.getIndex() <= index)
-            .map(Held::await));
+            .map(HeldIntent::await));
+  }
+
+  /** Returns true if a write would have to wait for another transaction's decision. */
+  public synchronized boolean isContended(Claim claim) {
+    return intents.conflicts(claim).stream().anyMatch(held -> held.resolution == null)
+        || turns.conflicts(claim).stream().anyMatch(turn -> turn.isPrepare && turn.writes);
+  }
+
+  /** Returns a future for the time from which {@link #latest} reflects the conflicting intents. */
+  public CompletableFuture<?> decided(Claim claim) {
+    CompletableFuture<?> known;
+    boolean needsResolution;
+    synchronized (this) {
+      Set<HeldIntent> found = intents.conflicts(claim);
+      needsResolution = !found.stream().allMatch(HeldIntent::isPredictable);
+      known =
+          allOf(
+              found.stream()
+                  .map(
+                      held -> held.isPredictable() && !held.overdue ? held.decided : held.await()));
+    }
+    if (needsResolution) {
+      flush();
+    }
+    return known;
+  }
+
+  /** Returns a committed row, which may still be in an intent, and may be stale. */
+  public @Nullable Row latest(RowReader rows, Claim.Key key) {
+    // The intent comes first, because it may be resolved between the two lookups.
+    Effect pending = count == 0 ? Effect.NONE : committedEffect(key);
+    Row stored = rows.get(key.keyspace(), key.key());
+    if (pending instanceof Effect.Store store) {
+      return store.row();
+    }
+    return pending instanceof Effect.Remove ? null : stored;
+  }
+
+  private synchronized Effect committedEffect(Claim.Key key) {
+    return intents.conflicts(Claim.reading(key.keyspace(), List.of(key.key()))).stream()
+        .map(held -> held.committedEffect(key))
+        .filter(effect -> !effect.equals(Effect.NONE))
+        .findFirst()
+        .orElse(Effect.NONE);
+  }
+
+  /** Records the decision that a resolve command carries. */
+  public void decide(TransactionCommand resolution) {
+    change(resolution.getAttempt(), held -> held.resolution = resolution)
+        .ifPresent(held -> held.decided.complete(true));
+  }
+
+  /** Lets writes pass an intent whose resolution has been queued for the log. */
+  public void handOver(AttemptId attempt) {
+    change(attempt, held -> held.handedOver = true).ifPresent(HeldIntent::wakeWriters);
+  }
+
+  /** Undoes {@link #handOver}, because the resolution has failed. */
+  public void takeBack(AttemptId attempt) {
+    var unused = change(attempt, held -> held.handedOver = false);
+  }
+
+  private synchronized Optional<HeldIntent> change(AttemptId attempt, Consumer<HeldIntent> change) {
+    Optional<HeldIntent> held = Optional.ofNullable(byAttempt.get(attempt));
+    held.ifPresent(change);
+    return held;
   }
 
   /**
    * Makes requests fail fast on an intent, so that they do not hold up the prepares behind them.
    */
   public synchronized void markOverdue(AttemptId attempt) {
-    Held held = byAttempt.get(attempt);
+    HeldIntent held = byAttempt.get(attempt);
     if (held != null) {
       held.overdue = true;
     }
@@ -108,7 +161,7 @@ public final class LockQueue {
    * next {@link #flush}.
    */
   public synchronized CompletableFuture<Boolean> whenNeeded(AttemptId attempt) {
-    Held held = byAttempt.get(attempt);
+    HeldIntent held = byAttempt.get(attempt);
     return held == null || held.awaited || !turns.conflicts(held.claim).isEmpty()
         ? CompletableFuture.completedFuture(true)
         : nextFlush.copy();
@@ -125,10 +178,16 @@ public final class LockQueue {
   }
 
   /** Queues a request, which must close its turn when it is done. */
-  public synchronized Turn enter(Claim claim, boolean isPrepare) {
+  public Turn enter(Claim claim, boolean isPrepare) {
+    return enter(claim, isPrepare, false);
+  }
+
+  private synchronized Turn enter(Claim claim, boolean isPrepare, boolean writes) {
     Turn turn =
         new Turn(
             claim,
+            isPrepare,
+            writes,
             allOf(
                 isPrepare
                     ? turns.conflicts(claim).stream().map(earlier -> earlier.closed)
@@ -137,9 +196,14 @@ public final class LockQueue {
     return turn;
   }
 
+  /** Like {@link #enter}, for a command that goes through the log. */
+  public Turn enterToWrite(Claim claim, boolean isPrepare) {
+    return enter(claim, isPrepare, true);
+  }
+
   /** Lists an intent, which replaces an earlier one of the same attempt in {@link #byAttempt}. */
   private void add(Intent intent) {
-    Held held = new Held(intent);
+    HeldIntent held = new HeldIntent(intent);
     byAttempt.put(intent.getAttempt(), held);
     intents.add(held, held.claim);
     turns.conflicts(held.claim).forEach(turn -> turn.overtaken = true);
@@ -150,7 +214,7 @@ public final class LockQueue {
    * intents.
    */
   void update(Map<AttemptId, Optional<Intent>> changes, Runnable write) {
-    List<Held> old;
+    List<HeldIntent> old;
     synchronized (this) {
       old = changes.keySet().stream().map(byAttempt::get).filter(Objects::nonNull).toList();
       changes.values().forEach(intent -> intent.ifPresent(this::add));
@@ -159,13 +223,13 @@ public final class LockQueue {
     }
     write.run();
     synchronized (this) {
-      for (Held held : old) {
+      for (HeldIntent held : old) {
         byAttempt.remove(held.intent.getAttempt(), held);
         intents.remove(held, held.claim);
       }
       count = byAttempt.size();
     }
-    old.forEach(held -> held.resolved.complete(null));
+    old.forEach(HeldIntent::wakeAll);
   }
 
   private static CompletableFuture<?> allOf(Stream<? extends CompletableFuture<?>> futures) {
@@ -175,12 +239,16 @@ public final class LockQueue {
   /** A request's place in the queue. */
   public final class Turn implements AutoCloseable {
     private final Claim claim;
+    private final boolean isPrepare;
+    private final boolean writes;
     private final CompletableFuture<?> earlier;
     private final CompletableFuture<@Nullable Void> closed = new CompletableFuture<>();
     private volatile boolean overtaken;
     private volatile boolean waited;
 
-    private Turn(Claim claim, CompletableFuture<?> earlier) {
+    private Turn(Claim claim, boolean isPrepare, boolean writes, CompletableFuture<?> earlier) {
+      this.isPrepare = isPrepare;
+      this.writes = writes;
       this.claim = claim;
       this.earlier = earlier;
     }
@@ -192,7 +260,9 @@ public final class LockQueue {
     public @Nullable CompletableFuture<?> obstacle() {
       synchronized (LockQueue.this) {
         overtaken = false;
-        Set<Held> blockers = intents.conflicts(claim);
+        Set<HeldIntent> blockers = intents.conflicts(claim);
+        boolean follows = !blockers.isEmpty() && acceptsHandover();
+        blockers.removeIf(held -> follows && held.handedOver);
         if (blockers.stream().anyMatch(held -> held.overdue)) {
           return CompletableFuture.failedFuture(new TimeoutException());
         }
@@ -200,8 +270,17 @@ public final class LockQueue {
         if (!earlier.isDone()) {
           return earlier.copy();
         }
-        return blockers.isEmpty() ? null : allOf(blockers.stream().map(held -> held.resolved));
+        return blockers.isEmpty()
+            ? null
+            : allOf(
+                blockers.stream().map(held -> follows ? held.handover(isPrepare) : held.resolved));
       }
+    }
+
+    /** A waiting read needs a moment without intents, which a handover to a prepare would skip. */
+    private boolean acceptsHandover() {
+      return writes
+          && (!isPrepare || turns.conflicts(claim).stream().allMatch(turn -> turn.writes));
     }
 
     /**

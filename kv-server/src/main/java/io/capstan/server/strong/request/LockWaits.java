@@ -2,6 +2,7 @@ package io.capstan.server.strong.request;
 
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
+import io.capstan.log.v1.AttemptId;
 import io.capstan.log.v1.Command;
 import io.capstan.runtime.Flushes;
 import io.capstan.runtime.Threads;
@@ -36,9 +37,12 @@ public final class LockWaits {
   private static final CommandResult LOCKED =
       new CommandResult(Steps.CONFLICT, LogPosition.NOTHING);
 
+  private static final ThreadLocal<Boolean> RESUMING = ThreadLocal.withInitial(() -> false);
+
   private final Ticker ticker;
   private final Timers timers;
   private final Executor workers;
+  private final Reservations reservations;
   private final LongAdder waits = new LongAdder();
 
   /** Creates an instance whose requests resume on {@code workers}. */
@@ -46,6 +50,7 @@ public final class LockWaits {
     this.ticker = ticker;
     this.timers = timers;
     this.workers = workers;
+    this.reservations = new Reservations(ticker, timers);
   }
 
   /** Returns the number of times that a request has had to wait. */
@@ -56,14 +61,16 @@ public final class LockWaits {
   /** Writes a command once its keys are free. If they stay locked, the outcome is a conflict. */
   public CompletionStage<CommandResult> write(
       ShardLog log, LockQueue locks, Command command, long deadlineNanos) {
-    if (locks.count() > 0) {
-      return writeInTurn(log, locks, command, deadlineNanos);
+    if (locks.count() > 0
+        || command.getReservation() != 0
+        || reservations.obstacle(locks, command) != null) {
+      return new QueuedWrite(log, locks, command, () -> false, deadlineNanos).run();
     }
     return log.write(command, deadlineNanos)
         .thenCompose(
             written ->
                 written.outcome().getConflict()
-                    ? writeInTurn(log, locks, command, deadlineNanos)
+                    ? new QueuedWrite(log, locks, command, () -> false, deadlineNanos).run()
                     : CompletableFuture.completedFuture(written));
   }
 
@@ -76,48 +83,74 @@ public final class LockWaits {
    */
   public CompletionStage<CommandResult> prepare(
       ShardLog log, LockQueue locks, Command command, BooleanSupplier isStale, long deadlineNanos) {
-    LockQueue.Turn turn = locks.enter(Claim.of(command), true);
-    return writeInTurn(
-        turn,
-        command,
-        deadlineNanos,
-        () -> {
-          boolean yields = turn.hasWaited() && Threads.mayBlock() && isStale.getAsBoolean();
-          CompletionStage<CommandResult> written = log.write(command, deadlineNanos);
-          if (yields) {
-            turn.close();
-          }
-          return written;
-        });
+    return new QueuedWrite(log, locks, command, isStale, deadlineNanos).run();
   }
 
   /** Writes the resolution of an intent, briefly deferring it unless a request needs its keys. */
   public CompletionStage<CommandResult> resolve(
       ShardLog log, LockQueue locks, Command command, long deadlineNanos) {
-    return timers
-        .completeAfter(RESOLVE_DELAY, locks.whenNeeded(command.getTransaction().getAttempt()), true)
-        .thenComposeAsync(due -> log.write(command, deadlineNanos), Flushes.hereOr(workers));
+    AttemptId attempt = command.getTransaction().getAttempt();
+    CompletableFuture<Boolean> needed = locks.whenNeeded(attempt);
+    locks.decide(command.getTransaction());
+    // A request that needs the keys must find the resolution queued when its flush returns.
+    Executor submitter =
+        task -> {
+          if (needed.join()) {
+            Flushes.after(task);
+          } else {
+            workers.execute(task);
+          }
+        };
+    CompletionStage<CommandResult> resolved =
+        timers
+            .completeAfter(RESOLVE_DELAY, needed, false)
+            .thenComposeAsync(due -> handOver(log, locks, command, deadlineNanos), submitter);
+    reservations.release(locks, command.getReservation());
+    return resolved;
   }
 
-  private CompletionStage<CommandResult> writeInTurn(
-      ShardLog log, LockQueue locks, Command command, long deadlineNanos) {
-    return writeInTurn(
-        locks.enter(Claim.of(command), false),
-        command,
-        deadlineNanos,
-        () -> log.write(command, deadlineNanos));
+  private static CompletionStage<CommandResult> handOver(
+      ShardLog log, LockQueue locks, Command resolution, long deadlineNanos) {
+    AttemptId attempt = resolution.getTransaction().getAttempt();
+    CompletionStage<CommandResult> written = log.write(logged(resolution), deadlineNanos);
+    if (!written.toCompletableFuture().isDone()) {
+      locks.handOver(attempt);
+    }
+    return written.whenComplete((result, failure) -> locks.takeBack(attempt));
   }
 
-  private CompletionStage<CommandResult> writeInTurn(
-      LockQueue.Turn turn,
-      Command command,
-      long deadlineNanos,
-      Supplier<CompletionStage<CommandResult>> write) {
-    turn.queue().flush();
-    long until = command.getTransaction().getNoWait() ? ticker.nanos() : waitUntil(deadlineNanos);
-    return inTurn(turn, until, write, written -> written.outcome().getConflict())
-        .whenComplete((written, failure) -> turn.close())
-        .thenApply(written -> written.orElse(LOCKED));
+  private static Command logged(Command command) {
+    return command.getReservation() == 0 ? command : command.toBuilder().clearReservation().build();
+  }
+
+  public Reservations reservations() {
+    return reservations;
+  }
+
+  /** Waits for a reservation, but not for so long that the client would try other nodes. */
+  public CompletionStage<Reservations.Grant> reserve(
+      LockQueue locks, Command command, long deadlineNanos) {
+    long timeout = Math.min(WAIT_NANOS_MAX, (deadlineNanos - ticker.nanos()) / 3);
+    return reservations.reserve(locks, command, Duration.ofNanos(Math.max(0, timeout)));
+  }
+
+  /** Waits, for a limited time, until the conflicting writes that have arrived are applied. */
+  public CompletionStage<?> drain(ShardLog log, LockQueue locks, Claim claim, long deadlineNanos) {
+    LockQueue.Turn turn = locks.enter(claim, true);
+    return inTurn(turn, waitUntil(deadlineNanos), () -> log.tick(deadlineNanos), point -> false)
+        .handleAsync(
+            (point, failure) -> {
+              turn.close();
+              return true;
+            },
+            Flushes.hereOr(workers));
+  }
+
+  /** Waits for {@link LockQueue#decided}, and returns false on timeout. */
+  public CompletionStage<Boolean> awaitDecided(LockQueue locks, Claim claim, long deadlineNanos) {
+    return locks.count() == 0
+        ? CompletableFuture.completedFuture(true)
+        : await(locks.decided(claim), waitUntil(deadlineNanos));
   }
 
   /**
@@ -181,15 +214,38 @@ public final class LockWaits {
 
   private CompletionStage<Boolean> await(
       LockQueue locks, CompletableFuture<?> event, long untilNanos) {
+    if (!event.isDone()) {
+      locks.flush();
+    }
+    return await(event, untilNanos);
+  }
+
+  private CompletionStage<Boolean> await(CompletableFuture<?> event, long untilNanos) {
     long left = untilNanos - ticker.nanos();
     if (event.isDone() || left <= 0) {
       return CompletableFuture.completedFuture(event.isDone() && !event.isCompletedExceptionally());
     }
     waits.increment();
-    locks.flush();
     return timers
         .failAfter(Duration.ofNanos(left), event)
-        .handleAsync((done, failure) -> failure == null, workers);
+        .handleAsync((done, failure) -> failure == null, this::resume);
+  }
+
+  /**
+   * Resumes a request on this worker, so that it can join the entry that is being formed. Requests
+   * that it wakes in turn go to the executor, which bounds the depth of the stack.
+   */
+  private void resume(Runnable request) {
+    if (RESUMING.get()) {
+      workers.execute(request);
+      return;
+    }
+    RESUMING.set(true);
+    try {
+      Flushes.hereOr(workers).execute(request);
+    } finally {
+      RESUMING.set(false);
+    }
   }
 
   /** A refusal must reach the caller before its deadline. */
@@ -198,7 +254,121 @@ public final class LockWaits {
     return now + Math.min(WAIT_NANOS_MAX, (deadlineNanos - now) / 4 * 3);
   }
 
-  private static CapstanException locked() {
+  /** Returns the refusal of a read whose rows have stayed locked. */
+  public static CapstanException locked() {
     return CapstanException.of(Failure.UNAVAILABLE, Steps.CONFLICT.getMessage());
+  }
+
+  /** A command that waits for the reservations that block writes, and then for its turn. */
+  private final class QueuedWrite {
+    private final ShardLog log;
+    private final LockQueue locks;
+    private final Command command;
+    private final BooleanSupplier isStale;
+    private final long deadlineNanos;
+    private final boolean isPrepare;
+
+    /** The end of all waits, which leaves time for a refusal to reach the caller. */
+    private final long limitNanos;
+
+    private boolean escalated;
+
+    QueuedWrite(
+        ShardLog log,
+        LockQueue locks,
+        Command command,
+        BooleanSupplier isStale,
+        long deadlineNanos) {
+      this.log = log;
+      this.locks = locks;
+      this.command = command;
+      this.isStale = isStale;
+      this.deadlineNanos = deadlineNanos;
+      this.isPrepare = command.getTransaction().hasPrepare();
+      long now = ticker.nanos();
+      this.limitNanos = mayWait() ? now + (deadlineNanos - now) / 4 * 3 : now;
+    }
+
+    CompletionStage<CommandResult> run() {
+      reservations.committing(locks, command.getReservation());
+      return afterReservations(nextTimeout())
+          .whenComplete(
+              (written, failure) -> {
+                if (!isPrepare && (failure != null || !written.outcome().getConflict())) {
+                  reservations.release(locks, command.getReservation());
+                }
+              });
+    }
+
+    private boolean mayWait() {
+      return !command.getTransaction().getNoWait();
+    }
+
+    private long nextTimeout() {
+      long now = ticker.nanos();
+      return now + Math.min(WAIT_NANOS_MAX, limitNanos - now);
+    }
+
+    /** A reservation only delays a write, which proceeds on timeout. */
+    private CompletionStage<CommandResult> afterReservations(long untilNanos) {
+      CompletableFuture<?> holder = reservations.obstacle(locks, command);
+      if (holder == null) {
+        return enqueue();
+      }
+      return mayWait()
+          ? await(holder, untilNanos)
+              .thenCompose(ended -> ended ? afterReservations(untilNanos) : enqueue())
+          : CompletableFuture.completedFuture(LOCKED);
+    }
+
+    private CompletionStage<CommandResult> enqueue() {
+      Claim claim = escalated ? Claim.of(command).escalated() : Claim.of(command);
+      LockQueue.Turn turn = locks.enterToWrite(claim, isPrepare);
+      // One series, so that the command shares an entry with the deferred resolutions.
+      return CompletableFuture.completedFuture(turn)
+          .thenComposeAsync(this::writeInTurn, Flushes::after)
+          .whenComplete((written, failure) -> turn.close())
+          .thenCompose(
+              written ->
+                  mustEscalate(written) && mayWait()
+                      ? escalate()
+                      : CompletableFuture.completedFuture(written));
+    }
+
+    private boolean mustEscalate(CommandResult written) {
+      return written.outcome().getEscalate() && !escalated;
+    }
+
+    private CompletionStage<CommandResult> escalate() {
+      escalated = true;
+      return enqueue();
+    }
+
+    /** A prepare keeps its place after a timeout if the queue has moved meanwhile. */
+    private CompletionStage<CommandResult> writeInTurn(LockQueue.Turn turn) {
+      locks.flush();
+      return inTurn(
+              turn,
+              nextTimeout(),
+              () -> submit(turn),
+              written -> written.outcome().getConflict() && !mustEscalate(written))
+          .thenCompose(
+              written ->
+                  written.isEmpty()
+                          && isPrepare
+                          && turn.wasOvertaken()
+                          && limitNanos - ticker.nanos() > 0
+                      ? writeInTurn(turn)
+                      : CompletableFuture.completedFuture(written.orElse(LOCKED)));
+    }
+
+    private CompletionStage<CommandResult> submit(LockQueue.Turn turn) {
+      boolean yields = turn.hasWaited() && Threads.mayBlock() && isStale.getAsBoolean();
+      CompletionStage<CommandResult> written = log.write(logged(command), deadlineNanos);
+      if (yields) {
+        turn.close();
+      }
+      return written;
+    }
   }
 }

@@ -1,0 +1,229 @@
+package io.capstan.server.strong.request;
+
+import io.capstan.error.CapstanException;
+import io.capstan.error.Failure;
+import io.capstan.log.v1.Command;
+import io.capstan.log.v1.TransactionCommand;
+import io.capstan.runtime.Ticker;
+import io.capstan.runtime.Timers;
+import io.capstan.server.core.transaction.Claim;
+import io.capstan.server.core.transaction.ReservationQueue;
+import io.capstan.server.strong.apply.LockQueue;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The leased reservations on this node's replicas, each of which is identified by its {@link
+ * LockQueue} (protocols/transactions.md R26). Reservations only avoid conflicts, so any may be
+ * lost.
+ *
+ * <p>Thread-safe. Futures may complete on the timer's thread, so dependent work needs an executor.
+ */
+public final class Reservations {
+  /** The end of a wait for a reservation. */
+  public enum Grant {
+    AT_ONCE,
+    AFTER_WAIT,
+    NOT_YET
+  }
+
+  /** The one extension of a lease whose commit has arrived. */
+  private static final Duration COMMIT_LEASE = Duration.ofSeconds(1);
+
+  private static final long BYTES_MAX = 16 << 20;
+
+  // Estimates of the objects of a request, and of each of its steps.
+  private static final int REQUEST_BYTES = 2048;
+  private static final int STEP_BYTES = 512;
+
+  private final Ticker ticker;
+  private final Timers timers;
+
+  // Guarded by this.
+  private final Map<LockQueue, ReservationQueue<Reservation>> queues = new HashMap<>();
+  private final Map<Id, Reservation> byId = new HashMap<>();
+  private long bytes;
+  private long waiting;
+  private long grants;
+  private long expiries;
+
+  /** The number of holders that block writes. Written under the lock. */
+  private volatile int blocking;
+
+  private record Id(LockQueue shard, long number) {}
+
+  private static final class Reservation {
+    final Id id;
+    final TransactionCommand.Reserve terms;
+    final long bytes;
+    final CompletableFuture<Grant> grant = new CompletableFuture<>();
+    final CompletableFuture<Boolean> ended = new CompletableFuture<>();
+    Timers.Timer timer = () -> {};
+    boolean held;
+    boolean committing;
+
+    Reservation(Id id, TransactionCommand request) {
+      this.id = id;
+      this.terms = request.getReserve();
+      this.bytes =
+          REQUEST_BYTES + (long) STEP_BYTES * request.getStepsCount() + request.getSerializedSize();
+    }
+
+    boolean blocksWrites() {
+      return held && terms.getBlocksWrites();
+    }
+  }
+
+  Reservations(Ticker ticker, Timers timers) {
+    this.ticker = ticker;
+    this.timers = timers;
+  }
+
+  public synchronized long grants() {
+    return grants;
+  }
+
+  public synchronized long expiries() {
+    return expiries;
+  }
+
+  public synchronized long waiting() {
+    return waiting;
+  }
+
+  /** Queues a reserve command, or throws OVERLOADED. A duplicate shares the original's place. */
+  public synchronized CompletableFuture<Grant> reserve(
+      LockQueue shard, Command command, Duration timeout) {
+    Id id = new Id(shard, command.getReservation());
+    Reservation original = byId.get(id);
+    if (original != null) {
+      return original.grant;
+    }
+    Reservation added = new Reservation(id, command.getTransaction());
+    admit(added);
+    long age = TimeUnit.MILLISECONDS.toNanos(Integer.toUnsignedLong(added.terms.getAgeMillis()));
+    if (queues
+        .computeIfAbsent(shard, unused -> new ReservationQueue<>())
+        .add(added, Claim.of(command), ticker.nanos(), age)) {
+      startLease(added);
+      added.grant.complete(Grant.AT_ONCE);
+    } else {
+      added.timer = timers.schedule(timeout, () -> endIf(added, () -> !added.held));
+    }
+    return added.grant;
+  }
+
+  private void admit(Reservation added) {
+    if (bytes + added.bytes > BYTES_MAX) {
+      throw CapstanException.of(
+          Failure.OVERLOADED,
+          "%d transactions are queued for contended rows on this node; run fewer at once"
+              .formatted(byId.size()));
+    }
+    byId.put(added.id, added);
+    bytes += added.bytes;
+    waiting++;
+  }
+
+  /** Ends a reservation or its wait, if it exists. */
+  public void release(LockQueue shard, long id) {
+    Reservation found = id == 0 ? null : find(shard, id);
+    if (found != null) {
+      endIf(found, () -> true);
+    }
+  }
+
+  /** Records that a reservation's commit has arrived, and so no longer depends on the client. */
+  public void committing(LockQueue shard, long id) {
+    if (id != 0) {
+      synchronized (this) {
+        Reservation found = find(shard, id);
+        if (found != null) {
+          found.committing = true;
+        }
+      }
+    }
+  }
+
+  /** Returns a future for the end of a reservation that blocks a write, or null if none does. */
+  @Nullable CompletableFuture<?> obstacle(LockQueue shard, Command write) {
+    if (blocking == 0 || write.hasMigration()) {
+      return null;
+    }
+    Claim claim = Claim.of(write);
+    synchronized (this) {
+      Reservation own = find(shard, write.getReservation());
+      ReservationQueue<Reservation> queue = queues.get(shard);
+      if (queue == null || (own != null && own.blocksWrites())) {
+        return null; // two such holders must not wait for each other
+      }
+      return queue.holders(claim).stream()
+          .filter(Reservation::blocksWrites)
+          .findFirst()
+          .map(holder -> holder.ended.copy())
+          .orElse(null);
+    }
+  }
+
+  private synchronized @Nullable Reservation find(LockQueue shard, long id) {
+    return byId.get(new Id(shard, id));
+  }
+
+  private synchronized void startLease(Reservation holder) {
+    holder.held = true;
+    waiting--;
+    grants++;
+    blocking += holder.blocksWrites() ? 1 : 0;
+    holder.timer.cancel();
+    expireAfter(Duration.ofMillis(holder.terms.getLeaseMillis()), holder, true);
+  }
+
+  private void expireAfter(Duration lease, Reservation holder, boolean extensible) {
+    holder.timer = timers.schedule(lease, () -> endIf(holder, () -> expires(holder, extensible)));
+  }
+
+  private boolean expires(Reservation holder, boolean extensible) {
+    if (extensible && holder.committing) {
+      expireAfter(COMMIT_LEASE, holder, false);
+      return false;
+    }
+    expiries++;
+    return true;
+  }
+
+  /** Ends a current reservation if a condition, which is evaluated under the lock, holds. */
+  private void endIf(Reservation reservation, BooleanSupplier condition) {
+    List<Reservation> next;
+    synchronized (this) {
+      if (!reservation.equals(byId.get(reservation.id)) || !condition.getAsBoolean()) {
+        return;
+      }
+      next = remove(reservation);
+      next.forEach(this::startLease);
+    }
+    reservation.grant.complete(Grant.NOT_YET);
+    reservation.ended.complete(true);
+    next.forEach(holder -> holder.grant.complete(Grant.AFTER_WAIT));
+  }
+
+  private synchronized List<Reservation> remove(Reservation reservation) {
+    byId.remove(reservation.id);
+    reservation.timer.cancel();
+    bytes -= reservation.bytes;
+    waiting -= reservation.held ? 0 : 1;
+    blocking -= reservation.blocksWrites() ? 1 : 0;
+    ReservationQueue<Reservation> queue = Objects.requireNonNull(queues.get(reservation.id.shard));
+    List<Reservation> next = queue.remove(reservation);
+    if (queue.isEmpty()) {
+      queues.remove(reservation.id.shard);
+    }
+    return next;
+  }
+}
