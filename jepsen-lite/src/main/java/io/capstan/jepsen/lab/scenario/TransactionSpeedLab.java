@@ -1,5 +1,6 @@
 package io.capstan.jepsen.lab.scenario;
 
+import io.capstan.jepsen.lab.scenario.TransactionLoad.Meter;
 import io.capstan.client.CapstanClient;
 import io.capstan.client.routing.ClusterView;
 import io.capstan.error.CapstanException;
@@ -27,14 +28,12 @@ import java.util.random.RandomGenerator;
 import java.util.stream.IntStream;
 
 /**
- * A lab that compares the latency of two-shard transactions with that of a put, and then checks
- * that every one of 64 clients makes progress on ten accounts.
+ * A lab that compares the latency of two-shard transactions with that of a put, and the throughput of contended workloads with that of uncontended ones.
  */
 public final class TransactionSpeedLab implements Lab {
   private static final double RATIO_MAX = 3;
-  private static final int CLIENTS = 64;
-  private static final int HOT_ACCOUNTS = 10;
-  private static final int COLD_ACCOUNTS = 1_000;
+  private static final String LATENCY = "latency";
+  private static final int COLD_ACCOUNTS = 999;
   private static final int WARM_UP_THREADS = 4;
 
   /** A heap above the default makes a node use both JIT compilers, as in {@code kv up}. */
@@ -53,18 +52,21 @@ public final class TransactionSpeedLab implements Lab {
 
   @Override
   public String description() {
-    return "a two-shard transaction takes at most 3 times a put; 64 contending clients all commit";
+    return "a two-shard transaction takes at most 3 times a put; contention causes no collapse";
   }
 
   @Override
   public Duration typicalDuration() {
-    return Duration.ofMinutes(2);
+    return Duration.ofMinutes(4);
   }
 
   @Override
   public Outcome run(long seed, boolean brief, LabContext context) {
     LabReport report = new LabReport(context);
-    int warmUp = report.setting("KV_TRANSACTION_WARM_UP_SECONDS", brief ? 5 : 45);
+    int warmUp = report.setting("KV_TRANSACTION_WARM_UP_SECONDS", brief ? 5 : 30);
+    int rounds = report.setting("KV_TRANSACTION_ROUNDS", brief ? 2 : 3);
+    Duration interval = Duration.ofMillis(report.setting("KV_TRANSACTION_INTERVAL_MS", 2500));
+    List<String> chosen = chosenRows(report, brief);
     // On a small machine, C2 competes with the measurement unless the warm-up takes minutes.
     ServerJvm jvm =
         report.setting("KV_TRANSACTION_COMPILERS", 1) == 1
@@ -74,12 +76,32 @@ public final class TransactionSpeedLab implements Lab {
         Map.of("strong-shards", Integer.toString(TransferAccounts.SHARDS));
     try (LabCluster cluster = new LabCluster(context.directory(), name(), jvm, settings)) {
       Run run = new Run(cluster, report, seed);
-      run.warmUp(warmUp);
-      run.measureLatency("", () -> Await.sleep(SAMPLE_PAUSE), brief ? 5 : 15, !brief);
-      run.measureLatency("back_to_back_", () -> {}, brief ? 2 : 10, !brief);
-      long commits = run.contend(brief ? 15 : 20);
-      return report.outcome(commits, run.problems);
+      try (TransactionLoads loads = new TransactionLoads(cluster, run.view)) {
+        var rows = TransactionLoads.ROWS.stream().filter(chosen::contains).map(loads::row).toList();
+        run.warmUp(warmUp, rows.stream().flatMap(List::stream).toList());
+        if (chosen.contains(LATENCY)) {
+          run.measureLatency("", () -> Await.sleep(SAMPLE_PAUSE), brief ? 5 : 15, !brief);
+          run.measureLatency("back_to_back_", () -> {}, brief ? 2 : 10, !brief);
+        }
+        long commits = 0;
+        for (List<TransactionLoad> row : rows) {
+          commits += run.compare(row, rounds, interval, !brief);
+        }
+        run.checkTotal(loads.balanceTotal());
+        return report.outcome(commits, run.problems);
+      }
     }
+  }
+
+  private static List<String> chosenRows(LabReport report, boolean brief) {
+    String all = LATENCY + "," + String.join(",", TransactionLoads.ROWS);
+    String text = report.setting("KV_TRANSACTION_ROWS", brief ? LATENCY + ",transfers" : all);
+    List<String> rows = List.of(text.split(",", -1));
+    if (!rows.stream().allMatch(row -> row.equals(LATENCY) || TransactionLoads.ROWS.contains(row))) {
+      throw new IllegalArgumentException(
+          "KV_TRANSACTION_ROWS is \"%s\"; choose from %s".formatted(text, all));
+    }
+    return rows;
   }
 
   /** An operation on a given account and the next one, with its latencies. */
@@ -97,7 +119,6 @@ public final class TransactionSpeedLab implements Lab {
   private static final class Run {
     private final Ticker ticker = Ticker.system();
     private final List<String> problems = new ArrayList<>();
-    private final Map<Failure, Integer> failures = new ConcurrentSkipListMap<>();
     private final LabCluster cluster;
     private final LabReport report;
     private final long seed;
@@ -111,8 +132,11 @@ public final class TransactionSpeedLab implements Lab {
       this.view = cluster.client().cluster().toCompletableFuture().join();
     }
 
-    void warmUp(int seconds) {
-      var unused = inParallel(WARM_UP_THREADS, i -> sample("warm" + i + "-", seconds, () -> {}));
+    void warmUp(int seconds, List<TransactionLoad> loads) {
+      Duration each = Duration.ofSeconds(seconds).dividedBy(loads.size() + 1);
+      TransactionLoad.inParallel(
+          WARM_UP_THREADS, i -> sample("warm" + i + "-", (int) each.toSeconds(), () -> {}));
+      loads.forEach(load -> new Meter(load, cluster).run(each, seed));
     }
 
     /** Reports the ratios, and judges them if the nodes are warm. */
@@ -143,30 +167,26 @@ public final class TransactionSpeedLab implements Lab {
       for (int i = 0; i < SERIES * kinds.size() || ticker.nanos() - end < 0; i++) {
         Timed kind = kinds.get(i / SERIES % kinds.size());
         long start = ticker.nanos();
-        kind.operation.accept(3 * i); // an odd stride alternates between the shards
+        kind.operation.accept(4 * i); // the stride cycles through the shards
         kind.nanos.add(ticker.nanos() - start);
         pause.run();
       }
       return kinds;
     }
 
-    /** Runs the contending clients, and returns the number of their commits. */
-    long contend(int seconds) {
-      TransferAccounts accounts = TransferAccounts.named("hot", HOT_ACCOUNTS, view);
-      long end = endAfter(seconds);
-      List<Long> commits =
-          inParallel(CLIENTS, i -> transferUntil(end, accounts, i)).stream().sorted().toList();
-      long sum = commits.stream().mapToLong(Long::longValue).sum();
-      report.put("commits_min", commits.get(0));
-      report.put("commits_median", commits.get(CLIENTS / 2));
-      report.put("commits_max", commits.get(CLIENTS - 1));
-      report.put("commits_total", sum);
-      report.put("failures", failures.isEmpty() ? "none" : failures);
-      if (commits.get(0) == 0) {
-        problems.add(Collections.frequency(commits, 0L) + " clients committed nothing");
+    /** Alternates between a row's workloads, and returns the number of their commits. */
+    long compare(List<TransactionLoad> row, int rounds, Duration interval, boolean warm) {
+      List<Meter> meters = row.stream().map(load -> new Meter(load, cluster)).toList();
+      for (int round = 0; round < rounds; round++) {
+        for (Meter meter : meters) {
+          meter.run(interval, seed * rounds + round);
+        }
       }
-      checkTotal(accounts.total(cluster.client()));
-      return sum;
+      for (Meter meter : meters) {
+        meter.report(meters.get(0), report);
+        meter.judge(meters.get(0), warm, problems);
+      }
+      return meters.stream().mapToLong(Meter::commits).sum();
     }
 
     private void checkTotal(long total) {
@@ -176,42 +196,8 @@ public final class TransactionSpeedLab implements Lab {
       }
     }
 
-    /** Counts only the commits before {@code end}, because contention fades afterward. */
-    private long transferUntil(long end, TransferAccounts accounts, int number) {
-      RandomGenerator random = Randoms.seeded(seed * CLIENTS + number);
-      long commits = 0;
-      try (CapstanClient client =
-          CapstanClient.builder()
-              .seeds(cluster.nodes().addresses())
-              .clientChannels(cluster.nodes().channels())
-              .build()) {
-        while (ticker.nanos() - end < 0) {
-          int from = random.nextInt(HOT_ACCOUNTS);
-          try {
-            accounts.transfer(client, from, from + random.nextInt(1, HOT_ACCOUNTS));
-            commits += ticker.nanos() - end < 0 ? 1 : 0;
-          } catch (CapstanException e) {
-            failures.merge(e.failure(), 1, Integer::sum);
-          }
-        }
-      }
-      return commits;
-    }
-
     private long endAfter(int seconds) {
       return ticker.nanos() + TimeUnit.SECONDS.toNanos(seconds);
-    }
-
-    private static <T> List<T> inParallel(int threads, IntFunction<T> task) {
-      List<CompletableFuture<T>> results =
-          IntStream.range(0, threads)
-              .mapToObj(
-                  i ->
-                      CompletableFuture.supplyAsync(
-                          () -> task.apply(i), work -> Threads.start("transactions-" + i, work)))
-              .toList();
-      CompletableFuture.allOf(results.toArray(CompletableFuture<?>[]::new)).join();
-      return results.stream().map(CompletableFuture::join).toList();
     }
   }
 }

@@ -1,5 +1,6 @@
 package io.capstan.jepsen.lab.scenario;
 
+import io.capstan.client.TransactionContext;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.google.protobuf.ByteString;
@@ -11,8 +12,8 @@ import java.util.Optional;
 
 /** Accounts whose balances start at zero. Neighbors in the list are in different shards. */
 record TransferAccounts(List<byte[]> keys) {
-  static final int SHARDS = 2;
-  private static final String KEYSPACE = "strong";
+  static final int SHARDS = 3;
+  static final String KEYSPACE = "strong";
 
   static TransferAccounts named(String prefix, int count, ClusterView view) {
     List<byte[]> keys = new ArrayList<>();
@@ -41,8 +42,8 @@ record TransferAccounts(List<byte[]> keys) {
   void transfer(CapstanClient client, int from, int to) {
     client.transact(
         tx -> {
-          tx.put(KEYSPACE, key(from), encode(decode(tx.get(KEYSPACE, key(from))) - 1));
-          tx.put(KEYSPACE, key(to), encode(decode(tx.get(KEYSPACE, key(to))) + 1));
+          add(tx, key(from), -1);
+          add(tx, key(to), 1);
         });
   }
 
@@ -52,7 +53,11 @@ record TransferAccounts(List<byte[]> keys) {
         .sum();
   }
 
-  private byte[] key(int account) {
+  static void add(TransactionContext tx, byte[] key, long delta) {
+    tx.put(KEYSPACE, key, encode(decode(tx.get(KEYSPACE, key)) + delta));
+  }
+
+  byte[] key(int account) {
     return keys.get(account % keys.size());
   }
 
