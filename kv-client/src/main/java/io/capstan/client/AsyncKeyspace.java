@@ -68,7 +68,7 @@ public final class AsyncKeyspace {
     this.header = Operations.header(name, options);
   }
 
-  private AsyncKeyspace(AsyncKeyspace original, int incarnation, Duration deadline) {
+  private AsyncKeyspace(AsyncKeyspace original, OperationHeader header, Duration deadline) {
     this.requests = original.requests;
     this.watchCalls = original.watchCalls;
     this.expiries = original.expiries;
@@ -77,14 +77,20 @@ public final class AsyncKeyspace {
     this.name = original.name;
     this.options = original.options;
     this.deadlineNanos = deadline.toNanos();
-    this.header = original.header(incarnation);
+    this.header = header;
   }
 
   /**
    * Returns a view whose requests fail with KEYSPACE_GONE in any other incarnation, unless it is 0.
    */
   AsyncKeyspace confinedTo(int incarnation, Duration deadline) {
-    return new AsyncKeyspace(this, incarnation, deadline);
+    return new AsyncKeyspace(this, header(incarnation), deadline);
+  }
+
+  AsyncKeyspace withReservation(long id) {
+    return id == header.getReservation()
+        ? this
+        : new AsyncKeyspace(this, header.toBuilder().setReservation(id).build(), deadline());
   }
 
   public String name() {
@@ -98,27 +104,29 @@ public final class AsyncKeyspace {
   /** Returns a view of this keyspace with the given request options. */
   public AsyncKeyspace with(RequestOptions options) {
     return new AsyncKeyspace(
-        requests,
-        watchCalls,
-        expiries,
-        crdts,
-        name,
-        options,
-        Duration.ofNanos(deadlineNanos),
-        session);
+            requests,
+            watchCalls,
+            expiries,
+            crdts,
+            name,
+            options,
+            Duration.ofNanos(deadlineNanos),
+            session)
+        .withReservation(header.getReservation());
   }
 
   /** Returns a view whose requests belong to {@code session} instead of the default session. */
   public AsyncKeyspace in(Session session) {
     return new AsyncKeyspace(
-        requests,
-        watchCalls,
-        expiries,
-        crdts,
-        name,
-        options,
-        Duration.ofNanos(deadlineNanos),
-        Optional.of(session.held()));
+            requests,
+            watchCalls,
+            expiries,
+            crdts,
+            name,
+            options,
+            Duration.ofNanos(deadlineNanos),
+            Optional.of(session.held()))
+        .withReservation(header.getReservation());
   }
 
   public CompletionStage<Answer<Optional<Value>>> get(byte[] key) {

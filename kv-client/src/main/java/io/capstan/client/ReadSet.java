@@ -165,6 +165,10 @@ final class ReadSet {
     return Collections.unmodifiableMap(keys);
   }
 
+  List<TransactionRange> usedRanges() {
+    return ranges;
+  }
+
   /** Returns true if everything that was used is consistent without validation. */
   boolean isOneSnapshot() {
     return snapshots.size() <= 1 && !snapshots.contains(UNCONFIRMED);

@@ -52,6 +52,15 @@ final class TransactionAttempt {
         .thenAccept(responses -> responses.forEach(this::cache));
   }
 
+  /** Like {@link #prefetch(TransactionAttempt)}, but starts from the rows of a locking read. */
+  CompletableFuture<?> prefetch(
+      TransactionAttempt previous, Map<TransactionKey, GetResult> locked) {
+    cache(new Read<>(locked, ReadSet.UNCONFIRMED));
+    return reads
+        .prefetchEach(previous.readKeys().stream().filter(key -> !locked.containsKey(key)).toList())
+        .thenAccept(responses -> responses.forEach(this::cache));
+  }
+
   CompletableFuture<List<Optional<byte[]>>> getAll(String keyspace, List<byte[]> keys) {
     return read(keyspace, keys, false)
         .thenApply(rows -> rows.stream().map(row -> Results.value(row).map(Value::bytes)).toList());
@@ -255,6 +264,10 @@ final class TransactionAttempt {
 
   synchronized boolean readsOneSnapshot() {
     return buffer.reads().isOneSnapshot();
+  }
+
+  synchronized LockSet lockSet() {
+    return buffer.lockSet();
   }
 
   synchronized boolean hasWrites() {

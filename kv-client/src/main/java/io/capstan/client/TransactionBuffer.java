@@ -76,6 +76,11 @@ final class TransactionBuffer {
     used.add(key);
   }
 
+  LockSet lockSet() {
+    return new LockSet(
+        new LinkedHashMap<>(reads.usedRows()), reads.usedRanges(), List.copyOf(writes.keySet()));
+  }
+
   boolean hasWrites() {
     return !writes.isEmpty();
   }

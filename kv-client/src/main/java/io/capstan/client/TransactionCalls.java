@@ -56,6 +56,7 @@ final class TransactionCalls {
 
   private @Nullable RuntimeException aborted;
   private boolean mayHaveWritten;
+  private volatile long reservation;
 
   /** Starts the time limit. The deadline in {@code options} also limits each request. */
   TransactionCalls(
@@ -169,6 +170,22 @@ final class TransactionCalls {
     return view != null && feature.isIn(view.toProto());
   }
 
+  /** Returns true if the cached view allows locking reads in the keyspace. */
+  static boolean canReserve(@Nullable ClusterView view, String keyspace) {
+    return view != null && refusal(view, keyspace, Feature.LOCKING_READS) == null;
+  }
+
+  /** Sets the reservation that commits name, or 0 for none. */
+  void useReservation(long id) {
+    reservation = id;
+  }
+
+  int shardOf(Transact.Step step) {
+    return Objects.requireNonNull(requests.cachedView())
+        .targetOf(step.getKeyspace(), TransactSteps.key(step))
+        .number();
+  }
+
   /** Returns the keyspaces that any attempt has used. */
   List<String> keyspaces() {
     return incarnations.keySet().stream().sorted().toList();
@@ -199,8 +216,9 @@ final class TransactionCalls {
   private Request unconfirmed(Request strong) {
     OperationHeader header =
         strong.header().toBuilder().setLevel(io.capstan.v1.Level.LEVEL_SESSION).build();
-    return new Request(
-        strong.operation(), header, strong.target(), strong.deadlineNanos(), session, true);
+    Operation.Builder get = strong.operation().toBuilder();
+    get.getGetBuilder().setAwaitWriters(isEnabled(Feature.LOCKING_READS));
+    return new Request(get.build(), header, strong.target(), strong.deadlineNanos(), session, true);
   }
 
   /**
@@ -212,14 +230,12 @@ final class TransactionCalls {
    */
   CompletableFuture<Optional<TransactionConflict>> execute(
       List<Transact.Step> steps, @Nullable TransactionKey contended) {
-    ClusterView view = Objects.requireNonNull(requests.cachedView());
     Comparator<Transact.Step> preference =
         Comparator.comparing((Transact.Step step) -> !step.hasCheckRange())
             .thenComparing(
                 step -> !step.hasCheckRange() && TransactionKey.of(step).equals(contended))
             .thenComparing(Transact.Step::hasBoundedIncrement)
-            .thenComparingInt(
-                step -> view.targetOf(step.getKeyspace(), TransactSteps.key(step)).number());
+            .thenComparingInt(this::shardOf);
     List<Transact.Step> ordered = new ArrayList<>(steps);
     Collections.swap(ordered, 0, steps.indexOf(Collections.max(steps, preference)));
     return send(Transact.newBuilder().addAllSteps(ordered).build())
@@ -288,6 +304,7 @@ final class TransactionCalls {
     OperationHeader header =
         Operations.header(keyspace, options).toBuilder()
             .setKeyspaceIncarnation(incarnation(keyspace))
+            .setReservation(reservation)
             .build();
     return new Request(operation, header, view -> view.targetOf(keyspace, key), nanos, session);
   }

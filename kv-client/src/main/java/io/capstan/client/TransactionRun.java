@@ -2,8 +2,10 @@ package io.capstan.client;
 
 import static java.util.concurrent.CompletableFuture.failedFuture;
 
+import io.capstan.client.TransactionTurns.Turn;
 import io.capstan.client.contention.AttemptBudget;
 import io.capstan.client.contention.ConflictBackoff;
+import io.capstan.client.contention.HotKeys;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.runtime.Futures;
@@ -17,6 +19,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.random.RandomGenerator;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -31,11 +34,12 @@ final class TransactionRun<T> {
   /** The time after the deadline in which a body can still report why its last read failed. */
   private static final Duration BODY_GRACE = Duration.ofSeconds(1);
 
-  /** The sources of time and randomness. */
-  record Environment(Timers timers, InstantSource clock, ConflictBackoff backoff) {}
+  /** The sources of time and randomness, and what a client has learned about contention. */
+  record Environment(Timers timers, InstantSource clock, RandomGenerator random, HotKeys hot) {}
 
   private final TransactionCalls calls;
   private final Environment environment;
+  private final TransactionTurns turns;
   private final Executor executor;
   private final Function<TransactionAttempt, CompletableFuture<T>> body;
   private final AttemptBudget attempts = new AttemptBudget();
@@ -51,6 +55,7 @@ final class TransactionRun<T> {
   private volatile TransactionAttempt attempt;
   private @Nullable TransactionConflict contended;
   private long leftAtStart;
+  private long bodyNanos;
   private int conflicts;
   private boolean restarted;
 
@@ -65,13 +70,14 @@ final class TransactionRun<T> {
       Function<TransactionAttempt, CompletableFuture<T>> body) {
     this.calls = calls;
     this.environment = environment;
+    this.turns = new TransactionTurns(calls, environment.hot, environment.random);
     this.executor = executor;
     this.body = body;
     this.attempt = newAttempt();
   }
 
   CompletableFuture<T> start() {
-    Futures.onCompletion(result, (value, failure) -> attempt.release());
+    Futures.onCompletion(result, (value, failure) -> release());
     runBodyAfter(CompletableFuture.allOf());
     return result;
   }
@@ -123,6 +129,7 @@ final class TransactionRun<T> {
 
   private void bodyEnded(T value, @Nullable Throwable thrown) {
     attempt.end();
+    bodyNanos = leftAtStart - calls.leftNanos();
     if (thrown != null) {
       validateAfter(thrown);
       return;
@@ -133,7 +140,47 @@ final class TransactionRun<T> {
       validateAfter(e);
       return;
     }
-    commit(value);
+    LockSet locks = attempt.lockSet();
+    if (attempt.hasWrites() && turns.isAdvisable(locks)) {
+      commitInTurn(value, locks);
+    } else {
+      commit(value, locks);
+    }
+  }
+
+  /** Queues instead of sending a commit that would probably fail. The body has shown its keys. */
+  private void commitInTurn(T value, LockSet locks) {
+    then(
+        awaitTurn(locks),
+        turn -> {
+          if (turn.isPresent() && turn.get().stale()) {
+            runBodyIn(turn.get());
+          } else {
+            leftAtStart = calls.leftNanos() + bodyNanos;
+            commit(value, locks);
+          }
+        });
+  }
+
+  private CompletableFuture<Optional<Turn>> awaitTurn(LockSet locks) {
+    return turns.await(
+        locks, bodyNanos, () -> spareNanos() > 0 && calls.leftNanos() > bodyNanos * 5 / 4);
+  }
+
+  private void runBodyIn(Turn turn) {
+    TransactionAttempt previous = attempt;
+    previous.release();
+    attempt = newAttempt();
+    runBodyAfter(attempt.prefetch(previous, turn.rows()));
+  }
+
+  private long spareNanos() {
+    return attempts.spareNanos(calls.leftNanos(), calls.limit());
+  }
+
+  private void release() {
+    attempt.release();
+    turns.release();
   }
 
   /** Propagates the body's exception, unless it may result from inconsistent reads. */
@@ -159,7 +206,7 @@ final class TransactionRun<T> {
   }
 
   /** Commits, unless a retry was so slow that the response might miss the deadline. */
-  private void commit(T value) {
+  private void commit(T value, LockSet locks) {
     long left = calls.leftNanos();
     // Half of the attempt's minimum reserve was meant for its reads.
     if (contended != null
@@ -168,9 +215,10 @@ final class TransactionRun<T> {
       throw outOfTime(contended);
     }
     then(
-        attempt.commit(contended == null ? null : contended.key()),
+        attempt.commit(turns.onlyHotRow(locks)),
         conflict -> {
           if (conflict.isEmpty()) {
+            turns.committed(locks);
             finish(() -> result.complete(value));
           } else {
             commits.record(left - calls.leftNanos());
@@ -180,14 +228,25 @@ final class TransactionRun<T> {
   }
 
   private void retry(TransactionConflict conflict) {
-    TransactionAttempt previous = attempt;
-    previous.release();
+    turns.conflicted(conflict);
+    release();
     calls.requireNotAborted();
     conflicts++;
     contended = conflict;
-    long left = calls.leftNanos();
-    attempts.record(leftAtStart - left);
-    long spare = attempts.spareNanos(left, calls.limit());
+    long attemptNanos = leftAtStart - calls.leftNanos();
+    attempts.record(attemptNanos);
+    if (attempt.hasWrites() && turns.areAvailable()) {
+      then(
+          awaitTurn(attempt.lockSet()),
+          turn -> turn.ifPresentOrElse(this::runBodyIn, () -> backOff(conflict, attemptNanos)));
+    } else {
+      backOff(conflict, attemptNanos);
+    }
+  }
+
+  private void backOff(TransactionConflict conflict, long attemptNanos) {
+    TransactionAttempt previous = attempt;
+    long spare = spareNanos();
     if (spare <= 0) {
       throw outOfTime(conflict);
     }
@@ -197,7 +256,8 @@ final class TransactionRun<T> {
             ? CompletableFuture.allOf()
             : environment.timers.delay(
                 Duration.ofNanos(
-                    environment.backoff.delayNanos(conflicts, leftAtStart - left, spare)));
+                    new ConflictBackoff(environment.random)
+                        .delayNanos(conflicts, attemptNanos, spare)));
     then(
         pause,
         paused -> {
@@ -216,7 +276,7 @@ final class TransactionRun<T> {
   private void step(Runnable step) {
     try {
       if (result.isDone()) {
-        attempt.release();
+        release();
       } else {
         step.run();
       }
@@ -231,14 +291,14 @@ final class TransactionRun<T> {
       return;
     }
     restarted = true; // the cached view predated the keyspace, and has been refreshed
-    attempt.release();
+    release();
     calls.forgetKeyspaces();
     attempt = newAttempt();
     runBodyAfter(CompletableFuture.allOf());
   }
 
   private void finish(Runnable completion) {
-    attempt.release();
+    release();
     try {
       executor.execute(completion);
     } catch (RuntimeException rejected) {

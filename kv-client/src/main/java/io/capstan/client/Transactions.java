@@ -2,7 +2,11 @@ package io.capstan.client;
 
 import io.capstan.client.session.HeldToken;
 import io.capstan.error.CapstanException;
+import io.capstan.protocol.Feature;
+import io.capstan.v1.GetResult;
 import java.time.Duration;
+import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -89,7 +93,7 @@ public final class Transactions {
     TransactionCalls calls = start(deadline);
     IN_BODY.set(true);
     try {
-      return BlockingTransaction.run(calls, environment(), body);
+      return BlockingTransaction.run(calls, wiring.transactions(), body);
     } finally {
       IN_BODY.remove();
     }
@@ -110,7 +114,7 @@ public final class Transactions {
       Function<AsyncTransactionContext, ? extends CompletionStage<T>> body, Executor executor) {
     return new TransactionRun<T>(
             start(deadline),
-            environment(),
+            wiring.transactions(),
             executor,
             attempt -> new AsyncTransactionContext(attempt, executor).run(body))
         .start();
@@ -127,9 +131,30 @@ public final class Transactions {
         new TransactionAttempt(calls, new TransactionReads(calls, false), wiring.clock().millis()));
   }
 
-  private TransactionRun.Environment environment() {
-    return new TransactionRun.Environment(
-        wiring.timeouts(), wiring.clock(), wiring.conflictBackoff());
+  /** Returns true if {@link #reserve} is known to work in the keyspace. Sends no request. */
+  public boolean canReserve(String keyspace) {
+    return TransactionCalls.canReserve(wiring.requests().cachedView(), keyspace);
+  }
+
+  /**
+   * Waits for a turn on a contended row, for a compare-and-set loop. Transactions do this
+   * automatically. It needs the write role.
+   *
+   * @return the reservation, or empty if the turn has not come by three quarters of the deadline
+   */
+  public CompletionStage<Optional<Reservation>> reserve(
+      String keyspace, byte[] key, Reservation.Terms terms) {
+    var calls = new TransactionCalls(wiring.requests(), fresh, options, session, deadline);
+    TransactionKey row = TransactionKey.of(keyspace, key);
+    var locks = new LockSet(Map.of(row, GetResult.getDefaultInstance()), List.of(), List.of(row));
+    var wait =
+        new Reservation.Wait(
+            calls,
+            locks,
+            terms,
+            wiring.transactions().random(),
+            () -> calls.leftNanos() > deadline.toNanos() / 4);
+    return calls.admit(keyspace, Feature.LOCKING_READS).thenCompose(admitted -> wait.start());
   }
 
   static boolean isRunningOnThisThread() {

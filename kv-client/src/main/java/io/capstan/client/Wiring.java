@@ -1,6 +1,6 @@
 package io.capstan.client;
 
-import io.capstan.client.contention.ConflictBackoff;
+import io.capstan.client.contention.HotKeys;
 import io.capstan.client.retry.Cluster;
 import io.capstan.client.retry.Requests;
 import io.capstan.client.routing.ClusterView;
@@ -87,7 +87,7 @@ final class Wiring implements AutoCloseable {
   private final ClusterTime time;
   private final Requests requests;
   private final CrdtWriter crdts;
-  private final ConflictBackoff conflictBackoff;
+  private final TransactionRun.Environment transactions;
 
   /**
    * The settings collected by the builder.
@@ -122,7 +122,7 @@ final class Wiring implements AutoCloseable {
     this.timers = manualTimers.orElse(Timers.on(scheduler));
     this.timeouts = manualTimers.orElse(Timers.pooled());
     this.crdts = new CrdtWriter(clock, ticker, timers);
-    this.conflictBackoff = new ConflictBackoff(random);
+    this.transactions = new TransactionRun.Environment(timeouts, clock, random, new HotKeys());
     this.healths = new NodeHealths(ticker, settings.nodes());
     this.nodes =
         new Nodes(
@@ -225,8 +225,8 @@ final class Wiring implements AutoCloseable {
     return crdts;
   }
 
-  ConflictBackoff conflictBackoff() {
-    return conflictBackoff;
+  TransactionRun.Environment transactions() {
+    return transactions;
   }
 
   Requests requests() {

@@ -241,7 +241,7 @@ final class CombinedAttempt {
           requestNanos += elapsed;
           staged.forEach(step -> step.call.observe(answer, session));
         };
-    return new CombinedWrite(keyspace, session, writers, onResponse)
+    return new CombinedWrite(queue.inTurn(keyspace), session, writers, onResponse)
         .send(bounded -> change.write(bounded, key, read.value()));
   }
 

@@ -1,5 +1,6 @@
 package io.capstan;
 
+import io.capstan.client.Reservation;
 import io.capstan.client.contention.AttemptBudget;
 import io.capstan.runtime.Futures;
 import io.capstan.runtime.Ticker;
@@ -10,14 +11,17 @@ import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
  * The compare-and-set loop of one row, which serves a client's waiting calls in order, with one
- * {@link CombinedAttempt} at a time. The queue ends when it is empty.
+ * {@link CombinedAttempt} at a time. The queue ends when it is empty. On a contended row, each
+ * attempt first waits for a turn at the leader (protocols/transactions.md R26). Where the cluster
+ * has no turns, attempts back off instead.
  *
  * <p>Thread safety: the monitor guards the waiting calls, and no call ends while it is held. The
- * budget and the conflict count belong to the loop.
+ * budget, the turn and the conflict count belong to the loop.
  */
 final class RowQueue {
   static final int CALLS_MAX = 10_000;
@@ -38,6 +42,9 @@ final class RowQueue {
   private boolean started;
   private boolean ended;
   private int conflicts;
+  private @Nullable Reservation turn;
+  private boolean turnFailed;
+  private boolean blocksWrites;
 
   RowQueue(RowQueues queues, RowId row) {
     this.queues = queues;
@@ -96,8 +103,12 @@ final class RowQueue {
 
   /** Starts the next attempt after any pause, or ends the queue. */
   private void advance(long backoffNanos) {
+    boolean queued = !turnFailed && queues.takesTurns(row);
     long delay =
-        Math.max(backoffNanos, queues.pacing().delayNanos(row.hashCode(), Ticker.system().nanos()));
+        queued
+            ? 0
+            : Math.max(
+                backoffNanos, queues.pacing().delayNanos(row.hashCode(), Ticker.system().nanos()));
     CompletableFuture<Boolean> ready = new CompletableFuture<>();
     synchronized (this) {
       if (waiting.isEmpty()) {
@@ -113,7 +124,54 @@ final class RowQueue {
             ready, waiting.stream().mapToLong(RowQueue::longestPause).reduce(delay, Math::min));
       }
     }
-    Futures.reportFailure(ready.thenRun(this::attempt));
+    Futures.reportFailure(ready.thenRun(queued ? this::awaitTurn : this::attempt));
+  }
+
+  /** Makes an attempt even without a turn. Its read reports any lasting failure to the calls. */
+  private void awaitTurn() {
+    long age = 0;
+    long functions = 0;
+    long limit = TimeUnit.MILLISECONDS.toNanos(1);
+    for (ReadModifyWrite call : nextCalls()) {
+      age = Math.max(age, call.deadline().limit().toNanos() - call.deadline().leftNanos());
+      functions += call.functionNanos();
+      limit = Math.max(limit, call.spareNanos(budget));
+    }
+    var terms =
+        new Reservation.Terms(Duration.ofNanos(age), Duration.ofNanos(2 * functions), blocksWrites);
+    Futures.onCompletion(
+        CompletableFuture.completedFuture(Duration.ofNanos(limit))
+            .thenCompose(time -> queues.reserve(row, terms, time)),
+        (granted, failure) -> {
+          turn = failure == null ? granted.orElse(null) : null;
+          turnFailed = turn == null;
+          attempt();
+        });
+  }
+
+  private synchronized List<ReadModifyWrite> nextCalls() {
+    return waiting.stream().filter(call -> !call.isDone()).limit(ATTEMPT_CALLS_MAX).toList();
+  }
+
+  /** Returns the view for the current attempt's write. */
+  io.capstan.client.AsyncKeyspace inTurn(io.capstan.client.AsyncKeyspace keyspace) {
+    return turn == null ? keyspace : turn.bind(keyspace);
+  }
+
+  /** Updates what is known about contention, and cancels a turn that no write has ended. */
+  private void endTurn(CombinedWrite.Outcome outcome) {
+    boolean conflict = outcome == CombinedWrite.Outcome.CONFLICT;
+    if (conflict) {
+      queues.hot().add(row);
+    } else if (turn != null && outcome != CombinedWrite.Outcome.APPLIED) {
+      turn.cancel();
+      queues.hot().remove(row);
+    } else if (turn != null && !turn.wasContended() && conflicts == 0) {
+      queues.hot().remove(row);
+    }
+    blocksWrites = conflict && turn != null;
+    turnFailed &= conflict;
+    turn = null;
   }
 
   private static long longestPause(ReadModifyWrite call) {
@@ -136,6 +194,7 @@ final class RowQueue {
     List<ReadModifyWrite> calls = take();
     calls.removeIf(call -> !call.checkTime(budget));
     if (calls.isEmpty()) {
+      endTurn(CombinedWrite.Outcome.NONE);
       advance(0);
       return;
     }
@@ -144,8 +203,12 @@ final class RowQueue {
   }
 
   private void finish(CombinedAttempt attempt, CombinedWrite.Outcome outcome) {
+    boolean hadTurn = turn != null;
+    endTurn(outcome);
     if (outcome == CombinedWrite.Outcome.APPLIED) {
-      queues.pacing().record(row.hashCode(), attempt.success(conflicts));
+      if (!hadTurn) {
+        queues.pacing().record(row.hashCode(), attempt.success(conflicts));
+      }
       conflicts = 0;
       requeue(attempt.unserved());
       // First, so that a caller's next call does not find itself sharing this queue.

@@ -1,11 +1,15 @@
 package io.capstan;
 
 import io.capstan.client.CapstanClient;
+import io.capstan.client.RequestOptions;
+import io.capstan.client.Reservation;
 import io.capstan.client.contention.ConflictBackoff;
+import io.capstan.client.contention.HotKeys;
 import io.capstan.client.contention.WritePacing;
 import io.capstan.runtime.Randoms;
 import java.time.Duration;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 
@@ -14,6 +18,7 @@ final class RowQueues {
   private final Map<RowId, RowQueue> queues = new ConcurrentHashMap<>();
   private final ConflictBackoff backoff = new ConflictBackoff(Randoms.system());
   private final WritePacing pacing = new WritePacing(Randoms.system());
+  private final HotKeys hot = new HotKeys();
   private final CapstanClient client;
 
   RowQueues(CapstanClient client) {
@@ -37,6 +42,25 @@ final class RowQueues {
 
   ConflictBackoff backoff() {
     return backoff;
+  }
+
+  HotKeys hot() {
+    return hot;
+  }
+
+  /** Returns true if the row is contended, and the cluster can queue its writers. */
+  boolean takesTurns(RowId row) {
+    return hot.contains(row) && client.transactions().canReserve(row.keyspace());
+  }
+
+  /** Waits for a turn in a session of its own, because no caller sees the row that it reads. */
+  CompletionStage<Optional<Reservation>> reserve(
+      RowId row, Reservation.Terms terms, Duration limit) {
+    return client
+        .transactions()
+        .in(newSession())
+        .with(RequestOptions.DEFAULT.withDeadline(limit))
+        .reserve(row.keyspace(), row.key().toByteArray(), terms);
   }
 
   WritePacing pacing() {

@@ -145,6 +145,7 @@ public final class Exchange {
     Get get = operation.getGet();
     return operation.hasGet()
         && !get.getStampOnly()
+        && !get.getAwaitWriters()
         && !get.hasCrdt()
         && header.getTraceparent().isEmpty();
   }

@@ -148,10 +148,12 @@ record TransactionLoad(
       }
       if (load.ratioMin > 0 && served.size() < load.callers) {
         problems.add(
-            "%d callers of %s committed nothing".formatted(load.callers - served.size(), load.name));
+            "%d callers of %s committed nothing"
+                .formatted(load.callers - served.size(), load.name));
       }
       if (warm && rate() < load.ratioMin * baseline.rate()) {
-        problems.add("%s is below %s times %s".formatted(load.name, load.ratioMin, baseline.load.name));
+        problems.add(
+            "%s is below %s times %s".formatted(load.name, load.ratioMin, baseline.load.name));
       }
     }
   }

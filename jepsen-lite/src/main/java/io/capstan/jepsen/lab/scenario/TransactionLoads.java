@@ -78,7 +78,8 @@ final class TransactionLoads implements AutoCloseable {
     return List.of(
         new TransactionLoad("transfers_alone", 1, 0, shared),
         new TransactionLoad("transfers_threads", CLIENTS, 1.2, shared),
-        new TransactionLoad("transfers_clients", CLIENTS, 1.2, transfer(own::get, TransferAccounts::add)));
+        new TransactionLoad(
+            "transfers_clients", CLIENTS, 1.2, transfer(own::get, TransferAccounts::add)));
   }
 
   private List<TransactionLoad> increments() {
@@ -92,7 +93,9 @@ final class TransactionLoads implements AutoCloseable {
     return (caller, random, onRun) -> {
       int from = random.nextInt(ACCOUNTS);
       int to = from + random.nextInt(1, ACCOUNTS);
-      clients.apply(caller).transact(
+      clients
+          .apply(caller)
+          .transact(
               tx -> {
                 onRun.run();
                 addition.add(tx, accounts.key(from), -1);
@@ -117,8 +120,11 @@ final class TransactionLoads implements AutoCloseable {
     return (caller, random, onRun) -> {
       int from = random.nextInt(ACCOUNTS);
       byte[] to = keys.apply(from + random.nextInt(1, ACCOUNTS));
-      var unused = client.keyspace(KEYSPACE)
-          .batchWrite(List.of(WriteOp.increment(keys.apply(from), -1), WriteOp.increment(to, 1)));
+      var unused =
+          client
+              .keyspace(KEYSPACE)
+              .batchWrite(
+                  List.of(WriteOp.increment(keys.apply(from), -1), WriteOp.increment(to, 1)));
     };
   }
 
@@ -161,7 +167,8 @@ final class TransactionLoads implements AutoCloseable {
   }
 
   private Runnable reader(TransferAccounts rows) {
-    Keyspace strong = connect().keyspace(KEYSPACE).with(RequestOptions.DEFAULT.withLevel(Level.STRONG));
+    Keyspace strong =
+        connect().keyspace(KEYSPACE).with(RequestOptions.DEFAULT.withLevel(Level.STRONG));
     return () -> {
       var unused = strong.batchGet(rows.keys());
     };

@@ -1,34 +1,25 @@
 package io.capstan.jepsen.lab.scenario;
 
-import io.capstan.jepsen.lab.scenario.TransactionLoad.Meter;
 import io.capstan.client.CapstanClient;
 import io.capstan.client.routing.ClusterView;
-import io.capstan.error.CapstanException;
-import io.capstan.error.Failure;
 import io.capstan.jepsen.cluster.Await;
 import io.capstan.jepsen.cluster.ServerJvm;
 import io.capstan.jepsen.lab.Lab;
 import io.capstan.jepsen.lab.LabCluster;
 import io.capstan.jepsen.lab.LabContext;
 import io.capstan.jepsen.lab.Outcome;
-import io.capstan.runtime.Randoms;
-import io.capstan.runtime.Threads;
+import io.capstan.jepsen.lab.scenario.TransactionLoad.Meter;
 import io.capstan.runtime.Ticker;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Collections;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.IntConsumer;
-import java.util.function.IntFunction;
-import java.util.random.RandomGenerator;
-import java.util.stream.IntStream;
 
 /**
- * A lab that compares the latency of two-shard transactions with that of a put, and the throughput of contended workloads with that of uncontended ones.
+ * A lab that compares the latency of two-shard transactions with that of a put, and the throughput
+ * of contended workloads with that of uncontended ones.
  */
 public final class TransactionSpeedLab implements Lab {
   private static final double RATIO_MAX = 3;
@@ -97,7 +88,8 @@ public final class TransactionSpeedLab implements Lab {
     String all = LATENCY + "," + String.join(",", TransactionLoads.ROWS);
     String text = report.setting("KV_TRANSACTION_ROWS", brief ? LATENCY + ",transfers" : all);
     List<String> rows = List.of(text.split(",", -1));
-    if (!rows.stream().allMatch(row -> row.equals(LATENCY) || TransactionLoads.ROWS.contains(row))) {
+    if (!rows.stream()
+        .allMatch(row -> row.equals(LATENCY) || TransactionLoads.ROWS.contains(row))) {
       throw new IllegalArgumentException(
           "KV_TRANSACTION_ROWS is \"%s\"; choose from %s".formatted(text, all));
     }

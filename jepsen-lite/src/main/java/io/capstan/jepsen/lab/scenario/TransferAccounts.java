@@ -1,10 +1,10 @@
 package io.capstan.jepsen.lab.scenario;
 
-import io.capstan.client.TransactionContext;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.google.protobuf.ByteString;
 import io.capstan.client.CapstanClient;
+import io.capstan.client.TransactionContext;
 import io.capstan.client.routing.ClusterView;
 import java.util.ArrayList;
 import java.util.List;

@@ -24,12 +24,14 @@ import org.junit.jupiter.params.provider.CsvSource;
 class TransactionRolesTest {
   @ParameterizedTest
   @CsvSource({
-    "orders, true, true",
-    "prices, false, true",
-    "prices, true, false",
-    "secrets, false, false"
+    "orders, write, true",
+    "prices, read, true",
+    "prices, write, false",
+    "secrets, read, false",
+    "orders, reserve, true",
+    "prices, reserve, false"
   })
-  void eachStepNeedsItsRoleInItsKeyspace(String keyspace, boolean writes, boolean allowed) {
+  void eachStepNeedsItsRoleInItsKeyspace(String keyspace, String use, boolean allowed) {
     KnownUser shop = KnownUser.of("shop", Role.ROLE_WRITE, "orders");
     var user = shop.record().toBuilder();
     user.getUserBuilder().addGrantsBuilder().setRole(Role.ROLE_READ).setKeyspace("prices");
@@ -41,8 +43,11 @@ class TransactionRolesTest {
     var operation = Operation.newBuilder();
     operation.getTransactBuilder().addStepsBuilder().getPutBuilder();
     var second = operation.getTransactBuilder().addStepsBuilder().setKeyspace(keyspace);
-    if (writes) {
+    if (use.equals("write")) {
       second.getDeleteBuilder();
+    } else if (use.equals("reserve")) {
+      second.getGetBuilder();
+      operation.getTransactBuilder().getReserveBuilder();
     } else {
       second.getCheckBuilder();
     }

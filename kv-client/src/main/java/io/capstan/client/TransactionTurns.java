@@ -1,0 +1,131 @@
+package io.capstan.client;
+
+import static java.util.concurrent.CompletableFuture.completedFuture;
+import static java.util.concurrent.CompletableFuture.failedFuture;
+
+import io.capstan.client.LockSet.Name;
+import io.capstan.client.contention.HotKeys;
+import io.capstan.error.CapstanException;
+import io.capstan.error.Failure;
+import io.capstan.protocol.Feature;
+import io.capstan.v1.GetResult;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.BooleanSupplier;
+import java.util.random.RandomGenerator;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The reservations of one transaction (protocols/transactions.md R26). It has at most one at a
+ * time, and holds none while it waits for the next. Calls run one at a time, but any thread may
+ * {@link #release}.
+ */
+final class TransactionTurns {
+  /**
+   * The start of a turn.
+   *
+   * @param rows the latest rows, apart from large ones
+   * @param stale true if the earlier attempt's reads have probably changed
+   */
+  record Turn(Map<TransactionKey, GetResult> rows, boolean stale) {}
+
+  private final TransactionCalls calls;
+  private final HotKeys hot;
+  private final RandomGenerator random;
+  private final AtomicReference<@Nullable Reservation> held = new AtomicReference<>();
+  private List<Name> reserved = List.of();
+  private boolean blocksWrites;
+  private boolean lacksRole;
+  private boolean refused;
+
+  TransactionTurns(TransactionCalls calls, HotKeys hot, RandomGenerator random) {
+    this.calls = calls;
+    this.hot = hot;
+    this.random = random;
+  }
+
+  boolean areAvailable() {
+    return !refused && calls.isEnabled(Feature.LOCKING_READS);
+  }
+
+  /** Returns true if an attempt with writes would probably conflict unless it waits for a turn. */
+  boolean isAdvisable(LockSet locks) {
+    return held.get() == null && locks.names().stream().anyMatch(hot::contains) && areAvailable();
+  }
+
+  /** Returns the contended row, if there is just one. Its shard makes the best primary. */
+  @Nullable TransactionKey onlyHotRow(LockSet locks) {
+    List<TransactionKey> keys =
+        locks.rows().keySet().stream().filter(key -> hot.contains(Name.of(key))).toList();
+    return keys.size() == 1 ? keys.get(0) : null;
+  }
+
+  /** Records a conflict. If it happened despite a reservation, its cause does not take turns. */
+  void conflicted(TransactionConflict conflict) {
+    hot.add(Name.of(conflict.step()));
+    blocksWrites |= held.get() != null;
+  }
+
+  /** Waits for a turn. Returns empty if the cluster refuses one, or time runs out. */
+  CompletableFuture<Optional<Turn>> await(LockSet locks, long bodyNanos, BooleanSupplier hasTime) {
+    var terms = new Reservation.Terms(Duration.ZERO, Duration.ofNanos(2 * bodyNanos), blocksWrites);
+    return new Reservation.Wait(
+            calls, lacksRole ? locks.inWrittenKeyspaces() : locks, terms, random, hasTime)
+        .start()
+        .thenApply(granted -> granted.map(reservation -> begin(reservation, locks)))
+        .exceptionallyCompose(
+            thrown -> {
+              Failure failure = CapstanException.from(thrown).failure();
+              if (failure == Failure.PERMISSION_DENIED && !lacksRole) {
+                lacksRole = true;
+                return await(locks, bodyNanos, hasTime);
+              }
+              refused =
+                  failure == Failure.PERMISSION_DENIED || failure == Failure.VERSION_UNSUPPORTED;
+              return refused ? completedFuture(Optional.empty()) : failedFuture(thrown);
+            });
+  }
+
+  private Turn begin(Reservation reservation, LockSet locks) {
+    held.set(reservation);
+    calls.useReservation(reservation.id());
+    reserved = locks.names();
+    Map<TransactionKey, GetResult> rows = reservation.rows();
+    boolean stale = reservation.wasContended() && !locks.ranges().isEmpty();
+    for (var read : locks.rows().entrySet()) {
+      GetResult latest = rows.get(read.getKey());
+      if (latest == null) {
+        stale |= reservation.wasContended();
+      } else if (!latest.getVersion().equals(read.getValue().getVersion())) {
+        stale = true;
+        hot.add(Name.of(read.getKey()));
+      }
+    }
+    if (!stale && !reservation.wasContended()) {
+      reserved.forEach(hot::remove);
+    }
+    return new Turn(rows, stale);
+  }
+
+  /** Records a commit, which has ended the reservation if it involved all of its shards. */
+  void committed(LockSet locks) {
+    if (held.get() != null
+        && !locks.written().isEmpty()
+        && Set.copyOf(locks.names()).containsAll(reserved)) {
+      held.set(null);
+    }
+  }
+
+  void release() {
+    Reservation reservation = held.getAndSet(null);
+    if (reservation != null) {
+      calls.useReservation(0);
+      reservation.cancel();
+    }
+  }
+}
