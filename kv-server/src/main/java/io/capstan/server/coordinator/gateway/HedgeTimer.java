@@ -21,7 +21,7 @@ final class HedgeTimer {
             timers,
             SWEEP_MILLIS,
             () -> !calls.isEmpty(),
-            () -> calls.forEach(RoutedCall::hedgeIfDue));
+            () -> calls.stream().sorted(RoutedCall.BY_DEADLINE).forEach(RoutedCall::hedgeIfDue));
   }
 
   void add(RoutedCall call) {

@@ -20,6 +20,7 @@ import io.capstan.v1.Level;
 import io.capstan.v1.Operation;
 import io.capstan.v1.Shard;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -50,6 +51,11 @@ final class RoutedCall {
   private static final long HEDGE_PAUSE_MILLIS = 250;
   private static final long HEDGE_NANOS = TimeUnit.SECONDS.toNanos(1);
 
+  /** An order that is the same in every JVM, also among the parts of one request. */
+  static final Comparator<RoutedCall> BY_DEADLINE =
+      Comparator.<RoutedCall>comparingLong(call -> call.retryLimitNanos)
+          .thenComparingInt(call -> call.firstSlice);
+
   /**
    * The collaborators that all calls share.
    *
@@ -73,6 +79,7 @@ final class RoutedCall {
   private final Environment environment;
   private final Caller caller;
   private final long retryLimitNanos;
+  private final int firstSlice;
   private final CompletableFuture<OperationResponse> result = new CompletableFuture<>();
   private final List<String> tried = new ArrayList<>(1);
   private final List<Attempt> overdue = new ArrayList<>(0);
@@ -93,6 +100,7 @@ final class RoutedCall {
     // A refusal must reach the caller before its deadline, or the caller could not rely on it.
     this.retryLimitNanos = now + (request.deadlineNanos() - now) / 4 * 3;
     this.retriesSinceNanos = now;
+    this.firstSlice = request.header().getSlices().getFirst();
   }
 
   /** Executes a checked request. The stage never fails. */

@@ -4,17 +4,25 @@ import io.capstan.log.v1.AttemptId;
 import io.capstan.log.v1.CommitRecord;
 import io.capstan.log.v1.Intent;
 import io.capstan.server.core.TransactionTable;
-import java.util.HashMap;
+import java.util.Comparator;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentSkipListMap;
 
 /** The state of a replica's unfinished transactions, as published by its applier. Thread-safe. */
 public final class PendingTransactions {
   private final LockQueue locks = new LockQueue();
   private final Pins pins = new Pins();
-  private final Map<AttemptId, CommitRecord> commits = new ConcurrentHashMap<>();
+
+  /** Sorted, because the hash of a message differs between JVMs, and simulations must repeat. */
+  private final Map<AttemptId, CommitRecord> commits =
+      new ConcurrentSkipListMap<>(
+          Comparator.comparingLong(AttemptId::getBegun)
+              .thenComparingLong(AttemptId::getNonce)
+              .thenComparingInt(AttemptId::getPrimary));
+
   private volatile long lastIntent;
   private volatile long lastRemoval;
 
@@ -48,7 +56,7 @@ public final class PendingTransactions {
   /** Replaces the published state with that of a table that was just restored. */
   void restored(TransactionTable table, long index) {
     TransactionTable.Changes stored = table.takeChanges();
-    Map<AttemptId, Optional<Intent>> intents = new HashMap<>(stored.intents());
+    Map<AttemptId, Optional<Intent>> intents = new LinkedHashMap<>(stored.intents());
     locks.intents().forEach(intent -> intents.putIfAbsent(intent.getAttempt(), Optional.empty()));
     commits.clear();
     removing(Math.max(0, index));

@@ -3,7 +3,7 @@ package io.capstan.server.strong.migration;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.server.storage.RowKey;
-import java.util.HashSet;
+import java.util.LinkedHashSet;
 import java.util.Set;
 
 /** The keys that a shard has changed since they were last taken, up to a limit. Thread-safe. */
@@ -12,7 +12,7 @@ final class ChangedKeys {
   private static final int OVERHEAD_BYTES = 128;
 
   // Guarded by this.
-  private Set<RowKey> keys = new HashSet<>();
+  private Set<RowKey> keys = new LinkedHashSet<>();
   private long bytes;
 
   static int heapBytes(RowKey key) {
@@ -33,7 +33,7 @@ final class ChangedKeys {
           "rows change faster than the target receives them; reduce the write rate");
     }
     Set<RowKey> taken = keys;
-    keys = new HashSet<>();
+    keys = new LinkedHashSet<>();
     bytes = 0;
     return taken;
   }

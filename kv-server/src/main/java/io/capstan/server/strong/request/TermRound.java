@@ -98,6 +98,9 @@ final class TermRound {
         (askAll || preferred.contains(voter) ? first : later).add(voter);
       }
     }
+    // The order of the voters differs between JVMs, and a simulation must be repeatable.
+    Collections.sort(first);
+    Collections.sort(later);
     synchronized (lock) {
       outstanding = first.size() + later.size() + 1;
       uncontacted = later;
