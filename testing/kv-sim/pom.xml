@@ -13,7 +13,7 @@
 
   <artifactId>kv-sim</artifactId>
   <name>Capstan simulator</name>
-  <description>Runs whole clusters of EVENTUAL replicas in one thread, under a seed</description>
+  <description>Runs whole clusters in one thread, under a seed</description>
 
   <dependencies>
     <dependency>

@@ -32,9 +32,11 @@ import io.capstan.server.observability.progress.LongOperations;
 import io.capstan.server.observability.tracing.Tracing;
 import io.capstan.server.security.Access;
 import io.capstan.server.storage.RowStore;
+import io.capstan.server.storage.ShardKeys;
 import io.capstan.server.storage.files.DiskGuard;
 import io.capstan.server.storage.files.DiskReserve;
 import io.capstan.server.storage.files.FileOps;
+import io.capstan.server.strong.apply.ShardContents;
 import io.capstan.server.strong.apply.SideloadedFiles;
 import io.capstan.server.strong.log.LogAppliers;
 import io.capstan.server.strong.log.ReplicaRuntime;
@@ -44,6 +46,7 @@ import io.capstan.server.strong.migration.Migrations;
 import io.capstan.server.strong.migration.ScanProgress;
 import io.capstan.server.strong.raft.host.GroupHost;
 import io.capstan.server.strong.request.PeerTerms;
+import io.capstan.server.strong.request.Reservations;
 import io.capstan.server.strong.request.SharedTermChecks;
 import io.capstan.server.strong.shard.LocalShards;
 import io.capstan.server.strong.shard.ReplicaStates;
@@ -75,6 +78,8 @@ public final class StrongNode {
 
   private final String id;
   private final MembershipView view;
+  private final RowStore rows;
+  private final ReplicaStates states;
   private final LocalShards shards;
   private final Transactions transactions;
   private final ShardHousekeeping housekeeping;
@@ -104,7 +109,8 @@ public final class StrongNode {
     this.view = view;
     Seams seams = machine.seams();
     ReplicaRuntime runtime = machine.runtime();
-    ReplicaStates states = states(machine);
+    rows = machine.rows();
+    states = states(machine);
     shards =
         new LocalShards(
             id,
@@ -206,8 +212,19 @@ public final class StrongNode {
     transactions.sweep();
   }
 
+  /** Deletes the replica of a removed shard, whose log has stopped. */
+  public void remove(int shard, long lineage) {
+    shards.leave(lineage);
+    states.parts(shard).rows().close();
+    ShardContents.remove(rows, new ShardKeys(shard));
+  }
+
   public KeyValueService data() {
     return data;
+  }
+
+  public Reservations reservations() {
+    return transactions.lockWaits().reservations();
   }
 
   public LocalShards shards() {

@@ -1,6 +1,7 @@
 package io.capstan.sim;
 
 import com.google.protobuf.ByteString;
+import io.capstan.sim.environment.ClockSpan;
 import io.capstan.version.Stamp;
 import java.util.Collection;
 import java.util.HashSet;

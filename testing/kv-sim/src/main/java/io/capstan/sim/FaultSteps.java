@@ -1,5 +1,6 @@
 package io.capstan.sim;
 
+import io.capstan.sim.environment.Network;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;

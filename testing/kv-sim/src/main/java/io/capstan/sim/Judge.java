@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 import io.capstan.server.core.Row;
 import io.capstan.server.core.quorum.LastWriteWins;
 import io.capstan.sim.ClientWrite.Fate;
+import io.capstan.sim.environment.ClockSpan;
 import io.capstan.v1.Level;
 import io.capstan.v1.Quorum;
 import io.capstan.version.Stamp;

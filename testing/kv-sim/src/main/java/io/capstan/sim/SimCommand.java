@@ -7,7 +7,6 @@ import io.capstan.client.shell.Terminal;
 import io.capstan.client.shell.output.ProgressLine;
 import io.capstan.runtime.Threads;
 import io.capstan.runtime.Ticker;
-import io.capstan.server.node.Substitutes;
 import io.capstan.util.JsonWriter;
 import java.util.ArrayDeque;
 import java.util.Locale;
@@ -20,18 +19,19 @@ import org.slf4j.LoggerFactory;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
-/** The {@code kv sim} command, which searches for seeds that violate EVENTUAL guarantees. */
+/** The {@code kv sim} command, which searches for seeds that violate guarantees. */
 @Command(
     name = "sim",
     description = {
-      "Simulates clusters with EVENTUAL keyspaces under faults, and checks their guarantees.",
+      "Simulates clusters under faults, and checks their guarantees.",
       "",
       "Each seed determines the nodes, the requests and the faults of one run, which makes the run",
       "reproducible. Exits with 1 if a guarantee was violated."
     },
     footer = {
       "%nExamples:",
-      "  kv sim",
+      "  kv sim                               EVENTUAL keyspaces",
+      "  kv sim --strong                      STRONG keyspaces and transactions",
       "  kv sim --seeds 1000 --first-seed 5000",
       "  kv sim --seeds 1 --first-seed 17       replay one run",
       "  kv sim --seeds 1000 --table            what nodes did under which faults"
@@ -63,6 +63,17 @@ final class SimCommand implements Callable<Integer> {
   @Option(names = "--json", description = "Prints JSON, one object per line.")
   private boolean json;
 
+  @Option(
+      names = "--strong",
+      description =
+          "Simulates STRONG keyspaces instead of EVENTUAL ones, and counts what happened.")
+  private boolean strong;
+
+  @Option(
+      names = "--trace",
+      description = "Prints the requests, log entries and faults of one --strong seed.")
+  private boolean trace;
+
   private final Terminal terminal;
 
   SimCommand(Terminal terminal) {
@@ -75,42 +86,49 @@ final class SimCommand implements Callable<Integer> {
     if (LoggerFactory.getLogger("io.capstan.server") instanceof Logger servers) {
       servers.setLevel(Level.OFF); // warnings about injected faults are expected
     }
+    Simulation simulation = simulation();
     Ticker ticker = Ticker.system();
     long began = ticker.nanos();
     Totals totals = new Totals();
     int threads = Runtime.getRuntime().availableProcessors();
     ExecutorService workers = Threads.fixed("capstan-sim", threads);
     try (ProgressLine progress = new ProgressLine(terminal)) {
-      Queue<Future<Outcome>> running = new ArrayDeque<>();
+      Queue<Future<Simulation.Run>> running = new ArrayDeque<>();
       for (long seed = first; seed < first + seeds || !running.isEmpty(); ) {
         while (seed < first + seeds && running.size() < 2 * threads) {
-          Plan plan = Plan.of(seed++);
-          running.add(workers.submit(() -> run(plan)));
+          long next = seed++;
+          running.add(workers.submit(() -> simulation.run(next)));
         }
-        Outcome outcome = get(running.remove());
+        Simulation.Run outcome = get(running.remove());
         totals.add(outcome);
-        if (outcome.violation().isPresent()) {
+        if (outcome.isBroken()) {
           progress.close();
-          print(outcome);
+          print(outcome.seed(), simulation.shrink(outcome.seed()));
         }
         progress.show("seed %d, %d violated a guarantee".formatted(outcome.seed(), totals.broken));
       }
     } finally {
       workers.shutdownNow();
     }
-    print(totals, (ticker.nanos() - began) / NANOS);
-    if (totals.reads == 0) {
+    print(simulation, totals, (ticker.nanos() - began) / NANOS);
+    if (!simulation.hasCheckedReads()) {
       throw CommandFailed.unavailable(
           "no read succeeded, so nothing was checked", "try more seeds");
     }
     return totals.broken == 0 ? 0 : BROKEN;
   }
 
-  private static Outcome run(Plan plan) {
-    return new SimulatedCluster(plan, Substitutes.NONE).run();
+  private Simulation simulation() {
+    if (trace && (!strong || seeds != 1 || json)) {
+      throw CommandFailed.usage(
+          "--trace prints one STRONG run as text", "give --strong --seeds 1, and omit --json");
+    }
+    return strong
+        ? new StrongSimulation(trace ? terminal.out()::println : null)
+        : new EventualSimulation();
   }
 
-  private static Outcome get(Future<Outcome> running) throws InterruptedException {
+  private static Simulation.Run get(Future<Simulation.Run> running) throws InterruptedException {
     try {
       return running.get();
     } catch (ExecutionException e) {
@@ -122,38 +140,37 @@ final class SimCommand implements Callable<Integer> {
     private int runs;
     private int broken;
     private long simulatedMillis;
-    private long reads;
-    private final CoverageTable coverage = new CoverageTable();
 
-    void add(Outcome outcome) {
-      coverage.add(outcome);
-      reads += outcome.reads().values().stream().mapToLong(Long::longValue).sum();
+    void add(Simulation.Run outcome) {
+      outcome.addToTotals().run();
       runs++;
-      broken += outcome.violation().isPresent() ? 1 : 0;
+      broken += outcome.isBroken() ? 1 : 0;
       simulatedMillis += outcome.simulated().toMillis();
     }
   }
 
-  private void print(Outcome outcome) {
-    Plan least = Shrinker.of(Plan.of(outcome.seed()), plan -> run(plan).violation().isPresent());
-    String violation = run(least).violation().orElseThrow();
+  private void print(long seed, Simulation.Counterexample least) {
+    String violation = least.violation();
     if (json) {
       JsonWriter.print(
           terminal.out(),
           fields ->
               fields
-                  .field("seed", outcome.seed())
+                  .field("seed", seed)
                   .field("violation", violation)
-                  .array("steps", least.steps().stream().map(Step::toString).toList()));
+                  .array("steps", least.steps().stream().map(Object::toString).toList()));
       return;
     }
-    terminal.out().println("seed " + outcome.seed() + " violated a guarantee: " + violation);
+    terminal.out().println("seed " + seed + " violated a guarantee: " + violation);
     terminal.out().println("  with these steps, on " + least.nodes() + " nodes:");
     least.steps().forEach(step -> terminal.out().println("    " + step));
-    terminal.out().println("  again: kv sim --seeds 1 --first-seed " + outcome.seed());
+    terminal
+        .out()
+        .println(
+            "  again: kv sim --seeds 1 --first-seed " + seed + (strong ? " --strong --trace" : ""));
   }
 
-  private void print(Totals totals, double seconds) {
+  private void print(Simulation simulation, Totals totals, double seconds) {
     if (json) {
       JsonWriter.print(
           terminal.out(),
@@ -162,14 +179,14 @@ final class SimCommand implements Callable<Integer> {
                 .field("seeds", totals.runs)
                 .field("broken", totals.broken)
                 .field("simulated_millis", totals.simulatedMillis);
-            if (table) {
-              fields.object("percent_of_seeds", totals.coverage::write);
+            if (table || strong) {
+              simulation.writeCoverage(fields);
             }
           });
       return;
     }
-    if (table) {
-      totals.coverage.print(terminal.out());
+    if (table || strong) {
+      simulation.printCoverage(terminal.out());
       terminal.out().println();
     }
     terminal

@@ -1,6 +1,9 @@
 package io.capstan.sim;
 
 import io.capstan.server.node.Substitutes;
+import io.capstan.sim.environment.Events;
+import io.capstan.sim.environment.Network;
+import io.capstan.sim.environment.SimulatedClock;
 import io.capstan.v1.Duty;
 import java.time.Duration;
 import java.util.ArrayList;

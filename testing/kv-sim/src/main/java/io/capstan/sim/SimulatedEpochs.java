@@ -2,6 +2,7 @@ package io.capstan.sim;
 
 import io.capstan.runtime.Futures;
 import io.capstan.server.eventual.slice.KnownEpochs;
+import io.capstan.sim.environment.SimulatedProcess;
 import io.capstan.v1.Node;
 import java.util.Collection;
 import java.util.Map;

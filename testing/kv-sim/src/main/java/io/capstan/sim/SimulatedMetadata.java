@@ -12,6 +12,8 @@ import io.capstan.server.cluster.metadata.MetadataTransition;
 import io.capstan.server.cluster.metadata.MovePlan;
 import io.capstan.server.eventual.slice.Decisions;
 import io.capstan.server.storage.RowKey;
+import io.capstan.sim.environment.Network;
+import io.capstan.sim.environment.SimulatedProcess;
 import io.capstan.v1.ChangeNodesRequest.Change;
 import io.capstan.v1.Duty;
 import java.time.Duration;

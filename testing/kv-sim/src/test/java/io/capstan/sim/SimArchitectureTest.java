@@ -21,7 +21,31 @@ class SimArchitectureTest extends ModuleRules {
     noClasses()
         .should()
         .dependOnClassesThat()
-        .resideInAnyPackage("java.net..", "io.grpc..", "org.rocksdb..", "org.apache.ratis..")
+        .resideInAnyPackage("java.net..", "org.rocksdb..", "org.apache.ratis..")
+        .check(module);
+    // The simulated connections implement gRPC's interfaces, and build no channel or server.
+    noClasses()
+        .that()
+        .haveNameNotMatching(".*[.](ClientChannels|ResponseStream|Server)([$].*)?")
+        .should()
+        .dependOnClassesThat()
+        .resideInAPackage("io.grpc..")
+        .check(module);
+    noClasses()
+        .should()
+        .dependOnClassesThat()
+        .haveNameMatching("io[.]grpc[.](netty.*|Grpc|.*Builder)")
+        .check(module);
+  }
+
+  @Test
+  void theModelSharesNoCodeWithTheServerOrTheClient() {
+    noClasses()
+        .that()
+        .resideInAPackage("io.capstan.sim.strong.model")
+        .should()
+        .dependOnClassesThat()
+        .resideInAnyPackage("io.capstan.server..", "io.capstan.client..")
         .check(module);
   }
 

@@ -56,6 +56,24 @@ class SimCommandTest {
   }
 
   @Test
+  void aStrongRunPrintsItsCounts() {
+    Result result = kv("sim", "--strong", "--seeds", "1");
+
+    assertEquals(0, result.code(), result::toString);
+    assertTrue(
+        result.out().lines().anyMatch(line -> line.matches("commits +[1-9]\\d* +1 *")),
+        result::out);
+  }
+
+  @Test
+  void aTraceOfSeveralSeedsIsRefused() {
+    Result result = kv("sim", "--strong", "--trace");
+
+    assertEquals(Exit.USAGE.code(), result.code());
+    assertTrue(result.err().contains("--seeds 1"), result::err);
+  }
+
+  @Test
   void zeroSeedsAreRefused() {
     Result result = kv("sim", "--seeds", "0");
 

@@ -181,7 +181,10 @@ class SimulationTest {
     Substitutes broken = broken("wall-clock-lww");
     Plan plan = Plan.of(1);
 
-    Plan least = Shrinker.of(plan, each -> run(each, broken).violation().isPresent());
+    Plan least =
+        plan.with(
+            Shrinker.of(
+                plan.steps(), steps -> run(plan.with(steps), broken).violation().isPresent()));
 
     assertTrue(run(least, broken).violation().isPresent());
     assertTrue(least.steps().size() <= 4, () -> least.steps().toString());

@@ -94,6 +94,11 @@ public final class Reservations {
     return expiries;
   }
 
+  /** Returns the number of reservations that are held or awaited. */
+  public synchronized int size() {
+    return byId.size();
+  }
+
   public synchronized long waiting() {
     return waiting;
   }

@@ -1,9 +1,9 @@
-package io.capstan.sim;
+package io.capstan.sim.environment;
 
 import java.time.Duration;
 
 /** A wall clock that can be offset and can drift. It moves backward only when it is set. */
-final class SimulatedClock {
+public final class SimulatedClock {
   private static final long START_MILLIS = 1_700_000_000_000L;
   private static final int PER_MILLE = 1_000;
 
@@ -18,21 +18,21 @@ final class SimulatedClock {
   private long gainedNanos;
 
   /** A clock reading, with the number of jumps that preceded it. */
-  record Reading(long millis, int jumps) {}
+  public record Reading(long millis, int jumps) {}
 
-  SimulatedClock(Events events) {
+  public SimulatedClock(Events events) {
     this.events = events;
   }
 
   /** Returns the current reading in milliseconds since the Unix epoch. */
-  long millis() {
+  public long millis() {
     return START_MILLIS
         + setErrorMillis
         + Duration.ofNanos(events.nowNanos() + gainedByNowNanos()).toMillis();
   }
 
   /** Returns the latest time that the clock has ever shown. */
-  long latestMillis() {
+  public long latestMillis() {
     return Math.max(latestMillis, millis());
   }
 
@@ -41,7 +41,7 @@ final class SimulatedClock {
   }
 
   /** Jumps to the correct time plus the given offset, without changing the drift rate. */
-  void set(long errorMillis) {
+  public void set(long errorMillis) {
     long before = millis();
     latestMillis = Math.max(latestMillis, before);
     setErrorMillis = errorMillis;
@@ -57,26 +57,26 @@ final class SimulatedClock {
    *
    * @param perMille the milliseconds gained per second; negative for a slow clock, down to -1,000
    */
-  void drift(int perMille) {
+  public void drift(int perMille) {
     gainedNanos = gainedByNowNanos();
     driftsSinceNanos = events.nowNanos();
     driftPerMille = perMille;
   }
 
-  boolean isSetWrong() {
+  public boolean isSetWrong() {
     return setErrorMillis != 0;
   }
 
-  boolean drifts() {
+  public boolean drifts() {
     return driftPerMille != 0;
   }
 
-  Reading read() {
+  public Reading read() {
     return new Reading(millis(), jumps);
   }
 
   /** Returns the range of readings from an earlier reading until now. */
-  ClockSpan since(Reading earlier) {
+  public ClockSpan since(Reading earlier) {
     return earlier.jumps() == jumps ? new ClockSpan(earlier.millis(), millis()) : ClockSpan.ANY;
   }
 }

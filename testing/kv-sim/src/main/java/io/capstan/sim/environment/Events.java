@@ -1,9 +1,9 @@
-package io.capstan.sim;
+package io.capstan.sim.environment;
 
 import java.util.PriorityQueue;
 
 /** A discrete-event queue with simulated time. Not thread-safe; each run uses a single thread. */
-final class Events {
+public final class Events {
   private final PriorityQueue<Event> queue = new PriorityQueue<>();
   private long nowNanos;
   private long number;
@@ -18,23 +18,23 @@ final class Events {
     }
   }
 
-  long nowNanos() {
+  public long nowNanos() {
     return nowNanos;
   }
 
   /** Returns the number of events executed so far. */
-  long done() {
+  public long done() {
     return done;
   }
 
   /** Schedules a task. Tasks with the same time run in the order in which they were scheduled. */
-  void after(long delayNanos, Runnable task) {
+  public void after(long delayNanos, Runnable task) {
     long at = nowNanos + Math.max(0, delayNanos);
     queue.add(new Event(at < 0 ? Long.MAX_VALUE : at, number++, task));
   }
 
   /** Runs the next event, or advances to the limit and returns false if none is due by then. */
-  boolean runNext(long untilNanos) {
+  public boolean runNext(long untilNanos) {
     Event next = queue.peek();
     if (next == null || next.atNanos() > untilNanos) {
       nowNanos = Math.max(nowNanos, untilNanos);

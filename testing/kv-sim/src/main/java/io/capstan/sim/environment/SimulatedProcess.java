@@ -1,4 +1,4 @@
-package io.capstan.sim;
+package io.capstan.sim.environment;
 
 import io.capstan.runtime.Blocking;
 import java.time.Duration;
@@ -19,7 +19,7 @@ import java.util.random.RandomGenerator;
  * The simulated threads of one process. Each task is an event, and a task that blocks runs other
  * events until it can continue. No task runs after the process is killed.
  */
-final class SimulatedProcess extends AbstractExecutorService
+public final class SimulatedProcess extends AbstractExecutorService
     implements ScheduledExecutorService, Blocking {
   private static final int SWITCH_NANOS_MAX = 20_000;
 
@@ -27,10 +27,11 @@ final class SimulatedProcess extends AbstractExecutorService
   private final RandomGenerator random;
   private final Consumer<Throwable> failures;
   private boolean alive = true;
+  private long pausedUntilNanos;
   private Occasion occasion = Occasion.WORK;
 
   /** The cause of a task. */
-  enum Occasion {
+  public enum Occasion {
     /** A request or internal work. */
     WORK,
     TIMER,
@@ -62,36 +63,49 @@ final class SimulatedProcess extends AbstractExecutorService
   }
 
   /** Creates an idle process. Tasks must not throw; {@code failures} receives any exception. */
-  SimulatedProcess(Events events, RandomGenerator random, Consumer<Throwable> failures) {
+  public SimulatedProcess(Events events, RandomGenerator random, Consumer<Throwable> failures) {
     this.events = events;
     this.random = random;
     this.failures = failures;
   }
 
-  boolean isAlive() {
+  public boolean isAlive() {
     return alive;
   }
 
-  void kill() {
+  public void kill() {
     alive = false;
   }
 
-  Occasion occasion() {
+  /** Postpones all tasks, as a garbage collection or SIGSTOP does. */
+  public void pause(Duration time) {
+    pausedUntilNanos = events.nowNanos() + time.toNanos();
+  }
+
+  public boolean isPaused() {
+    return events.nowNanos() < pausedUntilNanos;
+  }
+
+  public Occasion occasion() {
     return occasion;
   }
 
   /** Attributes the rest of the current task to a different cause. */
-  void setOccasion(Occasion from) {
+  public void setOccasion(Occasion from) {
     occasion = from;
   }
 
-  /** Runs a task immediately if the process is alive. */
-  void run(Runnable task) {
+  /** Runs a task immediately, unless the process is dead or paused. */
+  public void run(Runnable task) {
     run(Occasion.WORK, task);
   }
 
-  void run(Occasion from, Runnable task) {
+  public void run(Occasion from, Runnable task) {
     if (!alive) {
+      return;
+    }
+    if (isPaused()) {
+      events.after(pausedUntilNanos - events.nowNanos(), () -> run(from, task));
       return;
     }
     Occasion outer = occasion; // the cause of the enclosing blocked task
@@ -172,7 +186,7 @@ final class SimulatedProcess extends AbstractExecutorService
   }
 
   /** Runs a task after the given time, like the completion of disk I/O. */
-  void after(Duration time, Runnable task) {
+  public void after(Duration time, Runnable task) {
     events.after(time.toNanos(), () -> run(task));
   }
 

@@ -1,4 +1,4 @@
-package io.capstan.sim;
+package io.capstan.sim.environment;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 

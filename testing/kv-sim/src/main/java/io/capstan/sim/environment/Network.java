@@ -1,4 +1,4 @@
-package io.capstan.sim;
+package io.capstan.sim.environment;
 
 import java.time.Duration;
 import java.util.HashMap;
@@ -10,9 +10,9 @@ import java.util.random.RandomGenerator;
  * A simulated network that delays, drops, duplicates and reorders messages between nodes and
  * clients. A partition blocks all messages between two groups.
  */
-final class Network {
+public final class Network {
   /** The duplication rate without faults, per thousand messages. */
-  static final int TWICE_USUAL = 2;
+  public static final int TWICE_USUAL = 2;
 
   private static final int PER_MILLE = 1000;
   private static final long NANOS_MIN = 50_000;
@@ -32,13 +32,13 @@ final class Network {
   private int lostPerMille;
   private int twicePerMille = TWICE_USUAL;
 
-  Network(Events events, RandomGenerator random) {
+  public Network(Events events, RandomGenerator random) {
     this.events = events;
     this.random = random;
   }
 
   /** Partitions the group from all other nodes. An empty group heals the network. */
-  void cut(Set<String> group) {
+  public void cut(Set<String> group) {
     for (String node : partitioned) {
       changedNanos.put(node, events.nowNanos());
     }
@@ -49,39 +49,39 @@ final class Network {
   }
 
   /** Sets the loss and duplication rates, per thousand messages. */
-  void disturb(int lost, int twice) {
+  public void disturb(int lost, int twice) {
     lostPerMille = lost;
     twicePerMille = twice;
   }
 
-  boolean isCut() {
+  public boolean isCut() {
     return !partitioned.isEmpty();
   }
 
-  boolean isDisturbed() {
+  public boolean isDisturbed() {
     return lostPerMille > 0 || twicePerMille > TWICE_USUAL;
   }
 
-  boolean isCut(String a, String b) {
+  public boolean isCut(String a, String b) {
     return partitioned.contains(a) != partitioned.contains(b);
   }
 
   /** Returns true if one node considers another reachable, allowing for detection delays. */
-  boolean seemsReachable(String from, String to) {
+  public boolean seemsReachable(String from, String to) {
     long changed = Math.max(changedNanos.getOrDefault(from, 0L), changedNanos.getOrDefault(to, 0L));
     long since = events.nowNanos() - changed;
     return isCut(from, to) ? since < LOST_NANOS : changed == 0 || since >= FOUND_NANOS;
   }
 
   /** Sends a message that is delivered at most once. */
-  void sendOnce(String from, String to, Runnable arrival) {
+  public void sendOnce(String from, String to, Runnable arrival) {
     if (random.nextInt(PER_MILLE) >= lostPerMille) {
       deliver(from, to, arrival);
     }
   }
 
   /** Sends a message that may be lost or duplicated. */
-  void send(String from, String to, Runnable arrival) {
+  public void send(String from, String to, Runnable arrival) {
     sendOnce(from, to, arrival);
     if (random.nextInt(PER_MILLE) < twicePerMille) {
       deliver(from, to, arrival);

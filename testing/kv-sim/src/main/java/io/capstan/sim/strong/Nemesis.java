@@ -1,0 +1,113 @@
+package io.capstan.sim.strong;
+
+import io.capstan.sim.environment.Events;
+import io.capstan.sim.environment.Network;
+import io.capstan.sim.strong.cluster.Host;
+import io.capstan.sim.strong.cluster.ReplicatedLog;
+import io.capstan.sim.strong.cluster.StrongCluster;
+import io.capstan.sim.strong.model.Count;
+import io.capstan.sim.strong.model.Verdict;
+import java.time.Duration;
+import java.util.EnumSet;
+import java.util.List;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.random.RandomGenerator;
+import java.util.stream.IntStream;
+
+/** The injection of faults, each of which ends by itself, and of an operator's changes. */
+final class Nemesis {
+  static final int FAULT_MILLIS_MAX = 4_000;
+
+  enum Kind {
+    CRASH,
+    CRASH_ALL,
+    PAUSE,
+    PARTITION,
+    LOSSY_NETWORK,
+    DEPOSE_LEADER,
+    STARVE_FOLLOWER,
+    SLOW_APPLY,
+    CLOCK_JUMP,
+    SPLIT,
+    MERGE,
+    CANCEL_MIGRATION,
+    FINISH_UPGRADE;
+
+    static final List<Kind> FAULTS = List.copyOf(EnumSet.range(CRASH, CLOCK_JUMP));
+    static final List<Kind> CHANGES =
+        List.of(SPLIT, SPLIT, SPLIT, MERGE, MERGE, CANCEL_MIGRATION, FINISH_UPGRADE);
+  }
+
+  private final StrongPlan plan;
+  private final StrongCluster cluster;
+  private final Events events;
+  private final Verdict verdict;
+
+  Nemesis(StrongPlan plan, StrongCluster cluster, Events events, Verdict verdict) {
+    this.plan = plan;
+    this.cluster = cluster;
+    this.events = events;
+    this.verdict = verdict;
+  }
+
+  void inject(Kind kind, RandomGenerator random) {
+    ReplicatedLog log = StrongPlan.oneOf(cluster.logs(), random);
+    Host host = random.nextInt(4) > 0 ? log.leader() : StrongPlan.oneOf(cluster.hosts(), random);
+    Duration time =
+        Duration.ofMillis(random.nextInt(10, random.nextBoolean() ? 500 : FAULT_MILLIS_MAX));
+    if (Kind.FAULTS.contains(kind)) {
+      verdict.count(Count.FAULTS);
+      verdict.trace(
+          () ->
+              "fault %s for %d ms, aimed at %s or %s"
+                  .formatted(kind, time.toMillis(), host.id(), log));
+    }
+    switch (kind) {
+      case CRASH -> crash(host, time);
+      case CRASH_ALL ->
+          cluster.hosts().forEach(each -> crash(each, time.dividedBy(random.nextInt(2, 8))));
+      case PAUSE -> host.pause(time);
+      case PARTITION -> partition(host, time, random);
+      case LOSSY_NETWORK -> {
+        cluster.network().disturb(random.nextInt(100), random.nextInt(400));
+        events.after(time.toNanos(), () -> cluster.network().disturb(0, Network.TWICE_USUAL));
+      }
+      case DEPOSE_LEADER -> log.depose(time);
+      case STARVE_FOLLOWER -> log.starveFollower(time);
+      case SLOW_APPLY -> {
+        host.delayApplying(Duration.ofMillis(random.nextInt(1, 100)));
+        events.after(time.toNanos(), () -> host.delayApplying(Duration.ZERO));
+      }
+      case CLOCK_JUMP -> skewClock(host, random);
+      case SPLIT -> cluster.metadata().split(random);
+      case MERGE -> cluster.metadata().merge(random);
+      case CANCEL_MIGRATION -> cluster.metadata().cancelMigration();
+      case FINISH_UPGRADE -> cluster.metadata().finishUpgrade();
+    }
+  }
+
+  /** Sets a clock wrong. Unlike the other faults, this lasts. */
+  void skewClock(Host host, RandomGenerator random) {
+    host.clock().set(random.nextInt(-plan.skewMillis(), plan.skewMillis() + 1));
+  }
+
+  private void crash(Host host, Duration downtime) {
+    if (host.kill()) {
+      verdict.count(Count.CRASHES);
+      events.after(downtime.toNanos(), host::start);
+    }
+  }
+
+  private void partition(Host host, Duration time, RandomGenerator random) {
+    Set<String> side =
+        new TreeSet<>(List.of(host.id(), StrongPlan.oneOf(cluster.hosts(), random).id()));
+    IntStream.range(0, plan.clients())
+        .filter(client -> random.nextInt(3) == 0)
+        .mapToObj(Application::name)
+        .forEach(side::add);
+    verdict.trace(() -> "partition of " + side);
+    cluster.network().cut(side);
+    events.after(time.toNanos(), () -> cluster.network().cut(Set.of()));
+  }
+}

@@ -1,0 +1,202 @@
+package io.capstan.sim.strong;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.capstan.client.AsyncKeyspace;
+import io.capstan.client.Level;
+import io.capstan.client.RequestOptions;
+import io.capstan.client.Row;
+import io.capstan.client.Scanner;
+import io.capstan.client.Snapshot;
+import io.capstan.client.Value;
+import io.capstan.runtime.Timers;
+import io.capstan.sim.strong.model.Action;
+import io.capstan.sim.strong.model.Call;
+import io.capstan.sim.strong.model.Count;
+import io.capstan.sim.strong.model.Key;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.random.RandomGenerator;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+
+/**
+ * The reads of one request, and their checks. Weaker levels read no counters, because a shard may
+ * resolve increments in another order than they committed in.
+ */
+final class Reads {
+  private final Application application;
+  private final StrongRun run;
+  private final RandomGenerator random;
+
+  Reads(Application application, RandomGenerator random) {
+    this.application = application;
+    this.run = application.run;
+    this.random = random;
+  }
+
+  CompletionStage<Void> any(Level level) {
+    Keys registers = run.keys.registers().inOneKeyspace(random);
+    return switch (random.nextInt(4)) {
+      case 0 -> scan(level);
+      case 1 -> multiGet(registers.some(6, random), level);
+      default ->
+          Application.inTurn(registers.some(3, random), key -> get(key, level).thenRun(() -> {}));
+    };
+  }
+
+  CompletionStage<Action.Read> get(Key key, Level level) {
+    Call call = application.begin();
+    return keyspace(key.keyspace(), level)
+        .get(key.bytes())
+        .thenApply(
+            answer -> {
+              Action.Read read = read(key, answer.value());
+              check(call, level, List.of(read));
+              if (level.equals(Level.SESSION)) {
+                application.session.get(call, read);
+              }
+              return read;
+            });
+  }
+
+  /** Sends STRONG gets together, so that those of one shard are packed. */
+  CompletionStage<Void> parallelGets() {
+    return CompletableFuture.allOf(
+        run.keys.inOneKeyspace(random).some(3, random).stream()
+            .map(key -> get(key, Level.STRONG).toCompletableFuture())
+            .toArray(CompletableFuture<?>[]::new));
+  }
+
+  CompletionStage<Void> multiGet(List<Key> keys, Level level) {
+    Call call = application.begin();
+    return keyspace(keys.get(0).keyspace(), level)
+        .batchGet(Keys.bytes(keys))
+        .thenAccept(answer -> check(call, level, reads(keys, answer.value())));
+  }
+
+  CompletionStage<Void> scan(Level level) {
+    Keys allowed = level.equals(Level.STRONG) ? run.keys : run.keys.registers();
+    KeyInterval interval = KeyInterval.around(allowed.one(random), run.keys, random).varied(random);
+    Call call = application.begin();
+    return keyspace(interval.keyspace(), level)
+        .scan(interval.range())
+        .nextPage()
+        .thenAccept(
+            page -> {
+              List<Action.Read> reads = interval.reads(page.rows(), page.last(), run.verdict);
+              if (run.plan.isUpgraded()) {
+                check(call, level, reads);
+              } else {
+                reads.forEach(read -> check(call, level, List.of(read)));
+              }
+            });
+  }
+
+  /** Reads both keyspaces slowly. All rows together must fit one state during the opening call. */
+  CompletionStage<Void> heldSnapshot() {
+    Call call = application.begin();
+    return Snapshot.openAsync(
+            Duration.ofMillis(random.nextInt(200, 8_000)),
+            Keys.KEYSPACES.stream().map(application::keyspace).toList())
+        .thenCompose(
+            snapshot -> {
+              int openedAt = run.history.position();
+              long openedNanos = run.events.nowNanos();
+              return Application.inTurn(
+                      Keys.KEYSPACES,
+                      name ->
+                          scanHeld(snapshot, name)
+                              .thenAccept(
+                                  reads -> {
+                                    call.actions().addAll(reads);
+                                    run.history.observed(
+                                        call, call.actions(), openedAt, openedNanos);
+                                  }))
+                  .thenCompose(
+                      read -> random.nextBoolean() ? snapshot.closeAsync() : Application.done());
+            });
+  }
+
+  private CompletionStage<List<Action.Read>> scanHeld(Snapshot snapshot, String keyspace) {
+    KeyInterval interval = KeyInterval.whole(keyspace, run.keys).varied(random);
+    List<Row> rows = new ArrayList<>();
+    return readPages(
+            snapshot.scanner(
+                application.keyspace(keyspace),
+                interval.range().pageRows(random.nextInt(2, 8)),
+                null),
+            rows)
+        .thenApply(done -> interval.reads(rows, true, run.verdict));
+  }
+
+  private CompletionStage<Void> readPages(Scanner scanner, List<Row> rows) {
+    return Timers.on(application.process)
+        .delay(Duration.ofMillis(random.nextInt(40)))
+        .thenCompose(due -> scanner.nextPage())
+        .thenCompose(
+            page -> {
+              run.verdict.count(Count.HELD_SNAPSHOT_PAGES);
+              rows.addAll(page.rows());
+              return page.last() ? Application.done() : readPages(scanner, rows);
+            });
+  }
+
+  /** Reads the rows of a write of unknown outcome twice, as an application would to learn it. */
+  CompletionStage<Void> inDoubt(Call write) {
+    List<Key> keys = new Keys(write.writtenKeys()).registers().all();
+    List<Action.Read> reads = new ArrayList<>();
+    return Application.inTurn(
+        Stream.concat(keys.stream(), keys.stream()).toList(),
+        key ->
+            get(key, Level.SESSION)
+                .thenAccept(
+                    read -> {
+                      run.verdict.count(Count.READS_IN_DOUBT);
+                      reads.add(read);
+                      application.session.readInDoubt(write, reads);
+                    }));
+  }
+
+  private void check(Call call, Level level, List<Action.Read> reads) {
+    call.actions().addAll(reads);
+    if (level.equals(Level.EVENTUAL)) {
+      run.verdict.count(Count.EVENTUAL_READS);
+      reads.forEach(read -> run.history.observedSince(0, call, read));
+      return;
+    }
+    if (level.equals(Level.STRONG)) {
+      run.verdict.count(reads.size() == 1 ? Count.STRONG_GETS : Count.SNAPSHOT_READS);
+      run.history.observed(call, reads);
+    } else {
+      run.verdict.count(Count.SESSION_READS);
+    }
+    application.session.read(call, reads);
+  }
+
+  private List<Action.Read> reads(List<Key> keys, List<Optional<Value>> rows) {
+    return IntStream.range(0, keys.size()).mapToObj(i -> read(keys.get(i), rows.get(i))).toList();
+  }
+
+  private Action.Read read(Key key, Optional<Value> row) {
+    if (row.isEmpty()) {
+      return new Action.Read(key, null);
+    }
+    String value = new String(row.get().bytes(), UTF_8);
+    if (run.plan.isUpgraded() && !key.isCounter()) {
+      row.get()
+          .expiresAt()
+          .ifPresent(
+              expiry -> run.history.expiries().reported(Application.writerOf(value), expiry));
+    }
+    return new Action.Read(key, value);
+  }
+
+  private AsyncKeyspace keyspace(String name, Level level) {
+    return application.keyspace(name).with(RequestOptions.DEFAULT.withLevel(level));
+  }
+}

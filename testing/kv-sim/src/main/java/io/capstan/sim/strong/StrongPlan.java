@@ -1,0 +1,100 @@
+package io.capstan.sim.strong;
+
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.SplittableRandom;
+import java.util.random.RandomGenerator;
+
+/**
+ * The scenario that a seed generates. Clients work in bursts, and faults begin during them.
+ *
+ * @param skewMillis the largest error of a node's clock, in either direction
+ * @param isUpgraded false if the cluster begins with the format of release 3
+ * @param steps the steps in time order
+ */
+public record StrongPlan(
+    long seed,
+    int nodes,
+    int shards,
+    int clients,
+    int skewMillis,
+    boolean isUpgraded,
+    List<Step> steps) {
+  private static final int BURSTS = 8;
+  private static final int BURST_INTERVAL_MILLIS = 2_500;
+  private static final int BURST_MILLIS = 150;
+  private static final int CALLS_PER_BURST = 6;
+  private static final int FIRST_BURST_MILLIS = 500;
+
+  /** The time by which all faults have ended. */
+  static final int MILLIS =
+      FIRST_BURST_MILLIS + BURSTS * BURST_INTERVAL_MILLIS + Nemesis.FAULT_MILLIS_MAX;
+
+  /** One action in a plan. Its own seed selects its details, whichever other steps remain. */
+  public sealed interface Step {
+    long atMillis();
+  }
+
+  record Request(long atMillis, int client, Workload kind, long seed) implements Step {}
+
+  record Disruption(long atMillis, Nemesis.Kind kind, long seed) implements Step {}
+
+  public StrongPlan {
+    steps = List.copyOf(steps);
+  }
+
+  public static StrongPlan of(long seed) {
+    SplittableRandom random = new SplittableRandom(seed);
+    int clients = random.nextInt(3, 8);
+    List<Workload> calls = someOf(Workload.values(), random);
+    List<Nemesis.Kind> faults = someOf(Nemesis.Kind.FAULTS.toArray(Nemesis.Kind[]::new), random);
+    List<Step> steps = new ArrayList<>();
+    for (int burst = 0; burst < BURSTS; burst++) {
+      int start = FIRST_BURST_MILLIS + burst * BURST_INTERVAL_MILLIS;
+      for (int i = 0; i < clients * CALLS_PER_BURST; i++) {
+        steps.add(new Request(start, i % clients, oneOf(calls, random), random.nextLong()));
+      }
+      for (int i = random.nextInt(4); i > 0; i--) {
+        steps.add(disruption(start, faults, random));
+      }
+      for (int i = random.nextInt(3); i > 0; i--) {
+        steps.add(disruption(start, Nemesis.Kind.CHANGES, random));
+      }
+    }
+    steps.sort(Comparator.comparingLong(Step::atMillis));
+    return new StrongPlan(
+        seed,
+        random.nextInt(3, 6),
+        random.nextInt(1, 5),
+        clients,
+        oneOf(List.of(20, 200, 3_000), random),
+        random.nextInt(8) > 0,
+        steps);
+  }
+
+  private static Step disruption(
+      int burstMillis, List<Nemesis.Kind> kinds, RandomGenerator random) {
+    return new Disruption(
+        burstMillis + random.nextLong(BURST_MILLIS), oneOf(kinds, random), random.nextLong());
+  }
+
+  /**
+   * Draws with replacement, so that each run omits some kinds and has much of others (swarm
+   * testing).
+   */
+  private static <T> List<T> someOf(T[] kinds, RandomGenerator random) {
+    return random
+        .ints(random.nextInt(4, 2 * kinds.length), 0, kinds.length)
+        .mapToObj(i -> kinds[i])
+        .toList();
+  }
+
+  static <T> T oneOf(List<T> choices, RandomGenerator random) {
+    return choices.get(random.nextInt(choices.size()));
+  }
+
+  public StrongPlan with(List<Step> others) {
+    return new StrongPlan(seed, nodes, shards, clients, skewMillis, isUpgraded, others);
+  }
+}

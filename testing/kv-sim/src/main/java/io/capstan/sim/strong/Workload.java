@@ -1,0 +1,21 @@
+package io.capstan.sim.strong;
+
+/** The kinds of calls that clients make. */
+enum Workload {
+  PUT,
+  COMPARE_AND_SET,
+  INCREMENT,
+  BATCH,
+  DELETE_RANGE,
+  STRONG_GET,
+  STRONG_MULTI_GET,
+  STRONG_SCAN,
+  HELD_SNAPSHOT,
+  SESSION_READ,
+  EVENTUAL_READ,
+  READ_MODIFY_WRITE,
+  TRANSFER,
+  RANGE_TRANSACTION,
+  MIXED_TRANSACTION,
+  READ_ONLY_TRANSACTION
+}

@@ -1,0 +1,176 @@
+package io.capstan.sim.strong.cluster;
+
+import io.capstan.log.v1.ClusterMetadata;
+import io.capstan.runtime.Flushes;
+import io.capstan.runtime.Timers;
+import io.capstan.server.cluster.clock.PeerClocks;
+import io.capstan.server.cluster.metadata.MembershipView;
+import io.capstan.server.coordinator.strong.ShardReplica;
+import io.capstan.server.node.Seams;
+import io.capstan.server.node.StrongNode;
+import io.capstan.server.node.config.ServerConfig;
+import io.capstan.server.node.scheduling.DiskStalls;
+import io.capstan.server.strong.apply.PendingTransactions;
+import io.capstan.server.strong.log.LogDisk;
+import io.capstan.server.strong.log.ReplicaEvents;
+import io.capstan.server.strong.log.ReplicaRuntime;
+import io.capstan.server.strong.scheduling.ShardScheduler;
+import io.capstan.server.strong.shard.ClusterClock;
+import io.capstan.sim.environment.SimulatedProcess;
+import io.capstan.sim.strong.model.Count;
+import io.capstan.v1.RequestFrame;
+import io.capstan.v1.ResponseFrame;
+import io.capstan.v1.Shard;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.SplittableRandom;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+
+/** One process of a node, from its start until it is killed. */
+final class Server {
+  private static final Map<String, ServerConfig> CONFIGS = new ConcurrentHashMap<>();
+  private static final int PERIOD_MILLIS = 1_000;
+
+  final Host host;
+  final SimulatedProcess process;
+  final MembershipView view = new MembershipView();
+  final ReplicaRuntime runtime;
+  final LocalLogs logs;
+  final StrongNode node;
+
+  private final StrongCluster cluster;
+  private final List<Runnable> connections = new ArrayList<>();
+
+  Server(Host host, StrongCluster cluster, ClusterMetadata metadata, SplittableRandom random) {
+    this.host = host;
+    this.cluster = cluster;
+    process = new SimulatedProcess(cluster.events, random.split(), cluster.verdict::failed);
+    view.advance(metadata);
+    Seams seams =
+        new Seams(
+            cluster.events::nowNanos,
+            Timers.on(process),
+            () -> Instant.ofEpochMilli(host.clock().millis()),
+            random,
+            new NoFiles(),
+            0,
+            cluster.substitutes);
+    runtime = runtime(seams);
+    logs = new LocalLogs(this, cluster);
+    PeerCalls peers = new PeerCalls(this, cluster);
+    view.fetchBy(epoch -> peers.latest().exceptionally(unreachable -> view.get()));
+    node =
+        new StrongNode(
+            CONFIGS.computeIfAbsent(host.id(), Server::config),
+            view,
+            new StrongNode.Machine(
+                seams,
+                runtime,
+                host.store(),
+                logs::applyingWith,
+                process,
+                process,
+                cluster.metrics),
+            peers);
+    view.listen(state -> process.execute(this::followMetadata));
+    var unused =
+        process.scheduleWithFixedDelay(
+            this::runPeriodicTasks,
+            random.nextInt(PERIOD_MILLIS),
+            PERIOD_MILLIS,
+            TimeUnit.MILLISECONDS);
+  }
+
+  private static ServerConfig config(String id) {
+    return ServerConfig.ofFlags(
+        List.of(
+            "--node-id=" + id,
+            "--cluster-id=simulated",
+            "--initial-nodes=" + id + "=127.0.0.1:1",
+            "--directory=/simulated"));
+  }
+
+  private ReplicaRuntime runtime(Seams seams) {
+    Executor workers = Flushes.afterEach(process);
+    // A peer confirms every reading, so that the whole error of a clock reaches the shards.
+    var clocks =
+        new PeerClocks(
+            () -> List.of("peer"),
+            peer -> CompletableFuture.completedFuture(seams.clock().millis()),
+            seams.clock(),
+            seams.ticker(),
+            process);
+    return new ReplicaRuntime(
+        seams.ticker(),
+        seams.clock(),
+        process,
+        workers,
+        seams.random(),
+        ReplicaEvents.NONE,
+        LogDisk.SYSTEM,
+        new ClusterClock(seams.clock(), clocks, view, seams.ticker()),
+        ShardScheduler.confinedTo(seams.ticker(), process, workers),
+        new DiskStalls());
+  }
+
+  void learn(ClusterMetadata metadata) {
+    if (metadata.getEpoch() > view.get().epoch()) {
+      view.advance(metadata);
+    }
+  }
+
+  private void followMetadata() {
+    logs.leaveRetired();
+    node.followMetadata();
+  }
+
+  private void runPeriodicTasks() {
+    cluster.metadata().notifyOfChanges(host);
+    runtime.replies().execute(node::runPeriodicTasks);
+    if (runtime.random().nextBoolean()) {
+      host.store().flush();
+    }
+  }
+
+  /** Opens a pipeline of the real gRPC service, and returns the receiver of its request frames. */
+  Consumer<RequestFrame> openPipeline(Consumer<ResponseFrame> responses) {
+    return node.data().pipeline(new ResponseStream(responses, cluster.verdict))::onNext;
+  }
+
+  /** Registers the reset of a connection. */
+  void onKill(Runnable reset) {
+    connections.add(reset);
+  }
+
+  void kill() {
+    cluster.verdict.count(Count.RESERVATIONS, node.reservations().grants());
+    cluster.verdict.count(Count.EXPIRED_RESERVATIONS, node.reservations().expiries());
+    process.kill();
+    connections.forEach(Runnable::run);
+  }
+
+  Optional<String> unfinished() {
+    for (Shard shard : view.get().shards()) {
+      ShardReplica replica = node.shards().replica(shard.getId());
+      if (replica != null) {
+        PendingTransactions pending = replica.rows().transactions();
+        if (pending.locks().count() > 0 || !pending.commits().isEmpty()) {
+          return Optional.of(
+              "shard %d on %s has %d intents and %d commit records"
+                  .formatted(
+                      shard.getId(), host.id(), pending.locks().count(), pending.commits().size()));
+        }
+      }
+    }
+    return node.reservations().size() == 0
+        ? Optional.empty()
+        : Optional.of(host.id() + " has reservations");
+  }
+}

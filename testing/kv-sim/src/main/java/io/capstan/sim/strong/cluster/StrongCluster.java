@@ -1,0 +1,120 @@
+package io.capstan.sim.strong.cluster;
+
+import static java.util.Objects.requireNonNull;
+
+import com.google.protobuf.MessageOrBuilder;
+import com.google.protobuf.TextFormat;
+import io.capstan.server.cluster.metadata.ClusterState;
+import io.capstan.server.node.Substitutes;
+import io.capstan.server.observability.metrics.Metrics;
+import io.capstan.sim.environment.Events;
+import io.capstan.sim.environment.Network;
+import io.capstan.sim.strong.model.CommitOrder;
+import io.capstan.sim.strong.model.Verdict;
+import io.capstan.v1.Shard;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.SplittableRandom;
+import java.util.stream.Stream;
+
+/** The nodes, logs and metadata of one run, and the network between them. */
+public final class StrongCluster {
+  final Events events;
+  final Network network;
+  final Verdict verdict;
+  final CommitOrder commits;
+  final Substitutes substitutes;
+  final Metrics metrics = new Metrics();
+
+  private final SplittableRandom random;
+  private final MetadataLog metadata;
+  private final Map<String, Host> hosts = new LinkedHashMap<>();
+  private final Map<Long, ReplicatedLog> logs = new LinkedHashMap<>();
+
+  /** Creates a cluster whose nodes are down. */
+  public StrongCluster(
+      ClusterState initial,
+      Events events,
+      Verdict verdict,
+      CommitOrder commits,
+      Substitutes substitutes,
+      SplittableRandom random) {
+    this.events = events;
+    this.verdict = verdict;
+    this.commits = commits;
+    this.substitutes = substitutes;
+    this.random = random;
+    this.network = new Network(events, random.split());
+    this.metadata = new MetadataLog(this, initial);
+    initial
+        .nodes()
+        .forEach(
+            node ->
+                hosts.put(
+                    node.getId(),
+                    new Host(node.getId(), this, initial.metadata(), random.split())));
+    createLogs(initial);
+  }
+
+  void createLogs(ClusterState state) {
+    for (Shard shard : state.shards()) {
+      logs.computeIfAbsent(
+          shard.getLineage(), lineage -> new ReplicatedLog(shard, this, random.split()));
+    }
+  }
+
+  public Network network() {
+    return network;
+  }
+
+  public MetadataLog metadata() {
+    return metadata;
+  }
+
+  public List<Host> hosts() {
+    return List.copyOf(hosts.values());
+  }
+
+  Host host(String id) {
+    return requireNonNull(hosts.get(id));
+  }
+
+  ReplicatedLog log(long lineage) {
+    return requireNonNull(logs.get(lineage));
+  }
+
+  /** Returns the logs of the shards that have not been removed. */
+  public List<ReplicatedLog> logs() {
+    return metadata.state().shards().stream().map(shard -> log(shard.getLineage())).toList();
+  }
+
+  /** Returns the work that is left, or empty if the cluster is at rest. */
+  public Optional<String> unfinished() {
+    if (!metadata.state().migrations().isEmpty()) {
+      return Optional.of("a migration has not finished");
+    }
+    return Stream.concat(
+            logs().stream().map(ReplicatedLog::unfinished),
+            hosts.values().stream().map(Host::unfinished))
+        .flatMap(Optional::stream)
+        .findFirst();
+  }
+
+  /** Checks that the replicas of each shard store the same bytes. The cluster must be at rest. */
+  public void compareReplicas() {
+    for (Shard shard : metadata.state().shards()) {
+      long variants =
+          shard.getReplicasList().stream()
+              .map(node -> host(node).store().contents(shard.getId()))
+              .distinct()
+              .count();
+      verdict.require(variants == 1, () -> "the replicas of shard " + shard.getId() + " differ");
+    }
+  }
+
+  static String print(MessageOrBuilder message) {
+    return TextFormat.printer().emittingSingleLine(true).printToString(message);
+  }
+}

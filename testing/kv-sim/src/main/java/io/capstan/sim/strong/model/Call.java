@@ -1,0 +1,53 @@
+package io.capstan.sim.strong.model;
+
+import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/** One call of the client library, through all its retries. */
+public final class Call {
+  final long beganNanos;
+
+  /** The latest position in the commit order when the call began. */
+  final int beganAt;
+
+  private final String id;
+  private List<Action> actions = new ArrayList<>();
+
+  /** The actions that took effect, and their position in the commit order. */
+  @Nullable List<Action> committed;
+
+  int committedAt;
+
+  boolean isRefused;
+
+  Call(String id, long beganNanos, int beganAt) {
+    this.id = id;
+    this.beganNanos = beganNanos;
+    this.beganAt = beganAt;
+  }
+
+  public String id() {
+    return id;
+  }
+
+  /** Returns the actions of the latest attempt, to which the client adds. */
+  public List<Action> actions() {
+    return actions;
+  }
+
+  /** Begins another run of a transaction's body, and returns its empty list of actions. */
+  public List<Action> newAttempt() {
+    actions = new ArrayList<>();
+    return actions;
+  }
+
+  public List<Key> writtenKeys() {
+    return actions.stream().filter(Action::writes).map(Action::key).distinct().toList();
+  }
+
+  @Override
+  public String toString() {
+    return id + " (begun at #" + beganAt + ") " + actions;
+  }
+}

@@ -1,0 +1,118 @@
+package io.capstan.sim.strong.model;
+
+import com.google.protobuf.ByteString;
+import io.capstan.log.v1.Command;
+import io.capstan.log.v1.WriteOutcome;
+import io.capstan.ring.SliceRanges;
+import io.capstan.v1.OperationHeader;
+import io.capstan.v1.RequestFrame;
+import io.capstan.v1.RequestId;
+import io.capstan.v1.SliceRange;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The source of commit points. A write commits when any replica first applies its entry, or for a
+ * transaction its <em>decide</em> entry. Only the request id and the success are taken from the
+ * log; the effects come from the application's own record of the call.
+ */
+public final class CommitOrder {
+  private final History history;
+  private final Verdict verdict;
+  private final Map<Id, Sent> requests = new HashMap<>();
+  private final Map<String, Set<Key>> deleted = new HashMap<>();
+
+  private record Id(int shard, long session, long sequence) {}
+
+  private static final class Sent {
+    final Call call;
+    final List<Action> actions;
+    final Set<Key> deleted = new HashSet<>();
+    @Nullable ByteString version;
+
+    Sent(Call call) {
+      this.call = call;
+      this.actions = call.actions();
+    }
+  }
+
+  public CommitOrder(History history, Verdict verdict) {
+    this.history = history;
+    this.verdict = verdict;
+  }
+
+  /** Binds a request id to the call that the request's trace context names. */
+  public void sent(RequestFrame.Item item) {
+    OperationHeader header = item.getHeader();
+    RequestId id = header.getRequestId();
+    if (id.getSession() != 0 && !item.getOperation().hasFindOutcome()) {
+      requests.computeIfAbsent(
+          new Id(
+              id.hasShard() ? id.getShard() : header.getShard(), id.getSession(), id.getSequence()),
+          unused -> new Sent(history.call(header.getTraceparent())));
+    }
+  }
+
+  /** Handles the first application of a command. */
+  public void applied(int shard, Command command, WriteOutcome outcome) {
+    count(command, outcome);
+    if (command.getSequence() == 0 || command.hasFindOutcome() || !outcome.getApplied()) {
+      return;
+    }
+    Id id =
+        new Id(
+            command.hasSessionShard() ? command.getSessionShard() : shard,
+            command.getSession(),
+            command.getSequence());
+    Sent sent = requests.get(id);
+    if (sent == null) {
+      verdict.violated("no client has sent the applied request " + id);
+    } else if (command.hasDeleteRange()) {
+      deleteRange(sent, outcome.hasSlices() ? outcome.getSlices() : command.getSlices());
+    } else if (outcome.getVersion().equals(sent.version)) {
+      verdict.count(Count.DEDUPLICATED_RETRIES);
+    } else {
+      sent.version = outcome.getVersion();
+      history.commit(sent.call, sent.actions);
+      verdict.count(Count.COMMITS);
+      if (command.getTransaction().hasAttempt()) {
+        verdict.count(Count.COMMITS_ACROSS_SHARDS);
+      }
+    }
+  }
+
+  /**
+   * Applies one shard's step of a range deletion, except in slices that the request has covered.
+   */
+  private void deleteRange(Sent sent, SliceRange slices) {
+    List<Action> deletes = new ArrayList<>();
+    for (Action delete : sent.actions) {
+      if (SliceRanges.contains(slices, delete.key().slice()) && sent.deleted.add(delete.key())) {
+        deletes.add(delete);
+      }
+    }
+    deleted.computeIfAbsent(sent.call.id(), unused -> new HashSet<>()).addAll(sent.deleted);
+    history.apply(sent.call, deletes);
+  }
+
+  /** Checks that a finished range deletion has covered all its keys. */
+  public void rangeDeleted(Call call) {
+    verdict.require(
+        deleted.getOrDefault(call.id(), Set.of()).containsAll(call.writtenKeys()),
+        () -> "a range deletion skipped keys: " + call);
+  }
+
+  private void count(Command command, WriteOutcome outcome) {
+    if (command.getTransaction().hasInquire()) {
+      verdict.count(Count.INQUIRIES);
+    }
+    if (outcome.getConflict()) {
+      verdict.count(Count.LOCK_CONFLICTS);
+    }
+  }
+}

@@ -1,0 +1,47 @@
+package io.capstan.sim.strong.model;
+
+import java.util.Locale;
+
+/** The events that a run counts, to show what it has exercised. */
+public enum Count {
+  COMMITS,
+  COMMITS_ACROSS_SHARDS,
+  TRANSACTIONS,
+  TRANSACTION_RETRIES,
+  READ_ONLY_TRANSACTIONS,
+  RESERVATIONS,
+  EXPIRED_RESERVATIONS,
+  RANGE_READS,
+  RANGE_DELETES,
+  BOUNDED_INCREMENTS,
+  FAILED_BOUNDS,
+  FAILED_CONDITIONS,
+  EXPIRIES,
+  STRONG_GETS,
+  SNAPSHOT_READS,
+  HELD_SNAPSHOT_PAGES,
+  POSTPONED_ENTRIES,
+  SESSION_READS,
+  EVENTUAL_READS,
+  READS_IN_DOUBT,
+  REFUSED_WRITES,
+  UNKNOWN_OUTCOMES,
+  OUTCOME_LOOKUPS,
+  DEDUPLICATED_RETRIES,
+  RELAYED_REQUESTS,
+  LOCK_CONFLICTS,
+  INQUIRIES,
+  FAULTS,
+  CRASHES,
+  LEADER_CHANGES,
+  REQUESTS_TO_DEPOSED_LEADERS,
+  SPLITS,
+  MERGES,
+  CANCELED_MIGRATIONS,
+  UPGRADES;
+
+  /** Returns the name of the JSON field. */
+  public String field() {
+    return name().toLowerCase(Locale.ROOT);
+  }
+}

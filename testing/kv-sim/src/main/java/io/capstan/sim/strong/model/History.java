@@ -1,0 +1,175 @@
+package io.capstan.sim.strong.model;
+
+import static java.util.Objects.requireNonNull;
+
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.stream.IntStream;
+
+/**
+ * The checker of strict serializability. It executes each call on a sequential model at its commit
+ * point, and keeps every state, so it needs no search for an order.
+ */
+public final class History {
+  private final Verdict verdict;
+  private final Expiries expiries;
+  private final List<State> states = new ArrayList<>(List.of(new State(Map.of(), 0)));
+  private final Map<String, Call> calls = new HashMap<>();
+
+  private record State(Map<Key, Cell> rows, long sinceNanos) {}
+
+  /** Creates an empty history of a cluster whose clocks differ by at most {@code skew}. */
+  public History(Verdict verdict, Duration skew) {
+    this.verdict = verdict;
+    this.expiries = new Expiries(verdict, skew);
+  }
+
+  public Call begin(String client) {
+    Call call = new Call(client + "-" + calls.size(), verdict.nowNanos(), position());
+    calls.put(call.id(), call);
+    return call;
+  }
+
+  Call call(String id) {
+    return requireNonNull(calls.get(id), id);
+  }
+
+  /** Returns the number of commits so far. */
+  public int position() {
+    return states.size() - 1;
+  }
+
+  /** Applies the only commit of a call. */
+  void commit(Call call, List<Action> actions) {
+    verdict.require(call.committed == null, () -> "applied twice: " + call);
+    verdict.require(!call.isRefused, () -> "applied after it was refused: " + call);
+    apply(call, actions);
+    call.committed = actions;
+    call.committedAt = position();
+  }
+
+  void apply(Call call, List<? extends Action> actions) {
+    long now = verdict.nowNanos();
+    Execution execution = at(position(), call);
+    execution
+        .run(actions)
+        .ifPresent(
+            wrong ->
+                verdict.violated(
+                    "committed although %s did not hold: %s; %s"
+                        .formatted(wrong, call, describe(List.of(wrong), position(), position()))));
+    execution.live.forEach(cell -> expiries.wasLive(cell, now, call));
+    execution.expired.forEach(cell -> expiries.hadExpired(cell, now, call));
+    states.add(new State(execution.rows(), now));
+    verdict.trace(() -> "commit #" + position() + " " + call.id() + " " + actions);
+  }
+
+  /** Checks a reported success, and the values that the response says the call has left. */
+  public void acknowledged(Call call, List<Action.Read> results) {
+    verdict.require(
+        call.actions().equals(call.committed), () -> "acknowledged but not applied: " + call);
+    verdict.require(
+        holdsAt(call.committedAt, call, results),
+        () ->
+            "wrong result %s: %s; %s"
+                .formatted(results, call, describe(results, call.committedAt, call.committedAt)));
+  }
+
+  /** Checks a report that a call has had no effect and never will. */
+  public void refused(Call call) {
+    call.isRefused = true;
+    verdict.require(call.committed == null, () -> "refused but applied: " + call);
+  }
+
+  /** Checks that the actions fit one state between the start of the call and now. */
+  public void observed(Call call, List<? extends Action> actions) {
+    observed(call, actions, position(), verdict.nowNanos());
+  }
+
+  /** Checks that the actions fit one state between the start of the call and an earlier return. */
+  public void observed(Call call, List<? extends Action> actions, int endedAt, long endedNanos) {
+    List<Cell> live = null;
+    List<Cell> expired = null;
+    long earliest = 0;
+    long latest = 0;
+    for (int position = call.beganAt; position <= endedAt; position++) {
+      Execution execution = at(position, call);
+      if (execution.run(actions).isPresent()) {
+        continue;
+      }
+      if (live == null || expired == null) {
+        live = execution.live;
+        expired = execution.expired;
+        earliest = Math.max(call.beganNanos, states.get(position).sinceNanos());
+      }
+      // Only what all fitting states require is certain.
+      live.retainAll(execution.live);
+      expired.retainAll(execution.expired);
+      latest = position == endedAt ? endedNanos : states.get(position + 1).sinceNanos();
+    }
+    if (live == null || expired == null) {
+      verdict.violated(
+          "no state during %s fits %s; %s"
+              .formatted(call.id(), actions, describe(actions, call.beganAt, endedAt)));
+      return;
+    }
+    for (Cell cell : live) {
+      expiries.wasLive(cell, earliest, call);
+    }
+    for (Cell cell : expired) {
+      expiries.hadExpired(cell, latest, call);
+    }
+  }
+
+  /**
+   * Checks that a read fits a state at or after a position, and returns the first such position.
+   */
+  public int observedSince(int floor, Call call, Action.Read read) {
+    List<Action> actions = List.of(read);
+    for (int position = floor; position <= position(); position++) {
+      if (holdsAt(position, call, actions)) {
+        return position;
+      }
+    }
+    boolean isStale = IntStream.range(0, floor).anyMatch(old -> holdsAt(old, call, actions));
+    verdict.violated(
+        "%s: %s %s; %s"
+            .formatted(
+                isStale ? "a session read backward" : "a read returned an uncommitted value",
+                call.id(),
+                read,
+                describe(actions, floor, position())));
+    return floor;
+  }
+
+  public Expiries expiries() {
+    return expiries;
+  }
+
+  boolean holdsAt(int position, Call call, List<? extends Action> actions) {
+    return at(position, call).run(actions).isEmpty();
+  }
+
+  private Execution at(int position, Call call) {
+    return new Execution(states.get(position).rows(), call, verdict.nowNanos());
+  }
+
+  /** Lists the values of the actions' keys at the first position, and then their changes. */
+  private String describe(List<? extends Action> actions, int first, int last) {
+    StringBuilder text = new StringBuilder("the model has");
+    List<Key> keys = actions.stream().map(Action::key).distinct().toList();
+    for (int position = first; position <= last; position++) {
+      for (Key key : keys) {
+        Cell cell = states.get(position).rows().get(key);
+        if (position == first || !Objects.equals(cell, states.get(position - 1).rows().get(key))) {
+          text.append(" #%d %s=%s".formatted(position, key, cell));
+        }
+      }
+    }
+    return text.toString();
+  }
+}
