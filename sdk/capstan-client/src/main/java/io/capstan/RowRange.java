@@ -144,6 +144,10 @@ public final class RowRange<K, V> {
    * large.
    */
   ScanRange inTransaction(int limit) {
+    if (snapshot != null) {
+      throw new IllegalArgumentException(
+          "a transaction reads current rows; pass the range without in(snapshot)");
+    }
     if (limit < 1) {
       throw new IllegalArgumentException("a scan's limit must be at least 1, not " + limit);
     }

@@ -174,6 +174,9 @@ class SnapshotTest {
     assertThrows(IllegalArgumentException.class, () -> client.snapshot(LIFETIME));
     Snapshot snapshot = client.snapshot(LIFETIME, rows, rows);
     assertRefused(Failure.INVALID_ARGUMENT, "'numbers' is not in", () -> snapshot.get(numbers, 1L));
+    assertThrows(
+        IllegalArgumentException.class,
+        () -> client.transact(tx -> tx.scan(rows.range().in(snapshot))));
     snapshot.close();
     assertRefused(Failure.SNAPSHOT_EXPIRED, "closed", () -> snapshot.scan(rows).toList());
   }
