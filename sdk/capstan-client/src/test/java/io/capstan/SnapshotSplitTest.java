@@ -1,11 +1,15 @@
 package io.capstan;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.protobuf.ByteString;
 import io.capstan.error.GrpcErrors;
+import io.capstan.log.v1.SnapshotHandle;
 import io.capstan.runtime.Threads;
+import io.capstan.server.testing.Await;
+import io.capstan.server.testing.TestNode;
 import io.capstan.server.testing.ThreeNodes;
 import io.capstan.v1.ChangeShardsRequest;
 import io.capstan.v1.CreateKeyspaceRequest;
@@ -28,10 +32,12 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.LongSupplier;
+import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -93,6 +99,42 @@ class SnapshotSplitTest {
     } finally {
       threads.shutdownNow();
     }
+  }
+
+  @Test
+  void aSnapshotNamesItsUnreachableShardAndIsReleasedOnceLost(@TempDir Path directory)
+      throws IOException {
+    try (ThreeNodes cluster = ThreeNodes.serving(directory, "--strong-shards=3")) {
+      var request = ScanKeyspaceRequest.newBuilder().setHoldMillis(3_600_000);
+      request.getHeaderBuilder().setKeyspace("strong");
+      request.setSnapshot(cluster.node(1).data().scanKeyspace(request.build()).getSnapshot());
+      int holder =
+          Integer.parseInt(
+              SnapshotHandle.parseFrom(request.getSnapshot()).getParts(0).getNode().substring(1));
+      var data = cluster.node(holder % 3 + 1).data();
+      Supplier<String> error =
+          () ->
+              GrpcErrors.fromStatus(
+                      assertThrows(
+                          StatusRuntimeException.class, () -> data.scanKeyspace(request.build())))
+                  .toString();
+
+      cluster.stop(holder);
+      Await.until(
+          "the error names a shard", () -> error.get().matches("(?s).*UNAVAILABLE: shard \\d: .*"));
+      cluster.start(holder);
+      Await.until("the snapshot is lost", () -> error.get().contains("SNAPSHOT_EXPIRED"));
+      Await.until(
+          "the other pins are closed",
+          () -> Stream.of(1, 2, 3).map(cluster::node).allMatch(SnapshotSplitTest::hasNoPins));
+    }
+  }
+
+  private static boolean hasNoPins(TestNode node) {
+    return node.page("/metrics")
+        .body()
+        .lines()
+        .anyMatch(line -> line.matches("capstan_snapshot_read_pins.* 0(\\.0)?"));
   }
 
   private static Map<String, LongSupplier> readers(

@@ -57,6 +57,11 @@ record RequestDescription(
     if (keyed && command.matchedPositionals().isEmpty()) {
       throw CommandFailed.usage("explain does not support range deletion", "name one key");
     }
+    if (command.hasMatchedOption("--snapshot") || command.hasMatchedOption("--snapshot-lifetime")) {
+      throw CommandFailed.usage(
+          "explain does not support held snapshots",
+          "they need the leader of every shard; see: explain scan --level strong");
+    }
     String key = keyed ? command.matchedPositionalValue(0, "") : "";
     return new RequestDescription(
         verb,

@@ -1,6 +1,8 @@
 package io.capstan.client.shell.interactive;
 
 import com.google.protobuf.ByteString;
+import io.capstan.protocol.Feature;
+import io.capstan.protocol.SnapshotRequests;
 import io.capstan.ring.KeySlices;
 import io.capstan.ring.ShardLayout;
 import io.capstan.ring.Token;
@@ -139,6 +141,14 @@ record StrongExplanation(
         shards.stream()
             .map(shard -> "shard " + shard.getId() + ": " + leads(shard))
             .collect(Collectors.joining(", ")));
+    if (level == Level.LEVEL_STRONG
+        && shards.size() > 1
+        && SnapshotRequests.supports(keyspace)
+        && Feature.SNAPSHOT_READS.isIn(to.view().toProto())) {
+      to.line("asks", "one leader for each page, which reads the other leaders and merges by key");
+      to.line("level", "strong: each page is one snapshot of all shards");
+      return;
+    }
     to.line(
         "asks",
         "%s of each shard, a page at a time, and merges by key",

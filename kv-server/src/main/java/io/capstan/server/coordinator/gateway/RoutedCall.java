@@ -91,6 +91,12 @@ final class RoutedCall {
   private boolean awaitedKeyspace;
   private @Nullable Error lastError;
 
+  /**
+   * The reason why a leader could not serve a transaction, which followers' redirects must not
+   * hide.
+   */
+  private @Nullable String leaderRefusal;
+
   private RoutedCall(Environment environment, Caller caller, OperationRequest request) {
     this.environment = environment;
     this.caller = caller;
@@ -312,7 +318,16 @@ final class RoutedCall {
       if (lastError == null || now - attempt.sentNanos() > environment.retryNanos() / 2) {
         retriesSinceNanos = now; // an election may only start now
       }
+      noteLeaderRefusal(attempt, response.outcome().getError());
       failed(destination, response);
+    }
+  }
+
+  private void noteLeaderRefusal(Attempt attempt, Error error) {
+    if (request.operation().hasTransact()
+        && error.getCode() == Failure.UNAVAILABLE.proto()
+        && environment.nodes().isKnownLeader(attempt.node(), attempt.destination())) {
+      leaderRefusal = error.getMessage();
     }
   }
 
@@ -371,7 +386,9 @@ final class RoutedCall {
   private void giveUp(Destination destination) {
     Error last = lastError;
     Failure failure = last == null ? Failure.NOT_A_REPLICA : Failure.of(last.getCode());
-    if (last == null || failure == Failure.NOT_LEADER || failure == Failure.NOT_A_REPLICA) {
+    if (failure == Failure.NOT_LEADER && leaderRefusal != null) {
+      finishUnavailable(leaderRefusal);
+    } else if (last == null || failure == Failure.NOT_LEADER || failure == Failure.NOT_A_REPLICA) {
       String missing = failure == Failure.NOT_LEADER ? "leader" : "replica";
       finishUnavailable(
           "node %s can reach no %s among %s; try again or use another node, and check kv status"

@@ -1,6 +1,8 @@
 package io.capstan.server.coordinator.snapshot;
 
 import com.google.protobuf.ByteString;
+import io.capstan.error.CapstanException;
+import io.capstan.error.Failure;
 import io.capstan.log.v1.LogFloor;
 import io.capstan.log.v1.SnapshotCommand;
 import io.capstan.log.v1.SnapshotHandle;
@@ -217,6 +219,13 @@ public final class SnapshotCoordinator implements SnapshotRunner {
         SnapshotQuery.of(state, request.header(), transact.getStepsList(), handle.getPartsList());
     query.keyspaces().forEach(keyspace -> SnapshotHandles.requireCovered(handle, keyspace));
     return QueryResult.of(query, pinsOf(handle, deadline))
+        .whenComplete(
+            (rows, failure) -> {
+              if (failure != null
+                  && CapstanException.from(failure).failure() == Failure.SNAPSHOT_EXPIRED) {
+                release(handle); // the other shards' pins are of no use now
+              }
+            })
         .thenApply(rows -> result(request.operation(), rows));
   }
 

@@ -123,6 +123,7 @@ class BulkRoutesTest {
     api.get("tagged/keys?snapshot=1m").expect(422, "'tagged' has history");
     api.get("strong/keys?snapshot=1m&level=session").expect(400, "omit the level");
     api.get("strong/keys?snapshot=25h").expect(400, "snapshot cannot be");
+    api.get("strong/keys?snapshot").expect(400, "snapshot=30s");
     api.get("strong/keys?snapshot=true").expect(400, "such as");
   }
 

@@ -57,6 +57,10 @@ public record Query(Map<String, Optional<ByteString>> values) {
 
   /** Returns a duration in milliseconds, or 0 if the parameter is absent. */
   public long millis(String name, long max) {
+    if (has(name) && values.getOrDefault(name, Optional.empty()).isEmpty()) {
+      throw Errors.invalid(
+          "the parameter %s has no value; give a duration, as in %s=30s".formatted(name, name));
+    }
     return has(name) ? Scalars.millis(name, text(name), max) : 0;
   }
 
