@@ -12,6 +12,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import com.tngtech.archunit.base.DescribedPredicate;
 import com.tngtech.archunit.core.domain.JavaClass;
 import com.tngtech.archunit.lang.ArchCondition;
+import io.capstan.protocol.DecimalNumber;
 import io.capstan.server.core.transaction.RangeDigest;
 import io.capstan.server.node.config.Help;
 import io.capstan.testing.ModuleRules;
@@ -114,6 +115,7 @@ class ServerArchitectureTest extends ModuleRules {
                 "java.util.function",
                 "java.util.stream",
                 "java.util.zip")
+            .or(type(DecimalNumber.class))
             .or(type(IOException.class)); // Protocol Buffers declares it for byte arrays too.
     var arithmetic =
         resideInAnyPackage("java.math").or(type(MessageDigest.class)).or(type(Sha256.class));
