@@ -10,6 +10,7 @@ import io.capstan.protocol.Feature;
 import io.capstan.protocol.SnapshotRequests;
 import io.capstan.runtime.Futures;
 import io.capstan.runtime.Threads;
+import io.capstan.v1.Scan;
 import io.capstan.v1.Transact;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -42,12 +43,17 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Snapshot implements AutoCloseable {
   private final ByteString id;
+
+  /** A step in a held shard, whose leader receives the release. */
+  private final Transact.Step route;
+
   private final List<ShardedReads> keyspaces;
   private final AtomicBoolean closed = new AtomicBoolean();
   private final CompletableFuture<Boolean> released = new CompletableFuture<>();
 
-  private Snapshot(ByteString id, List<ShardedReads> keyspaces) {
-    this.id = id;
+  private Snapshot(Completion hold, Transact.Step route, List<ShardedReads> keyspaces) {
+    this.id = hold.outcome().getTransact().getSnapshot();
+    this.route = route.toBuilder().clearKeyspace().build();
     this.keyspaces = keyspaces;
   }
 
@@ -79,9 +85,19 @@ public final class Snapshot implements AutoCloseable {
     return hold(lifetime, reads);
   }
 
-  static CompletionStage<Snapshot> hold(Duration lifetime, List<ShardedReads> keyspaces) {
+  /** Holds only the shards of a range. */
+  static CompletionStage<Snapshot> holdRange(Duration lifetime, ShardedReads reads, Scan range) {
+    Transact.Builder hold =
+        SnapshotRequests.scan(range.toBuilder().setLimit(1).setKeysOnly(true).build(), false)
+            .setHoldMillis(Math.toIntExact(lifetime.toMillis()))
+            .setHoldStepsOnly(true);
+    return reads.read(hold).thenApply(done -> new Snapshot(done, hold.getSteps(0), List.of(reads)));
+  }
+
+  private static CompletionStage<Snapshot> hold(Duration lifetime, List<ShardedReads> keyspaces) {
     ShardedReads first = keyspaces.get(0);
     List<String> names = keyspaces.stream().map(ShardedReads::keyspace).distinct().toList();
+    Transact.Builder hold = SnapshotRequests.hold(names, lifetime);
     return first
         .viewWhere(view -> allowsSnapshot(view, names))
         .thenCompose(
@@ -91,9 +107,9 @@ public final class Snapshot implements AutoCloseable {
               if (!Feature.SNAPSHOT_READS.isIn(view.toProto())) {
                 throw Feature.SNAPSHOT_READS.refusal();
               }
-              return first.read(SnapshotRequests.hold(names, lifetime));
+              return first.read(hold);
             })
-        .thenApply(done -> new Snapshot(done.outcome().getTransact().getSnapshot(), keyspaces));
+        .thenApply(done -> new Snapshot(done, hold.getSteps(0), keyspaces));
   }
 
   private static boolean allowsSnapshot(ClusterView view, List<String> names) {
@@ -205,7 +221,7 @@ public final class Snapshot implements AutoCloseable {
   private CompletionStage<Void> releaseThrough(int index) {
     return keyspaces
         .get(index)
-        .read(SnapshotRequests.release(id))
+        .read(SnapshotRequests.release(id).setSteps(0, route))
         .thenRun(() -> {})
         .exceptionallyCompose(
             thrown -> {

@@ -69,7 +69,7 @@ record SnapshotPages(
   }
 
   private CompletionStage<Page> readHolding(ByteString bound) {
-    return Snapshot.hold(LIFETIME, List.of(reads))
+    return Snapshot.holdRange(LIFETIME, reads, request(Page.from(bound)))
         .thenCompose(
             held -> {
               CompletionStage<Page> page = complete(Page.from(bound), held);

@@ -20,13 +20,12 @@ import io.capstan.v1.Get;
 import io.capstan.v1.Keyspace;
 import io.capstan.v1.Operation;
 import io.capstan.v1.Outcome;
+import io.capstan.v1.SliceRange;
 import io.capstan.v1.Transact;
 import io.capstan.v1.TransactResult;
-import java.time.Duration;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
@@ -76,7 +75,7 @@ public final class SnapshotCoordinator implements SnapshotRunner {
         SnapshotQuery.of(
             state, request.header(), steps(operation), SnapshotHandles.parts(state.layout()));
     return transact.getHoldMillis() > 0
-        ? holdAndRead(state.layout(), query, Duration.ofMillis(transact.getHoldMillis()), deadline)
+        ? holdAndRead(state.layout(), query, transact, deadline)
         : readOnce(query, firstShard, TICKS_MAX, deadline)
             .thenApply(rows -> result(operation, rows));
   }
@@ -117,47 +116,22 @@ public final class SnapshotCoordinator implements SnapshotRunner {
     return PinCalls.each(shards, shard -> calls.send(shard, TICK, deadline));
   }
 
-  /**
-   * Holds a snapshot of all shards, until it is {@linkplain #release released} or exceeds its
-   * limits.
-   */
-  public CompletionStage<SnapshotHandle> hold(
-      ShardLayout layout, Duration lifetime, long deadlineNanos) {
-    Map<Integer, SnapshotHandle.Part> parts = new TreeMap<>();
-    SnapshotHandles.parts(layout).forEach(part -> parts.put(part.getShard(), part));
-    var search =
-        new CutSearch<>(
-            calls,
-            paused,
-            parts.keySet(),
-            0,
-            deadlineNanos,
-            (cut, pins) -> holdPins(parts, lifetime, cut, pins));
-    return tick(parts.keySet(), deadlineNanos).thenCompose(done -> search.run());
-  }
-
   private CompletionStage<SnapshotHandle> holdPins(
-      Map<Integer, SnapshotHandle.Part> parts, Duration lifetime, Cut cut, PinReader pins) {
-    SnapshotHandle handle =
-        SnapshotHandle.newBuilder()
-            .setId(randomIds.getAsLong())
-            .addAllParts(
-                parts.values().stream()
-                    .map(part -> part.toBuilder().setNode(cut.node(part.getShard())).build())
-                    .toList())
-            .build();
-    var hold =
-        SnapshotCommand.Hold.newBuilder()
-            .setId(handle.getId())
-            .setMillis((int) lifetime.toMillis());
+      ShardLayout layout, Set<Integer> shards, int millis, Cut cut, PinReader pins) {
+    var parts = SnapshotHandle.newBuilder().setId(randomIds.getAsLong());
+    Map<Integer, SliceRange> slices = new TreeMap<>();
+    for (SnapshotHandle.Part part : SnapshotHandles.parts(layout)) {
+      int shard = part.getShard();
+      slices.put(shard, part.getSlices());
+      parts.addParts(part.toBuilder().setNode(shards.contains(shard) ? cut.node(shard) : ""));
+    }
+    SnapshotHandle handle = parts.build();
+    var hold = SnapshotCommand.Hold.newBuilder().setId(handle.getId()).setMillis(millis);
     return PinCalls.each(
-            parts.keySet(),
+            shards,
             shard ->
                 pins.send(
-                    shard,
-                    SnapshotCommand.newBuilder()
-                        .setHold(
-                            hold.setSlices(Objects.requireNonNull(parts.get(shard)).getSlices()))))
+                    shard, SnapshotCommand.newBuilder().setHold(hold.setSlices(slices.get(shard)))))
         .whenComplete(
             (done, failure) -> {
               if (failure != null) {
@@ -175,17 +149,33 @@ public final class SnapshotCoordinator implements SnapshotRunner {
   }
 
   /** Releases a held snapshot on the reachable nodes. The stage never fails. */
-  public CompletionStage<?> release(SnapshotHandle handle) {
+  private CompletionStage<?> release(SnapshotHandle handle) {
     return PinCalls.each(
-        handle.getPartsList().stream().map(SnapshotHandle.Part::getShard).toList(),
+        handle.getPartsList().stream()
+            .filter(part -> !part.getNode().isEmpty())
+            .map(SnapshotHandle.Part::getShard)
+            .toList(),
         shard -> calls.release(shard, SnapshotHandles.node(handle, shard), handle.getId()));
   }
 
   private CompletionStage<Result> holdAndRead(
-      ShardLayout layout, SnapshotQuery query, Duration lifetime, long deadline) {
+      ShardLayout layout, SnapshotQuery query, Transact request, long deadline) {
     List<Integer> keyspaces =
         query.keyspaces().stream().map(Keyspace::getIncarnation).distinct().toList();
-    return hold(layout, lifetime, deadline)
+    Set<Integer> shards = query.shards();
+    if (!request.getHoldStepsOnly()) {
+      SnapshotHandles.parts(layout).forEach(part -> shards.add(part.getShard()));
+    }
+    var search =
+        new CutSearch<>(
+            calls,
+            paused,
+            shards,
+            0,
+            deadline,
+            (cut, pins) -> holdPins(layout, shards, request.getHoldMillis(), cut, pins));
+    return tick(shards, deadline)
+        .thenCompose(done -> search.run())
         .thenApply(handle -> handle.toBuilder().addAllKeyspaceIncarnations(keyspaces).build())
         .thenCompose(
             handle ->

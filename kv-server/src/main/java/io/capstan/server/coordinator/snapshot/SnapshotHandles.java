@@ -69,9 +69,13 @@ final class SnapshotHandles {
 
   static String node(SnapshotHandle handle, int shard) {
     return handle.getPartsList().stream()
-        .filter(part -> part.getShard() == shard)
+        .filter(part -> part.getShard() == shard && !part.getNode().isEmpty())
         .findAny()
-        .orElseThrow(SnapshotHandles::malformed)
+        .orElseThrow(
+            () ->
+                CapstanException.of(
+                    Failure.INVALID_ARGUMENT,
+                    "the rows are outside the shards of which the snapshot was taken"))
         .getNode();
   }
 

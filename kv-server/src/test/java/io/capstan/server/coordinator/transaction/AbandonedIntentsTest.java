@@ -244,7 +244,10 @@ class AbandonedIntentsTest {
                     .setHeader(strong)
                     .setBatchGet(BatchGet.newBuilder().addKeys(b))
                     .build()));
-    assertLocked(() -> node.transact(strong, get(a), get(b)));
+    assertEquals(
+        "new",
+        node.transact(get(a), get(b)).getResults(1).getRow().getValue().toStringUtf8(),
+        "a snapshot reads the committed intent");
     var packed = RequestFrame.newBuilder().setFormat(1);
     packed.addItemsBuilder().setHeader(strong.setShard(1)).getGetsBuilder().addIds(1).addKeys(b);
     ResponseFrame answer =

@@ -234,6 +234,24 @@ class SnapshotReadsTest {
   }
 
   @Test
+  void aSnapshotOfSomeShardsNeedsNoOthers() {
+    node.transact(put(b, "1"));
+    node.calls =
+        own ->
+            (shard, command, deadline) ->
+                shard == 1
+                    ? own.call(shard, command, deadline)
+                    : CompletableFuture.failedFuture(new AssertionError(shard));
+    ByteString snapshot =
+        send(Transact.newBuilder().addSteps(get(b)).setHoldMillis(60_000).setHoldStepsOnly(true))
+            .getSnapshot();
+    node.transact(delete(b));
+
+    assertTrue(at(snapshot, get(b)).getResults(0).getRow().getFound());
+    assertRefused(Failure.INVALID_ARGUMENT, "outside the shards", () -> at(snapshot, get(a)));
+  }
+
+  @Test
   void misuseOfHeldSnapshotsIsRefused() {
     ByteString snapshot = hold(60_000);
     node.admin.createKeyspace(
