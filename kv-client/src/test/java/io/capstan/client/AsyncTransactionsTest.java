@@ -13,7 +13,6 @@ import io.capstan.client.fake.FakeCluster;
 import io.capstan.client.retry.UnknownWrite;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
-import io.capstan.protocol.TransactSteps;
 import io.capstan.runtime.Futures;
 import io.capstan.v1.KeyspaceOptions;
 import io.capstan.v1.Mode;
@@ -160,8 +159,12 @@ final class AsyncTransactionsTest {
             (item, link) -> {
               Operation operation = item.getOperation();
               Behaviour read = operation.hasGet() ? Behaviour.honest() : applied();
-              (TransactSteps.anyWrites(operation.getTransact()) ? failedAt(1) : read)
-                  .handle(item, link);
+              int increment =
+                  operation.getTransact().getStepsList().stream()
+                      .map(Transact.Step::hasBoundedIncrement)
+                      .toList()
+                      .indexOf(true);
+              (increment < 0 ? read : failedAt(increment)).handle(item, link);
             });
     assertInstanceOf(OutOfBoundsException.class, failureOf(run(body)));
     assertTrue(sent.get(0).getSteps(0).hasBoundedIncrement());

@@ -6,7 +6,6 @@ import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.TimeUnit;
 
 /**
  * The order in which one shard grants reservations (protocols/transactions.md R26). Not
@@ -40,7 +39,7 @@ public final class ReservationQueue<T> {
       this.request = request;
       this.claim = claim;
       this.birth = nowNanos - ageNanos;
-      this.overtakesLeft = OVERTAKES_MAX >> Math.min(4, TimeUnit.NANOSECONDS.toSeconds(ageNanos));
+      this.overtakesLeft = OVERTAKES_MAX >> Math.min(4, ageNanos / 1_000_000_000);
     }
   }
 
