@@ -235,6 +235,7 @@ class SnapshotReadsTest {
 
   @Test
   void aSnapshotOfSomeShardsNeedsNoOthers() {
+    node.awaitFinished(); // an intent needs its primary
     node.transact(put(b, "1"));
     node.calls =
         own ->
