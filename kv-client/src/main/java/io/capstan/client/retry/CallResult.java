@@ -35,7 +35,7 @@ record CallResult(
             route.address(),
             elapsed,
             SeenRows.areSettled(answer));
-    if (!request.isWatch()) {
+    if (!request.isWatch() && !request.operation().getTransact().hasReserve()) {
       context.limit.succeeded(elapsed, deadline.endNanos() - deadline.startNanos());
     }
     completeFuture(() -> future.complete(completion));

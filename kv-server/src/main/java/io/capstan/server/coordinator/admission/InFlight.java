@@ -48,7 +48,12 @@ public final class InFlight {
 
   /** Returns the operation's weight in the count limit: 1, or 0 if it is exempt. */
   static int countOf(Operation operation) {
-    return operation.hasReadChanges() || operation.getHistoryWrite().hasKeepAlive() ? 0 : 1;
+    return isLongPoll(operation) || operation.getHistoryWrite().hasKeepAlive() ? 0 : 1;
+  }
+
+  /** Returns true if the operation waits for other clients, so that its latency is no overload. */
+  static boolean isLongPoll(Operation operation) {
+    return operation.hasReadChanges() || operation.getTransact().hasReserve();
   }
 
   /**

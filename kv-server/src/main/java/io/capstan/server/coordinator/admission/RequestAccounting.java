@@ -191,7 +191,8 @@ public final class RequestAccounting {
     void record(OperationResponse response, long nowNanos) {
       RequestSpans.end(request.span(), response);
       metrics.history().record(request.operation(), response.outcome());
-      if (!response.outcome().hasReadChanges()) { // long polls would distort the latency metrics
+      // Long polls would distort the latency metrics.
+      if (response.outcome().hasError() || !InFlight.isLongPoll(request.operation())) {
         recordLatency(response, 1, nowNanos);
       }
     }

@@ -5,13 +5,11 @@ import io.capstan.error.Failure;
 import io.capstan.log.v1.AttemptId;
 import io.capstan.log.v1.Command;
 import io.capstan.runtime.Flushes;
-import io.capstan.runtime.Threads;
 import io.capstan.runtime.Ticker;
 import io.capstan.runtime.Timers;
 import io.capstan.server.core.transaction.Claim;
 import io.capstan.server.core.transaction.Steps;
 import io.capstan.server.strong.apply.LockQueue;
-import io.capstan.server.strong.log.LogPosition;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -28,14 +26,10 @@ import java.util.function.Supplier;
  * never blocks.
  */
 public final class LockWaits {
-  private static final long WAIT_NANOS_MAX = TimeUnit.SECONDS.toNanos(1);
+  static final long WAIT_NANOS_MAX = TimeUnit.SECONDS.toNanos(1);
 
   /** The longest time for which a resolution waits to share an entry with another write. */
   private static final Duration RESOLVE_DELAY = Duration.ofMillis(10);
-
-  /** The result of a command that was never submitted. */
-  private static final CommandResult LOCKED =
-      new CommandResult(Steps.CONFLICT, LogPosition.NOTHING);
 
   private static final ThreadLocal<Boolean> RESUMING = ThreadLocal.withInitial(() -> false);
 
@@ -64,13 +58,13 @@ public final class LockWaits {
     if (locks.count() > 0
         || command.getReservation() != 0
         || reservations.obstacle(locks, command) != null) {
-      return new QueuedWrite(log, locks, command, () -> false, deadlineNanos).run();
+      return new QueuedWrite(this, log, locks, command, () -> false, deadlineNanos).run();
     }
     return log.write(command, deadlineNanos)
         .thenCompose(
             written ->
                 written.outcome().getConflict()
-                    ? new QueuedWrite(log, locks, command, () -> false, deadlineNanos).run()
+                    ? new QueuedWrite(this, log, locks, command, () -> false, deadlineNanos).run()
                     : CompletableFuture.completedFuture(written));
   }
 
@@ -83,7 +77,7 @@ public final class LockWaits {
    */
   public CompletionStage<CommandResult> prepare(
       ShardLog log, LockQueue locks, Command command, BooleanSupplier isStale, long deadlineNanos) {
-    return new QueuedWrite(log, locks, command, isStale, deadlineNanos).run();
+    return new QueuedWrite(this, log, locks, command, isStale, deadlineNanos).run();
   }
 
   /** Writes the resolution of an intent, briefly deferring it unless a request needs its keys. */
@@ -119,8 +113,13 @@ public final class LockWaits {
     return written.whenComplete((result, failure) -> locks.takeBack(attempt));
   }
 
-  private static Command logged(Command command) {
+  /** Returns the command as it is written to the log. */
+  static Command logged(Command command) {
     return command.getReservation() == 0 ? command : command.toBuilder().clearReservation().build();
+  }
+
+  Ticker ticker() {
+    return ticker;
   }
 
   public Reservations reservations() {
@@ -189,7 +188,7 @@ public final class LockWaits {
    * Runs the action when the turn allows, and again if a new intent may have invalidated its
    * result. Empty on timeout.
    */
-  private <T> CompletionStage<Optional<T>> inTurn(
+  <T> CompletionStage<Optional<T>> inTurn(
       LockQueue.Turn turn,
       long untilNanos,
       Supplier<CompletionStage<T>> action,
@@ -220,7 +219,8 @@ public final class LockWaits {
     return await(event, untilNanos);
   }
 
-  private CompletionStage<Boolean> await(CompletableFuture<?> event, long untilNanos) {
+  /** Waits for an event, and returns false if it fails or is late. */
+  CompletionStage<Boolean> await(CompletableFuture<?> event, long untilNanos) {
     long left = untilNanos - ticker.nanos();
     if (event.isDone() || left <= 0) {
       return CompletableFuture.completedFuture(event.isDone() && !event.isCompletedExceptionally());
@@ -257,118 +257,5 @@ public final class LockWaits {
   /** Returns the refusal of a read whose rows have stayed locked. */
   public static CapstanException locked() {
     return CapstanException.of(Failure.UNAVAILABLE, Steps.CONFLICT.getMessage());
-  }
-
-  /** A command that waits for the reservations that block writes, and then for its turn. */
-  private final class QueuedWrite {
-    private final ShardLog log;
-    private final LockQueue locks;
-    private final Command command;
-    private final BooleanSupplier isStale;
-    private final long deadlineNanos;
-    private final boolean isPrepare;
-
-    /** The end of all waits, which leaves time for a refusal to reach the caller. */
-    private final long limitNanos;
-
-    private boolean escalated;
-
-    QueuedWrite(
-        ShardLog log,
-        LockQueue locks,
-        Command command,
-        BooleanSupplier isStale,
-        long deadlineNanos) {
-      this.log = log;
-      this.locks = locks;
-      this.command = command;
-      this.isStale = isStale;
-      this.deadlineNanos = deadlineNanos;
-      this.isPrepare = command.getTransaction().hasPrepare();
-      long now = ticker.nanos();
-      this.limitNanos = mayWait() ? now + (deadlineNanos - now) / 4 * 3 : now;
-    }
-
-    CompletionStage<CommandResult> run() {
-      reservations.committing(locks, command.getReservation());
-      return afterReservations(nextTimeout())
-          .whenComplete(
-              (written, failure) -> {
-                if (!isPrepare && (failure != null || !written.outcome().getConflict())) {
-                  reservations.release(locks, command.getReservation());
-                }
-              });
-    }
-
-    private boolean mayWait() {
-      return !command.getTransaction().getNoWait();
-    }
-
-    private long nextTimeout() {
-      long now = ticker.nanos();
-      return now + Math.min(WAIT_NANOS_MAX, limitNanos - now);
-    }
-
-    /** A reservation only delays a write, which proceeds on timeout. */
-    private CompletionStage<CommandResult> afterReservations(long untilNanos) {
-      CompletableFuture<?> holder = reservations.obstacle(locks, command);
-      if (holder == null) {
-        return enqueue();
-      }
-      return mayWait()
-          ? await(holder, untilNanos)
-              .thenCompose(ended -> ended ? afterReservations(untilNanos) : enqueue())
-          : CompletableFuture.completedFuture(LOCKED);
-    }
-
-    private CompletionStage<CommandResult> enqueue() {
-      Claim claim = escalated ? Claim.of(command).escalated() : Claim.of(command);
-      LockQueue.Turn turn = locks.enterToWrite(claim, isPrepare);
-      // One series, so that the command shares an entry with the deferred resolutions.
-      return CompletableFuture.completedFuture(turn)
-          .thenComposeAsync(this::writeInTurn, Flushes::after)
-          .whenComplete((written, failure) -> turn.close())
-          .thenCompose(
-              written ->
-                  mustEscalate(written) && mayWait()
-                      ? escalate()
-                      : CompletableFuture.completedFuture(written));
-    }
-
-    private boolean mustEscalate(CommandResult written) {
-      return written.outcome().getEscalate() && !escalated;
-    }
-
-    private CompletionStage<CommandResult> escalate() {
-      escalated = true;
-      return enqueue();
-    }
-
-    /** A prepare keeps its place after a timeout if the queue has moved meanwhile. */
-    private CompletionStage<CommandResult> writeInTurn(LockQueue.Turn turn) {
-      locks.flush();
-      return inTurn(
-              turn,
-              nextTimeout(),
-              () -> submit(turn),
-              written -> written.outcome().getConflict() && !mustEscalate(written))
-          .thenCompose(
-              written ->
-                  written.isEmpty()
-                          && isPrepare
-                          && turn.wasOvertaken()
-                          && limitNanos - ticker.nanos() > 0
-                      ? writeInTurn(turn)
-                      : CompletableFuture.completedFuture(written.orElse(LOCKED)));
-    }
-
-    private CompletionStage<CommandResult> submit(LockQueue.Turn turn) {
-      boolean yields = turn.hasWaited() && Threads.mayBlock() && isStale.getAsBoolean();
-      CompletionStage<CommandResult> written = log.write(logged(command), deadlineNanos);
-      if (yields) {
-        turn.close();
-      }
-      return written;
-    }
   }
 }

@@ -26,6 +26,13 @@ class InFlightTest {
   private long now;
 
   @Test
+  void queuedLockingReadsLeaveRoomForTheCommitThatTheyAwait() {
+    Operation.Builder read = Operation.newBuilder();
+    read.getTransactBuilder().getReserveBuilder();
+    assertEquals(0, InFlight.countOf(read.build()));
+  }
+
+  @Test
   void anOperationOverTheByteLimitIsRefusedAndNotCounted() {
     InFlight inFlight = new InFlight(2L * BYTES, TARGET, () -> now);
     enter(inFlight, "busy", GET, now);

@@ -1,0 +1,137 @@
+package io.capstan.server.strong.request;
+
+import io.capstan.log.v1.Command;
+import io.capstan.runtime.Flushes;
+import io.capstan.runtime.Threads;
+import io.capstan.runtime.Ticker;
+import io.capstan.server.core.transaction.Claim;
+import io.capstan.server.core.transaction.Steps;
+import io.capstan.server.strong.apply.LockQueue;
+import io.capstan.server.strong.log.LogPosition;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.function.BooleanSupplier;
+
+/** A command that waits for the reservations that block writes, and then for its turn. */
+final class QueuedWrite {
+  /** The result of a command that was never submitted. */
+  private static final CommandResult LOCKED =
+      new CommandResult(Steps.CONFLICT, LogPosition.NOTHING);
+
+  private final LockWaits waits;
+  private final Ticker ticker;
+  private final ShardLog log;
+  private final LockQueue locks;
+  private final Command command;
+  private final BooleanSupplier isStale;
+  private final long deadlineNanos;
+  private final boolean isPrepare;
+
+  /** The end of all waits, which leaves time for a refusal to reach the caller. */
+  private final long limitNanos;
+
+  private boolean escalated;
+
+  QueuedWrite(
+      LockWaits waits,
+      ShardLog log,
+      LockQueue locks,
+      Command command,
+      BooleanSupplier isStale,
+      long deadlineNanos) {
+    this.waits = waits;
+    this.ticker = waits.ticker();
+    this.log = log;
+    this.locks = locks;
+    this.command = command;
+    this.isStale = isStale;
+    this.deadlineNanos = deadlineNanos;
+    this.isPrepare = command.getTransaction().hasPrepare();
+    long now = ticker.nanos();
+    this.limitNanos = mayWait() ? now + (deadlineNanos - now) / 4 * 3 : now;
+  }
+
+  CompletionStage<CommandResult> run() {
+    waits.reservations().committing(locks, command.getReservation());
+    return afterReservations(nextTimeout())
+        .whenComplete(
+            (written, failure) -> {
+              if (!isPrepare && (failure != null || !written.outcome().getConflict())) {
+                waits.reservations().release(locks, command.getReservation());
+              }
+            });
+  }
+
+  private boolean mayWait() {
+    return !command.getTransaction().getNoWait();
+  }
+
+  private long nextTimeout() {
+    long now = ticker.nanos();
+    return now + Math.min(LockWaits.WAIT_NANOS_MAX, limitNanos - now);
+  }
+
+  /** A reservation only delays a write, which proceeds on timeout. */
+  private CompletionStage<CommandResult> afterReservations(long untilNanos) {
+    CompletableFuture<?> holder = waits.reservations().obstacle(locks, command);
+    if (holder == null) {
+      return enqueue();
+    }
+    return mayWait()
+        ? waits
+            .await(holder, untilNanos)
+            .thenCompose(ended -> ended ? afterReservations(untilNanos) : enqueue())
+        : CompletableFuture.completedFuture(LOCKED);
+  }
+
+  private CompletionStage<CommandResult> enqueue() {
+    Claim claim = escalated ? Claim.of(command).escalated() : Claim.of(command);
+    LockQueue.Turn turn = locks.enterToWrite(claim, isPrepare);
+    // One series, so that the command shares an entry with the deferred resolutions.
+    return CompletableFuture.completedFuture(turn)
+        .thenComposeAsync(this::writeInTurn, Flushes::after)
+        .whenComplete((written, failure) -> turn.close())
+        .thenCompose(
+            written ->
+                mustEscalate(written) && mayWait()
+                    ? escalate()
+                    : CompletableFuture.completedFuture(written));
+  }
+
+  private boolean mustEscalate(CommandResult written) {
+    return written.outcome().getEscalate() && !escalated;
+  }
+
+  private CompletionStage<CommandResult> escalate() {
+    escalated = true;
+    return enqueue();
+  }
+
+  /** A prepare keeps its place after a timeout if the queue has moved meanwhile. */
+  private CompletionStage<CommandResult> writeInTurn(LockQueue.Turn turn) {
+    locks.flush();
+    return waits
+        .inTurn(
+            turn,
+            nextTimeout(),
+            () -> submit(turn),
+            written -> written.outcome().getConflict() && !mustEscalate(written))
+        .thenCompose(
+            written ->
+                written.isEmpty()
+                        && isPrepare
+                        && turn.wasOvertaken()
+                        && limitNanos - ticker.nanos() > 0
+                    ? writeInTurn(turn)
+                    : CompletableFuture.completedFuture(written.orElse(LOCKED)));
+  }
+
+  private CompletionStage<CommandResult> submit(LockQueue.Turn turn) {
+    boolean yields = turn.hasWaited() && Threads.mayBlock() && isStale.getAsBoolean();
+    CompletionStage<CommandResult> written = log.write(LockWaits.logged(command), deadlineNanos);
+    if (yields) {
+      turn.close();
+    }
+    return written;
+  }
+}
