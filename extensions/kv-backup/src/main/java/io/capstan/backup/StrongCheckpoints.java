@@ -36,6 +36,8 @@ import java.util.function.Function;
  * one cut or, until an upgrade is finished, taken while transactions are paused. Not thread-safe.
  */
 final class StrongCheckpoints implements AutoCloseable {
+  private static final int CUT_ATTEMPTS = 3;
+
   private final Admin admin;
   private final ClusterView cluster;
   private final BackupRun.Watcher watcher;
@@ -117,7 +119,7 @@ final class StrongCheckpoints implements AutoCloseable {
   private Map<String, NodeCheckpoint> beginAllAtCut(NavigableMap<String, List<Integer>> sources) {
     Map<String, NodeCheckpoint> earlier =
         fromAll(sources, (node, shards) -> admin.checkpointBeforeCut(cluster, node, shards));
-    List<CutPosition> cut = await(admin.takeCut(cluster, sources.firstKey()));
+    List<CutPosition> cut = takeCut(sources.firstKey());
     check.requireCut(cut, await(admin.latestCluster()).toProto());
     return fromAll(
         sources,
@@ -130,6 +132,21 @@ final class StrongCheckpoints implements AutoCloseable {
                         slow.avoid(node);
                       }
                     }));
+  }
+
+  /** Retries, because any change of a leader fails a cut but leaves the checkpoints usable. */
+  private List<CutPosition> takeCut(String node) {
+    for (int attempt = 1; ; attempt++) {
+      try {
+        return await(admin.takeCut(cluster, node));
+      } catch (CapstanException e) {
+        if (attempt == CUT_ATTEMPTS || e.failure() != Failure.UNAVAILABLE) {
+          slow.avoid(node);
+          throw e;
+        }
+        backOff();
+      }
+    }
   }
 
   private Map<String, NodeCheckpoint> beginAllPaused(

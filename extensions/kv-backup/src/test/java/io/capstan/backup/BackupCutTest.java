@@ -160,6 +160,19 @@ class BackupCutTest {
     }
   }
 
+  @Test
+  @Tag("slow")
+  void aFailedCutIsRepeatedWithoutNewCheckpoints() throws IOException {
+    try (Bank bank = bank(1, "--strong-shards=2")) {
+      Runnable election =
+          () -> {
+            throw CapstanException.of(Failure.UNAVAILABLE, "no leader is known");
+          };
+      tool.before("TakeCut", 1, election).run(bank, root.resolve("copy"));
+      assertFalse(tool.output().contains("taking new checkpoints"), tool.output());
+    }
+  }
+
   private static void putMebibytes(Bank bank, int count) {
     Random random = new Random(count);
     for (int i = 0; i < count; i++) {
