@@ -45,6 +45,25 @@ public final class SnapshotRequests {
     return Transact.newBuilder().addSteps(Transact.Step.newBuilder().setScan(read));
   }
 
+  /** Returns true if the operation is a transaction that only reads a page, like {@link #scan}. */
+  public static boolean isScan(Operation operation) {
+    Transact transact = operation.getTransact();
+    return transact.getStepsCount() == 1
+        && transact.getSteps(0).hasScan()
+        && !transact.getRelease()
+        && !transact.hasReserve();
+  }
+
+  /** Returns an operation's kind for metrics, logs and traces, where a {@link #scan} is a scan. */
+  public static Operation.KindCase reportedKind(Operation operation) {
+    if (!isScan(operation)) {
+      return operation.getKindCase();
+    }
+    return operation.getTransact().getSteps(0).getScan().getReverse()
+        ? Operation.KindCase.REVERSE_SCAN
+        : Operation.KindCase.SCAN;
+  }
+
   /** Returns the page that a {@link #scan} has read. */
   public static ScanResult page(Outcome outcome) {
     return outcome.getTransact().getResults(0).getPage();

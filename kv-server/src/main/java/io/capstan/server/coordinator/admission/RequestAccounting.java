@@ -2,6 +2,7 @@ package io.capstan.server.coordinator.admission;
 
 import com.google.protobuf.ByteString;
 import io.capstan.error.CapstanException;
+import io.capstan.protocol.SnapshotRequests;
 import io.capstan.runtime.Ticker;
 import io.capstan.server.cluster.metadata.ClusterState;
 import io.capstan.server.coordinator.request.OperationRequest;
@@ -160,7 +161,7 @@ public final class RequestAccounting {
       // Unknown keyspace names would exhaust the metric labels.
       String label = cluster.get().hasKeyspace(keyspace()) ? keyspace() : "";
       metrics.requestsDone(
-          request.operation().getKindCase(),
+          SnapshotRequests.reportedKind(request.operation()),
           request.header().getLevel(),
           label,
           nowNanos - beganNanos,

@@ -1,6 +1,7 @@
 package io.capstan.server.coordinator.admission;
 
 import com.google.protobuf.TextFormat;
+import io.capstan.protocol.SnapshotRequests;
 import io.capstan.server.coordinator.request.OperationRequest;
 import io.capstan.server.coordinator.request.OperationResponse;
 import io.capstan.v1.OperationHeader;
@@ -44,7 +45,7 @@ public final class SlowRequests {
     OperationHeader header = request.header();
     LOG.warn(
         "{} in keyspace {} took {} ms{}. Slowest replica responses in the last 10 s: {}{}",
-        request.operation().getKindCase().name().toLowerCase(Locale.ROOT),
+        SnapshotRequests.reportedKind(request.operation()).name().toLowerCase(Locale.ROOT),
         header.getKeyspace(),
         millis(Duration.ofNanos(ended - began)),
         response.outcome().hasError()

@@ -7,6 +7,7 @@ import io.capstan.protocol.SnapshotRequests;
 import io.capstan.ring.KeyspaceIncarnations;
 import io.capstan.runtime.Futures;
 import io.capstan.runtime.Ticker;
+import io.capstan.runtime.Timers;
 import io.capstan.server.cluster.metadata.ClusterState;
 import io.capstan.server.coordinator.request.OperationRequest;
 import io.capstan.server.coordinator.request.OperationResponse;
@@ -177,8 +178,13 @@ public final class Gateway {
             });
   }
 
+  /** Releases a held snapshot after a delay. */
+  public void releaseAfter(Duration delay, Caller caller, String keyspace, ByteString snapshot) {
+    Timers.on(environment.timers()).schedule(delay, () -> release(caller, keyspace, snapshot));
+  }
+
   /** Releases a held snapshot in the background. If that fails, the snapshot expires later. */
-  public void release(Caller caller, String keyspace, ByteString snapshot) {
+  private void release(Caller caller, String keyspace, ByteString snapshot) {
     OperationHeader header = OperationHeader.newBuilder().setKeyspace(keyspace).build();
     Futures.ignoreFailure(
         execute(

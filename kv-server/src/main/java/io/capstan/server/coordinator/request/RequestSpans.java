@@ -1,6 +1,7 @@
 package io.capstan.server.coordinator.request;
 
 import io.capstan.error.Failure;
+import io.capstan.protocol.SnapshotRequests;
 import io.capstan.server.observability.tracing.Span;
 import io.capstan.server.observability.tracing.Tracing;
 import io.capstan.v1.Level;
@@ -22,7 +23,7 @@ public final class RequestSpans {
     if (!sender.isTraced()) {
       return request;
     }
-    String verb = word(request.operation().getKindCase());
+    String verb = word(SnapshotRequests.reportedKind(request.operation()));
     Span span =
         sender
             .begin(Span.Kind.SERVER, verb, header.getKeyspace())

@@ -7,10 +7,12 @@ import io.capstan.log.v1.LogFloor;
 import io.capstan.log.v1.SnapshotCommand;
 import io.capstan.log.v1.SnapshotHandle;
 import io.capstan.ring.ShardLayout;
+import io.capstan.ring.ShardLayout.Part;
 import io.capstan.runtime.Ticker;
 import io.capstan.runtime.Timers;
 import io.capstan.server.cluster.metadata.ClusterState;
 import io.capstan.server.coordinator.request.OperationRequest;
+import io.capstan.server.coordinator.request.Scans;
 import io.capstan.server.coordinator.strong.SnapshotRunner;
 import io.capstan.server.coordinator.transaction.Leaders;
 import io.capstan.server.strong.shard.ShardCalls;
@@ -60,8 +62,8 @@ public final class SnapshotCoordinator implements SnapshotRunner {
   }
 
   @Override
-  public CompletionStage<Result> read(
-      ClusterState state, int firstShard, OperationRequest request) {
+  public CompletionStage<Result> read(ClusterState state, Part first, OperationRequest request) {
+    int firstShard = first.shard().getId();
     leaders.requireLeading(firstShard);
     long now = calls.ticker().nanos();
     // Leaves time to tell the client what failed.
@@ -72,8 +74,10 @@ public final class SnapshotCoordinator implements SnapshotRunner {
       return readHeld(state, request, deadline);
     }
     SnapshotQuery query =
-        SnapshotQuery.of(
-            state, request.header(), steps(operation), SnapshotHandles.parts(state.layout()));
+        Scans.isScan(operation)
+            ? SnapshotQuery.ofScan(state, request.header(), operation, first)
+            : SnapshotQuery.of(
+                state, request.header(), steps(operation), SnapshotHandles.parts(state.layout()));
     return transact.getHoldMillis() > 0
         ? holdAndRead(state.layout(), query, transact, deadline)
         : readOnce(query, firstShard, TICKS_MAX, deadline)
@@ -231,6 +235,11 @@ public final class SnapshotCoordinator implements SnapshotRunner {
   private static Result result(Operation operation, QueryResult rows) {
     if (operation.hasTransact()) {
       return result(rows.toProto(), rows.floors());
+    }
+    if (Scans.isScan(operation)) {
+      return new Result(
+          Scans.outcome(rows.toProto().getResults(0).getPage(), Scans.order(operation)),
+          rows.floors());
     }
     BatchGetResult.Builder batch = BatchGetResult.newBuilder();
     rows.toProto().getResultsList().forEach(step -> batch.addResults(step.getRow()));

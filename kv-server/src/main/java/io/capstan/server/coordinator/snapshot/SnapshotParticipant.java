@@ -12,6 +12,7 @@ import io.capstan.runtime.Ticker;
 import io.capstan.runtime.Timers;
 import io.capstan.server.cluster.metadata.ClusterState;
 import io.capstan.server.coordinator.strong.ShardReplica;
+import io.capstan.server.coordinator.strong.StrongReads;
 import io.capstan.server.coordinator.transaction.Leaders;
 import io.capstan.server.core.ShardTime;
 import io.capstan.server.node.scheduling.KeyspaceScheduler;
@@ -150,6 +151,10 @@ public final class SnapshotParticipant implements ShardCalls {
         .pin(mode)
         .thenApplyAsync(
             pin -> {
+              if (replica.rows().transactions().pins().isPast(point.term())) {
+                pin.close();
+                throw StrongReads.leaderChanged(id.shard());
+              }
               if (mode == Pin.Mode.PAUSING) {
                 timers.schedule(Duration.ofMillis(open.getPauseMillis()), pin.window()::resume);
               }
@@ -213,9 +218,7 @@ public final class SnapshotParticipant implements ShardCalls {
 
   private static void requireSameLeader(PinTable.Id id, ReadPoint point, long term) {
     if (!point.byLeader() || point.term() != term) {
-      throw CapstanException.of(
-          Failure.UNAVAILABLE,
-          "the leader of shard %d has changed; try again".formatted(id.shard()));
+      throw StrongReads.leaderChanged(id.shard());
     }
   }
 

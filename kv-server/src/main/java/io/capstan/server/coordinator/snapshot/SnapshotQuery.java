@@ -3,15 +3,18 @@ package io.capstan.server.coordinator.snapshot;
 import io.capstan.limits.Limits;
 import io.capstan.log.v1.SnapshotCommand;
 import io.capstan.log.v1.SnapshotHandle;
+import io.capstan.protocol.SnapshotRequests;
 import io.capstan.protocol.TransactSteps;
 import io.capstan.ring.KeyRanges;
 import io.capstan.ring.ShardLayout;
+import io.capstan.ring.ShardLayout.Part;
 import io.capstan.ring.SliceRanges;
 import io.capstan.server.cluster.metadata.ClusterState;
 import io.capstan.server.coordinator.request.Scans;
 import io.capstan.server.coordinator.strong.TransactionRequests;
 import io.capstan.server.core.transaction.Steps;
 import io.capstan.v1.Keyspace;
+import io.capstan.v1.Operation;
 import io.capstan.v1.OperationHeader;
 import io.capstan.v1.RangeCheck;
 import io.capstan.v1.Scan;
@@ -51,6 +54,17 @@ record SnapshotQuery(
       query.place(position, keyspaces.get(position).getPinned() ? initial : parts);
     }
     return query;
+  }
+
+  /** Returns the query of a plain scan, which covers only the given part. */
+  static SnapshotQuery ofScan(
+      ClusterState state, OperationHeader header, Operation scan, Part part) {
+    Transact.Step step = SnapshotRequests.scan(Scans.of(scan), scan.hasReverseScan()).getSteps(0);
+    return new SnapshotQuery(
+        List.of(step),
+        List.of(TransactionRequests.resolve(state, header, step)),
+        Map.of(),
+        Map.of(0, Map.of(part.shard().getId(), part.slices())));
   }
 
   private void place(int position, List<SnapshotHandle.Part> parts) {

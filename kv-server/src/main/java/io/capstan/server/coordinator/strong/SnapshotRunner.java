@@ -1,6 +1,7 @@
 package io.capstan.server.coordinator.strong;
 
 import io.capstan.log.v1.LogFloor;
+import io.capstan.ring.ShardLayout.Part;
 import io.capstan.server.cluster.metadata.ClusterState;
 import io.capstan.server.coordinator.request.OperationRequest;
 import io.capstan.v1.Outcome;
@@ -8,12 +9,16 @@ import java.util.List;
 import java.util.concurrent.CompletionStage;
 
 /**
- * The executor of multi-gets and read-only transactions on a snapshot of their shards. Thread-safe.
+ * The executor of multi-gets, scans and read-only transactions on a snapshot of their shards.
+ * Thread-safe.
  */
 public interface SnapshotRunner {
   /** A read's outcome, and the log indexes that its session has observed. */
   record Result(Outcome outcome, List<LogFloor> floors) {}
 
-  /** Executes a validated request on the leader of its first key's shard. */
-  CompletionStage<Result> read(ClusterState state, int firstShard, OperationRequest request);
+  /**
+   * Executes a validated request on the leader of its first key's shard. A plain scan covers only
+   * the slices of {@code first}.
+   */
+  CompletionStage<Result> read(ClusterState state, Part first, OperationRequest request);
 }

@@ -5,6 +5,7 @@ import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.log.v1.Command;
 import io.capstan.protocol.Feature;
+import io.capstan.protocol.SnapshotRequests;
 import io.capstan.protocol.TransactSteps;
 import io.capstan.ring.ShardLayout.Part;
 import io.capstan.runtime.Ticker;
@@ -70,7 +71,7 @@ public final class StrongOperations {
     }
     return StrongWrites.isWrite(operation)
         ? write(state, part, keyspace, request)
-        : reads.read(state, replica(part.shard()), part, keyspace, request, ticker);
+        : reads.read(state, replica(part.shard()), part, keyspace, request, snapshots, ticker);
   }
 
   /** Executes packed gets of the shard that their header names. */
@@ -95,7 +96,9 @@ public final class StrongOperations {
     }
     CompletionStage<SnapshotRunner.Result> rows =
         state.supports(Feature.SNAPSHOT_READS)
-            ? snapshots.read(state, part.shard().getId(), request).thenApply(this::counted)
+            ? snapshots
+                .read(state, part, request)
+                .thenApply(read -> counted(request.operation(), read))
             : readAsInRelease3(state, part, keyspace, request);
     return primary
         .log()
@@ -103,9 +106,11 @@ public final class StrongOperations {
         .thenCombine(rows, receipts::snapshot);
   }
 
-  private SnapshotRunner.Result counted(SnapshotRunner.Result read) {
-    transactions.countRead(
-        read.outcome().hasBatchGet() || read.outcome().getTransact().getApplied());
+  private SnapshotRunner.Result counted(Operation operation, SnapshotRunner.Result read) {
+    if (!SnapshotRequests.isScan(operation)) {
+      transactions.countRead(
+          read.outcome().hasBatchGet() || read.outcome().getTransact().getApplied());
+    }
     return read;
   }
 
@@ -169,6 +174,7 @@ public final class StrongOperations {
                       new ServedSlices(state.layout(), keyspace, part, replica.rows()),
                       operation,
                       receipts,
+                      written.position().term(),
                       response);
             });
   }

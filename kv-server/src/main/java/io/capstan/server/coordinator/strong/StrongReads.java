@@ -7,6 +7,8 @@ import io.capstan.error.Failure;
 import io.capstan.history.RecentChanges;
 import io.capstan.limits.Limits;
 import io.capstan.log.v1.OwnershipRecord;
+import io.capstan.protocol.Feature;
+import io.capstan.protocol.SnapshotRequests;
 import io.capstan.ring.KeyRanges;
 import io.capstan.ring.ShardLayout.Part;
 import io.capstan.ring.SliceRanges;
@@ -49,6 +51,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -88,9 +91,13 @@ public final class StrongReads {
       Part part,
       Keyspace keyspace,
       OperationRequest request,
+      SnapshotRunner snapshots,
       Ticker ticker) {
     Lookup lookup = new Lookup(state, replica, part, keyspace, request);
     if (isBulk(request.operation())) {
+      if (state.supports(Feature.SNAPSHOT_READS) && SnapshotRequests.supports(keyspace)) {
+        lookup.snapshot = () -> snapshots.read(state, part, request);
+      }
       return lookup
           .begin()
           .thenComposeAsync(
@@ -122,7 +129,7 @@ public final class StrongReads {
               .read(keys, readers)
               .thenApply(
                   results ->
-                      lookup.served.servedAllSince(before)
+                      lookup.served.servedAllSince(before) && !lookup.isDeposed(at)
                           ? lookup.packed(at, results)
                           : PackedGetsResponse.ALL_DEFERRED);
         });
@@ -158,6 +165,7 @@ public final class StrongReads {
       ServedSlices served,
       Operation operation,
       Receipts receipts,
+      long term,
       OperationResponse response) {
     CompareAndSet compareAndSet = operation.getCompareAndSet();
     CompareAndSetResult result = response.outcome().getCompareAndSet();
@@ -170,6 +178,7 @@ public final class StrongReads {
           Row row = replica.rows().get(served.keyspace().getIncarnation(), compareAndSet.getKey());
           if (row == null
               || !row.isLiveAt(clock.millis())
+              || replica.rows().transactions().pins().isPast(term)
               || !served.servedSince(before, operation)) {
             return response;
           }
@@ -180,6 +189,12 @@ public final class StrongReads {
                   .build());
         },
         readers);
+  }
+
+  /** Returns the refusal of a read that has outlasted its leader's term. */
+  public static CapstanException leaderChanged(int shard) {
+    return CapstanException.of(
+        Failure.UNAVAILABLE, "the leader of shard %d has changed; try again".formatted(shard));
   }
 
   /** Converts a live row to the result of a get. */
@@ -215,6 +230,9 @@ public final class StrongReads {
     private final LockQueue locks;
     private boolean sawExpiredRow;
     private boolean mayHaveWaited;
+
+    /** Executes the request on a snapshot. Null if it must wait for intents instead. */
+    private @Nullable Supplier<CompletionStage<SnapshotRunner.Result>> snapshot;
 
     /** The value of {@code next} beyond which a scan must not read, or empty. */
     private ByteString pageEnd = ByteString.EMPTY;
@@ -332,7 +350,10 @@ public final class StrongReads {
                 });
       }
       return switch (given) {
-        case LEVEL_STRONG -> waits.read(locks, claim, deadline, () -> read(point));
+        case LEVEL_STRONG ->
+            snapshot == null
+                ? waits.read(locks, claim, deadline, () -> read(point))
+                : readWithoutWaiting(point, claim, snapshot);
         case LEVEL_BOUNDED ->
             waits
                 .awaitResolved(locks, claim, Long.MAX_VALUE, deadline)
@@ -342,6 +363,19 @@ public final class StrongReads {
                 .awaitResolved(locks, claim, floor, deadline)
                 .thenApply(done -> read(locks.blocks(claim) ? point.withoutBound() : point));
       };
+    }
+
+    /** Reads the rows if no intent is in the way, and otherwise a snapshot (snapshots.md R25). */
+    private CompletionStage<OperationResponse> readWithoutWaiting(
+        ReadPoint point, Claim claim, Supplier<CompletionStage<SnapshotRunner.Result>> fallback) {
+      try (LockQueue.Turn turn = locks.enter(claim, false)) {
+        OperationResponse response = turn.obstacle() == null ? read(point) : null;
+        if (response != null && !turn.wasOvertaken()) {
+          return CompletableFuture.completedFuture(response);
+        }
+      }
+      sawExpiredRow = false; // a snapshot ticks by itself
+      return fallback.get().thenApply(rows -> receipts.snapshot(point, rows));
     }
 
     private boolean awaitsWriters() {
@@ -383,7 +417,17 @@ public final class StrongReads {
     }
 
     private OperationResponse read(ReadPoint point) {
-      return served.read(request.operation(), () -> readRows(point));
+      OperationResponse response = served.read(request.operation(), () -> readRows(point));
+      if (isDeposed(point)) {
+        throw leaderChanged(replica.shard().getId());
+      }
+      return response;
+    }
+
+    /** Returns true if a STRONG read may have seen a later leader's entry (snapshots.md R25). */
+    boolean isDeposed(ReadPoint point) {
+      return given == Level.LEVEL_STRONG
+          && replica.rows().transactions().pins().isPast(point.term());
     }
 
     private OperationResponse readRows(ReadPoint point) {

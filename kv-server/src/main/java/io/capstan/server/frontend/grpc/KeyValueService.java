@@ -369,7 +369,8 @@ public final class KeyValueService extends KeyValueGrpc.KeyValueImplBase {
       StreamObserver<R> answer,
       Function<OperationResponse, R> encode) {
     ClientRequest counted =
-        CallOutcomes.current().describe(request.operation().getKindCase(), request.header());
+        CallOutcomes.current()
+            .describe(SnapshotRequests.reportedKind(request.operation()), request.header());
     Responses.send(() -> result.thenApply(done -> encoded(done, counted, encode)), answer);
   }
 

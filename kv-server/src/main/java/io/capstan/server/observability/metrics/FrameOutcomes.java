@@ -1,6 +1,7 @@
 package io.capstan.server.observability.metrics;
 
 import io.capstan.error.Failure;
+import io.capstan.protocol.SnapshotRequests;
 import io.capstan.runtime.Ticker;
 import io.capstan.v1.Error;
 import io.capstan.v1.Operation.KindCase;
@@ -66,7 +67,7 @@ public final class FrameOutcomes {
     if (item.hasGets()) {
       return KindCase.GET;
     }
-    return item.hasPuts() ? KindCase.PUT : item.getOperation().getKindCase();
+    return item.hasPuts() ? KindCase.PUT : SnapshotRequests.reportedKind(item.getOperation());
   }
 
   /** Records the response to {@code count} operations of the item at an index of the frame. */

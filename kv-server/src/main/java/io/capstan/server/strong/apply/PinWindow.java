@@ -34,13 +34,16 @@ public final class PinWindow {
    *
    * @param keys the rows that it changed, or gave an intent that readers depend on
    * @param decided the attempts that it committed
-   * @param movesSlices whether it changed the served slices
+   * @param allRows whether any row may have changed, because it moved slices or ingested a file
    * @param timeMillis the shard time
    */
-  record Changes(
-      Set<Claim.Key> keys, List<AttemptId> decided, boolean movesSlices, long timeMillis) {
+  record Changes(Set<Claim.Key> keys, List<AttemptId> decided, boolean allRows, long timeMillis) {
+    static Changes ofAllRows(long timeMillis) {
+      return new Changes(Set.of(), List.of(), true, timeMillis);
+    }
+
     static Changes of(
-        PendingRows rows, TransactionTable.Changes records, boolean movesSlices, long timeMillis) {
+        PendingRows rows, TransactionTable.Changes records, boolean allRows, long timeMillis) {
       Set<Claim.Key> keys = new HashSet<>();
       rows.forEachChanged(key -> keys.add(new Claim.Key(key.keyspaceIncarnation(), key.rest())));
       records.intents().values().stream()
@@ -53,7 +56,7 @@ public final class PinWindow {
               .flatMap(Optional::stream)
               .map(CommitRecord::getAttempt)
               .toList();
-      return new Changes(keys, decided, movesSlices, timeMillis);
+      return new Changes(keys, decided, allRows, timeMillis);
     }
   }
 
@@ -66,7 +69,7 @@ public final class PinWindow {
     timeMillis = entry.timeMillis;
     decided.addAll(entry.decided);
     keyCount += entry.keys.size();
-    allChanged = allChanged || entry.movesSlices || keyCount > KEYS_MAX;
+    allChanged = allChanged || entry.allRows || keyCount > KEYS_MAX;
     if (!allChanged) {
       keys.add(entry.keys);
     }

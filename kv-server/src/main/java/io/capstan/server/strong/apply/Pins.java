@@ -30,6 +30,21 @@ public final class Pins {
   private final List<Runnable> afterWrite = new ArrayList<>();
   private boolean writing;
 
+  private volatile long latestTerm;
+
+  /** Records an entry's term before any of its effects is visible. */
+  void applying(long term) {
+    latestTerm = term;
+  }
+
+  /**
+   * Returns true if the rows may reflect an entry of a later term. The given term's leader must
+   * then discard what it has read, because its successor may be paused before that entry.
+   */
+  public boolean isPast(long term) {
+    return latestTerm > term;
+  }
+
   /** Returns true if applying an entry would block. */
   public boolean isPaused() {
     lock.lock();

@@ -145,6 +145,7 @@ public final class ShardApplier implements LogApplier {
       flushedSinceRestore = true;
     }
     ShardEntry commands = EntryCodec.decode(entry);
+    transactions.pins().applying(at.term());
     if (commands.getHasFiles()) {
       ingestFiles(commands);
     }
@@ -183,7 +184,11 @@ public final class ShardApplier implements LogApplier {
     for (Command command : entry.getCommandsList()) {
       LoadStep step = command.getLoad();
       if (step.hasIngest() && state.acceptFile(command)) {
-        files.ingest(store, step, state.time().millis());
+        long millis = state.time().millis();
+        transactions
+            .pins()
+            .write(
+                () -> PinWindow.Changes.ofAllRows(millis), () -> files.ingest(store, step, millis));
         if (step.getIngest().hasEarliestExpiryMillis()) {
           expiries.add(
               command.getKeyspaceIncarnation(), step.getIngest().getEarliestExpiryMillis());

@@ -29,7 +29,9 @@ import io.capstan.server.storage.rocksdb.RocksRowStore;
 import io.capstan.server.storage.rocksdb.SstEntries;
 import io.capstan.server.storage.rocksdb.SstFile;
 import io.capstan.server.strong.apply.DigestMarks;
+import io.capstan.server.strong.apply.Pin;
 import io.capstan.server.strong.apply.ShardApplier;
+import io.capstan.server.strong.apply.ShardRows;
 import io.capstan.server.strong.apply.SideloadedFiles;
 import io.capstan.server.strong.log.Admission;
 import io.capstan.server.strong.log.LogPosition;
@@ -137,6 +139,17 @@ class ShardIngestionTest {
     assertEquals(List.of(), replica.rows());
     assertTrue(replica.apply(0, file).getApplied());
     assertEquals(List.of("a=backup"), replica.rows());
+  }
+
+  @Test
+  void aFileInvalidatesASnapshotThatIsBeingTaken() throws IOException {
+    Replica replica = new Replica();
+    var rows = new ShardRows(replica.store, KEYS, replica.applier);
+    try (Pin pin = rows.pin(Pin.Mode.WATCHING).toCompletableFuture().join()) {
+      replica.apply(0, file("", 0, "a"));
+      pin.window().end();
+      assertTrue(pin.window().changedAny(row -> row.key().equals(copyFromUtf8("a"))));
+    }
   }
 
   @Test

@@ -234,14 +234,14 @@ class AbandonedIntentsTest {
         () ->
             node.data.scan(
                 ScanRequest.newBuilder()
-                    .setHeader(strong)
+                    .setHeader(once(Level.LEVEL_SESSION).setSession(session))
                     .setScan(Scan.newBuilder().setShard(1).setPrefix(b))
                     .build()));
     assertLocked(
         () ->
             node.data.batchGet(
                 BatchGetRequest.newBuilder()
-                    .setHeader(strong)
+                    .setHeader(once(Level.LEVEL_SESSION).setSession(session))
                     .setBatchGet(BatchGet.newBuilder().addKeys(b))
                     .build()));
     assertEquals(

@@ -25,6 +25,7 @@ import io.capstan.server.node.Substitutes;
 import io.capstan.server.strong.request.CommandResult;
 import io.capstan.server.strong.request.ForwardingShardLog;
 import io.capstan.server.strong.request.LockWaits;
+import io.capstan.server.strong.request.ReadPoint;
 import io.capstan.server.strong.request.ShardLog;
 import io.capstan.server.strong.shard.ShardCalls;
 import io.capstan.server.testing.Await;
@@ -74,6 +75,9 @@ final class FaultyNode implements Substitutes, AutoCloseable {
   /** Delays prepares on their way to a log until it completes. */
   volatile CompletableFuture<Boolean> preparesMayPass = CompletableFuture.completedFuture(true);
 
+  /** Alters the replicas' read points. */
+  volatile UnaryOperator<ReadPoint> readPoints = own -> own;
+
   /** Wraps the coordinator's calls. */
   volatile UnaryOperator<ShardCalls> calls = own -> own;
 
@@ -97,6 +101,13 @@ final class FaultyNode implements Substitutes, AutoCloseable {
     replicas.put(own.shard().getId(), own);
     ShardLog log =
         new ForwardingShardLog(own.log()) {
+          @Override
+          public CompletionStage<ReadPoint> readPoint(
+              Level level, long floorIndex, long boundMillis, long deadlineNanos) {
+            return super.readPoint(level, floorIndex, boundMillis, deadlineNanos)
+                .thenApply(readPoints);
+          }
+
           @Override
           public CompletionStage<CommandResult> write(Command command, long deadlineNanos) {
             return dropped.test(command.getTransaction())

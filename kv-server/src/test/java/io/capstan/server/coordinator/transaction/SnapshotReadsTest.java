@@ -15,14 +15,18 @@ import io.capstan.error.Failure;
 import io.capstan.log.v1.TransactionCommand;
 import io.capstan.log.v1.WriteOutcome;
 import io.capstan.server.core.Commands;
+import io.capstan.server.strong.request.ReadPoint;
 import io.capstan.server.strong.shard.ShardCalls;
 import io.capstan.server.testing.Await;
+import io.capstan.v1.BatchGetRequest;
 import io.capstan.v1.CreateKeyspaceRequest;
+import io.capstan.v1.Level;
 import io.capstan.v1.Mode;
 import io.capstan.v1.Put;
 import io.capstan.v1.RangeCheck;
 import io.capstan.v1.RangeRead;
 import io.capstan.v1.Scan;
+import io.capstan.v1.ScanRequest;
 import io.capstan.v1.ScanResult;
 import io.capstan.v1.Transact;
 import io.capstan.v1.Transact.Step;
@@ -84,6 +88,7 @@ class SnapshotReadsTest {
   void heal() {
     node.dropped = command -> false;
     node.calls = own -> own;
+    node.readPoints = own -> own;
     network.shutdown();
   }
 
@@ -142,6 +147,54 @@ class SnapshotReadsTest {
     assertRefused(Failure.DISK_FULL, "dropped", () -> node.transact(put(a, "1"), put(b, "2")));
 
     assertEquals(List.of(), values(page(range(), false)));
+  }
+
+  @Test
+  void readsOfOneShardPassIntentsToo() {
+    ByteString undecided = node.keyIn(1, prefix + "u");
+    node.transact(put(undecided, "old"));
+    node.dropped = TransactionCommand::hasResolve;
+    node.transact(put(a, "1"), put(b, "2"));
+    node.dropped = command -> command.hasDecide() || command.hasResolve();
+    assertRefused(
+        Failure.DISK_FULL,
+        "dropped",
+        () -> node.transact(put(a, "never"), put(undecided, "never")));
+
+    var strong = header().setLevel(Level.LEVEL_STRONG).setNoForwarding(true);
+    var scan = ScanRequest.newBuilder().setHeader(strong).setScan(range().setShard(1));
+    assertEquals(List.of("2", "old"), values(node.data.scan(scan.build()).getResult()));
+    assertEquals(List.of("old", "2"), values(node.data.reverseScan(scan.build()).getResult()));
+    scan.getScanBuilder().setLimit(1);
+    assertEquals(undecided, node.data.scan(scan.build()).getResult().getNext());
+    var gets = BatchGetRequest.newBuilder().setHeader(strong);
+    gets.getBatchGetBuilder().addKeys(undecided).addKeys(b).addKeys(b);
+    assertEquals(
+        List.of("old", "2", "2"),
+        node.data.batchGet(gets.build()).getResult().getResultsList().stream()
+            .map(row -> row.getValue().toStringUtf8())
+            .toList());
+  }
+
+  /** The successor may have committed the entry while it is paused. */
+  @Test
+  void aFormerLeaderRevealsNoEntryOfItsSuccessor() {
+    node.transact(put(a, "of the later term"));
+    node.readPoints =
+        at ->
+            new ReadPoint(
+                at.index(),
+                at.term() - 1,
+                true,
+                at.replicas(),
+                at.path(),
+                at.stalenessBoundMillis(),
+                0);
+
+    var once = header().setLevel(Level.LEVEL_STRONG).setNoForwarding(true);
+    assertRefused(Failure.UNAVAILABLE, "has changed", () -> node.read(once, a));
+    assertRefused(Failure.UNAVAILABLE, "has changed", () -> node.transact(once, get(a)));
+    assertTrue(node.read(once.setLevel(Level.LEVEL_SESSION), a).getResult().getFound());
   }
 
   @Test

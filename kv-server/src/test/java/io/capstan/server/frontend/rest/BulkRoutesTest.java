@@ -2,16 +2,20 @@ package io.capstan.server.frontend.rest;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.gson.JsonObject;
 import com.google.protobuf.ByteString;
 import io.capstan.error.Failure;
 import io.capstan.error.GrpcErrors;
+import io.capstan.protocol.SnapshotRequests;
 import io.capstan.server.frontend.rest.ApiClient.Reply;
+import io.capstan.server.observability.metrics.Metric;
 import io.capstan.server.testing.Await;
 import io.capstan.server.testing.TestNode;
 import io.capstan.session.SessionToken;
 import io.capstan.v1.ScanKeyspaceRequest;
+import io.capstan.v1.TransactRequest;
 import io.grpc.StatusRuntimeException;
 import java.io.IOException;
 import java.net.http.HttpRequest;
@@ -76,7 +80,7 @@ class BulkRoutesTest {
   }
 
   @Test
-  void aCursorCarriesItsSnapshotUntilTheLastPage() {
+  void aCursorCarriesItsSnapshotAndTheLastPageCanBeRetried() {
     putAll("s/", 6, "old");
     String path = "strong/keys?prefix=s/&limit=4&reverse";
     String cursor = api.get(path + "&snapshot=5m").expect(200).json().get("cursor").getAsString();
@@ -85,10 +89,50 @@ class BulkRoutesTest {
     api.get(path + "&cursor=" + cursor.split("\\.", 2)[0]).expect(400, "not from this scan");
     Reply last = api.get(path + "&snapshot=5m&cursor=" + cursor).expect(200);
     assertEquals(List.of("old", "old"), ApiClient.column(last.json(), "rows", "value"));
-    Await.until(
-        "the snapshot is released", () -> api.get(path + "&cursor=" + cursor).status() != 200);
-    api.get(path + "&cursor=" + cursor).expect(410, "SNAPSHOT_EXPIRED");
     assertEquals(scan(path), scan(path + "&level=strong"));
+    assertEquals(last.json(), api.get(path + "&cursor=" + cursor).expect(200).json());
+
+    var release =
+        TransactRequest.newBuilder()
+            .setTransact(
+                SnapshotRequests.release(
+                    ByteString.copyFrom(Base64.getUrlDecoder().decode(cursor.split("\\.", 2)[1]))));
+    release.getHeaderBuilder().setKeyspace("strong");
+    assertTrue(node.data().transact(release.build()).getResult().getApplied());
+    api.get(path + "&cursor=" + cursor).expect(410, "SNAPSHOT_EXPIRED");
+  }
+
+  @Test
+  void aScanOfOnePageReleasesItsSnapshot() {
+    double before = pins();
+    api.get("strong/keys?prefix=none/&snapshot=5m").expect(200);
+    Await.until("the snapshot is released", () -> pins() <= before);
+  }
+
+  private static double pins() {
+    return node.page("/metrics")
+        .body()
+        .lines()
+        .filter(line -> line.startsWith(Metric.SNAPSHOT_READ_PINS.fullName().replace('.', '_')))
+        .mapToDouble(line -> Double.parseDouble(line.substring(line.lastIndexOf(' '))))
+        .findAny()
+        .orElseThrow();
+  }
+
+  @Test
+  void aSnapshotPageCountsAsAScan() {
+    api.get("strong/keys?prefix=none/&level=strong").expect(200);
+
+    assertEquals(
+        List.of(),
+        node.page("/metrics")
+            .body()
+            .lines()
+            .filter(
+                line ->
+                    line.contains("level=\"strong\"") && line.contains("operation=\"transact\""))
+            .limit(1)
+            .toList());
   }
 
   @Test

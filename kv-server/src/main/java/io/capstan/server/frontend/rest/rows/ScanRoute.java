@@ -15,10 +15,14 @@ import io.capstan.v1.Outcome;
 import io.capstan.v1.Scan;
 import io.capstan.v1.ScanKeyspaceRequest;
 import io.capstan.v1.ScanResult;
+import java.time.Duration;
 import java.util.concurrent.CompletionStage;
 
 /** A page of a scan of a whole keyspace. */
 public final class ScanRoute {
+  /** The time for which a client that has lost the last page can still use its cursor. */
+  private static final Duration RETRY_PERIOD = Duration.ofSeconds(30);
+
   private ScanRoute() {}
 
   public static CompletionStage<WebResponse> serve(Call call, BulkWork work) {
@@ -70,7 +74,8 @@ public final class ScanRoute {
       return response;
     } finally {
       if (!needed) {
-        call.backend.gateway().release(call.caller, range.keyspace(), snapshot);
+        Duration delay = request.getSnapshot().isEmpty() ? Duration.ZERO : RETRY_PERIOD;
+        call.backend.gateway().releaseAfter(delay, call.caller, range.keyspace(), snapshot);
       }
     }
   }
