@@ -97,7 +97,7 @@ public final class Snapshot implements AutoCloseable {
   private static CompletionStage<Snapshot> hold(Duration lifetime, List<ShardedReads> keyspaces) {
     ShardedReads first = keyspaces.get(0);
     List<String> names = keyspaces.stream().map(ShardedReads::keyspace).distinct().toList();
-    Transact.Builder hold = SnapshotRequests.hold(names, lifetime);
+    Transact.Builder hold = SnapshotRequests.hold(names, Math.toIntExact(lifetime.toMillis()));
     return first
         .viewWhere(view -> allowsSnapshot(view, names))
         .thenCompose(

@@ -12,7 +12,6 @@ import io.capstan.v1.RangeRead;
 import io.capstan.v1.Scan;
 import io.capstan.v1.ScanResult;
 import io.capstan.v1.Transact;
-import java.time.Duration;
 import java.util.List;
 
 /** The transactions with which clients and gateways hold, scan and release snapshots. */
@@ -72,8 +71,8 @@ public final class SnapshotRequests {
   /**
    * Returns a transaction that holds a snapshot of distinct keyspaces, starting with the header's.
    */
-  public static Transact.Builder hold(List<String> keyspaces, Duration lifetime) {
-    var hold = Transact.newBuilder().setHoldMillis(Math.toIntExact(lifetime.toMillis()));
+  public static Transact.Builder hold(List<String> keyspaces, int lifetimeMillis) {
+    var hold = Transact.newBuilder().setHoldMillis(lifetimeMillis);
     keyspaces.forEach(name -> hold.addStepsBuilder().setKeyspace(name).setGet(ANY_KEY));
     return hold;
   }
