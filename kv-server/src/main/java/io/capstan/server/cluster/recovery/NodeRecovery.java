@@ -154,7 +154,7 @@ public final class NodeRecovery implements AutoCloseable {
     for (long lineage : groups.lineages()) {
       ends.put(lineage, groups.applyAll(lineage));
     }
-    new TransactionRecovery(rows).run();
+    new TransactionRecovery(rows, clock.millis()).run();
     List<Integer> local =
         ends.keySet().stream().flatMap(lineage -> states.shard(lineage).stream()).toList();
     MigrationRecovery.Result found = migrations.plan(view.get(), losses(clock), local);

@@ -9,6 +9,7 @@ import io.capstan.server.core.Effect;
 import io.capstan.server.core.IntentEffects;
 import io.capstan.server.core.Row;
 import io.capstan.server.core.ShardTime;
+import io.capstan.server.core.VersionFloor;
 import io.capstan.server.storage.RecordCodec;
 import io.capstan.server.storage.RowCodec;
 import io.capstan.server.storage.RowKey;
@@ -39,11 +40,13 @@ final class TransactionRecovery {
   private static final RowStore.PageLimit PAGE = new RowStore.PageLimit(1000, 4 << 20);
 
   private final RowStore store;
+  private final long wallMillis;
 
   private record IntentId(AttemptId attempt, int shard, long index) {}
 
-  TransactionRecovery(RowStore store) {
+  TransactionRecovery(RowStore store, long wallMillis) {
     this.store = store;
+    this.wallMillis = wallMillis;
   }
 
   /**
@@ -129,7 +132,7 @@ final class TransactionRecovery {
       CommitRecord commit,
       Map<RowKey, Effect> effects) {
     AppliedRecord applied = AppliedRecords.read(view, keys).orElseThrow();
-    for (Intent.Lock lock : intent.getLocksList()) {
+    for (Intent.Lock lock : withUnusedVersions(intent, applied)) {
       RowKey key = keys.row(lock.getKeyspaceIncarnation(), lock.getKey());
       Row current = effects.get(key) instanceof Effect.Store sum ? sum.row() : stored(key);
       Effect effect = IntentEffects.of(lock, current, commit, ShardTime.of(applied));
@@ -138,6 +141,17 @@ final class TransactionRecovery {
         effects.put(key, effect);
       }
     }
+  }
+
+  /** Lost entries may have given a row's next versions to other sums. */
+  private List<Intent.Lock> withUnusedVersions(Intent intent, AppliedRecord applied) {
+    long floor = VersionFloor.above(applied.getIndex() + applied.getVersionOffset(), wallMillis);
+    Intent.Builder raised = intent.toBuilder();
+    raised.getLocksBuilderList().stream()
+        .filter(Intent.Lock.Builder::hasAddition)
+        .forEach(
+            lock -> lock.getAdditionBuilder().setMinVersion(new LogVersion(floor, 0).number()));
+    return raised.getLocksList();
   }
 
   private @Nullable Row stored(RowKey key) {

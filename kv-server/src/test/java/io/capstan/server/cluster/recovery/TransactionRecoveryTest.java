@@ -20,6 +20,7 @@ import io.capstan.ring.SliceRanges;
 import io.capstan.runtime.Ticker;
 import io.capstan.server.cluster.metadata.ClusterState;
 import io.capstan.server.core.EntryCodec;
+import io.capstan.server.core.Row;
 import io.capstan.server.core.transaction.Steps;
 import io.capstan.server.storage.MemoryRowStore;
 import io.capstan.server.storage.RowCodec;
@@ -53,6 +54,8 @@ class TransactionRecoveryTest {
   private static final ByteString KEY = ByteString.copyFromUtf8("key");
   private static final AttemptId ATTEMPT =
       AttemptId.newBuilder().setPrimary(PRIMARY).setBegun(900).build();
+
+  private static final long NOW_MILLIS = 1_800_000_000_000L;
 
   private RowStore store = new MemoryRowStore();
 
@@ -126,6 +129,21 @@ class TransactionRecoveryTest {
     assertEquals(1301, apply(0, read).getNumber());
   }
 
+  /** Lost entries may have given the row's next versions to other sums. */
+  @Test
+  void aRecoveredSumGetsAVersionAboveAllLostOnes() {
+    apply(0, Command.newBuilder().setKeyspaceIncarnation(KEYSPACE).setWrite(put("10")));
+    var add = step(put("").setIncrement(1)).setBounds(Bounds.getDefaultInstance());
+    decide(apply(0, message().setPrepare(true).addSteps(add)).getNumber());
+
+    recover();
+
+    byte[] key = new ShardKeys(0).row(KEYSPACE, KEY).toBytes();
+    Row sum = RowCodec.decode(key, Objects.requireNonNull(store.get(key)));
+    assertEquals("11", sum.payload().toStringUtf8());
+    assertTrue(((LogVersion) sum.version()).index() >= NOW_MILLIS * 1000, sum::toString);
+  }
+
   @Test
   void anIntentWhosePrimaryIsLostIsDiscarded() {
     prepare(put("new"));
@@ -197,8 +215,8 @@ class TransactionRecoveryTest {
   /** Runs twice, as after an interruption. */
   private void recover() {
     assertTrue(records() > 0);
-    new TransactionRecovery(store).run();
-    new TransactionRecovery(store).run();
+    new TransactionRecovery(store, NOW_MILLIS).run();
+    new TransactionRecovery(store, NOW_MILLIS).run();
     assertEquals(0, records());
   }
 
