@@ -3,7 +3,6 @@ package io.capstan.client;
 import static io.capstan.ring.KeyRanges.ORDER;
 
 import com.google.protobuf.ByteString;
-import io.capstan.limits.Limits;
 import io.capstan.ring.KeyRanges;
 import io.capstan.v1.KeyRange;
 import io.capstan.v1.RangeCheck;
@@ -68,12 +67,7 @@ record TransactionRange(String keyspace, ByteString prefix, ByteString start, By
 
   /** Returns the part that a scan has covered when it has returned {@code key}. */
   TransactionRange through(ByteString key, boolean reverse) {
-    if (reverse) {
-      return from(key);
-    }
-    // A bound has the length limit of a key, and no key extends one of the maximum length.
-    return to(
-        key.size() < Limits.KEY_BYTES_MAX ? KeyRanges.successor(key) : KeyRanges.prefixEnd(key));
+    return reverse ? from(key) : to(KeyRanges.successor(key));
   }
 
   /** Returns the union, or null if the ranges neither overlap nor touch. */
