@@ -177,6 +177,9 @@ class StrongWritesTest {
     assertTrue(StrongWrites.grows(compareAndSet(CompareAndSet.newBuilder())));
     assertTrue(StrongWrites.grows(batch(delete("a"), put("b", ""))));
     assertFalse(StrongWrites.grows(batch(delete("a"), delete("b"))));
+    var bounded = Operation.newBuilder();
+    bounded.getTransactBuilder().addStepsBuilder().getBoundedIncrementBuilder().setMin(0);
+    assertTrue(StrongWrites.grows(bounded.build()));
     assertFalse(StrongWrites.grows(delete("k")));
     assertFalse(StrongWrites.grows(getAndDelete("k")));
     assertFalse(StrongWrites.grows(openSession(0)));
