@@ -103,6 +103,9 @@ public enum Feature {
       "Held snapshots are refused, and a STRONG scan page reads each shard separately. A STRONG multi-get of changing rows locks them."),
   RANGE_LOCKS(10, "a range read in a transaction"),
   BOUNDED_INCREMENTS(10, "a bounded increment"),
+  /** Needs no check of its own: {@link #REPEATED_EXPIRY} puts every entry in log format 3. */
+  COMMIT_TIMES(
+      10, "a commit time", "A transaction's rows can get different expiry times from equal TTLs."),
   BACKUP_CUTS(
       10,
       "a backup of one instant",

@@ -10,6 +10,12 @@ import org.jspecify.annotations.Nullable;
 
 /** The changes that a committed intent makes to rows (protocols/transactions.md R22). Stateless. */
 public final class IntentEffects {
+  /**
+   * The most that a commit postpones an expiry. Without a limit, one shard whose time is far ahead
+   * would lengthen TTLs in the others, and resetting its time would not repair them.
+   */
+  private static final long EXPIRY_DELAY_MILLIS_MAX = 60_000;
+
   private IntentEffects() {}
 
   /**
@@ -46,8 +52,8 @@ public final class IntentEffects {
    * of the shard's time offset, which may change while the intent exists.
    */
   private static long expiry(Intent.Lock lock, long commitMillis) {
-    long delay =
-        lock.hasTtlStartMillis() ? Math.max(0, commitMillis - lock.getTtlStartMillis()) : 0;
+    long elapsed = lock.hasTtlStartMillis() ? commitMillis - lock.getTtlStartMillis() : 0;
+    long delay = Math.max(0, Math.min(elapsed, EXPIRY_DELAY_MILLIS_MAX));
     return Math.min(lock.getExpiryMillis(), Long.MAX_VALUE - delay) + delay;
   }
 

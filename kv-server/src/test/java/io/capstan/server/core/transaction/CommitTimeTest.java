@@ -19,6 +19,7 @@ import io.capstan.server.core.EntryCodec;
 import io.capstan.server.storage.RowStore;
 import io.capstan.util.Sha256;
 import java.security.MessageDigest;
+import java.time.Duration;
 import java.util.HashMap;
 import java.util.HexFormat;
 import java.util.List;
@@ -60,6 +61,15 @@ class CommitTimeTest {
 
     assertEquals(1080, primary.row("k").expiryMillis());
     assertEquals(1080, other.row("k").expiryMillis());
+  }
+
+  @Test
+  void aShardWhoseTimeIsFarAheadAddsAtMostAMinuteToOtherShardsTtls() {
+    other.replica.apply(Commands.entry(Duration.ofDays(365).toMillis()));
+
+    finish(start(withTtl(put("k", ""), 60)));
+
+    assertEquals(61_060, primary.row("k").expiryMillis());
   }
 
   @Test
