@@ -8,6 +8,7 @@ import io.capstan.runtime.Futures;
 import io.capstan.runtime.Ticker;
 import io.capstan.server.core.transaction.Plan;
 import io.capstan.server.core.transaction.Steps;
+import io.capstan.server.strong.request.Reservations;
 import io.capstan.server.strong.shard.ShardCalls;
 import io.capstan.v1.Reserve;
 import java.util.Collection;
@@ -30,7 +31,6 @@ final class LockingRead {
   static final WriteOutcome NOT_YET = WriteOutcome.newBuilder().setNumber(1).build();
 
   private static final int LEASE_MILLIS_MIN = 250;
-  private static final int LEASE_MILLIS_MAX = 2000;
   private static final int LEASE_MILLIS_PER_LATER_SHARD = 50;
   private static final int AGE_MILLIS_MAX = 600_000;
 
@@ -133,7 +133,7 @@ final class LockingRead {
             + LEASE_MILLIS_PER_LATER_SHARD * (order.size() - 1L - next);
     return TransactionCommand.Reserve.newBuilder()
         .setAgeMillis((int) age)
-        .setLeaseMillis((int) Math.min(lease, LEASE_MILLIS_MAX))
+        .setLeaseMillis((int) Math.min(lease, Reservations.LEASE_MAX.toMillis()))
         .setBlocksWrites(request.getBlocksWrites())
         .setOwnSteps(plan.steps(order.get(next)).size())
         .setValueBytes(VALUE_BYTES_MAX / order.size());

@@ -131,8 +131,14 @@ public final class LockQueue {
   }
 
   /** Lets writes pass an intent whose resolution has been queued for the log. */
-  public void handOver(AttemptId attempt) {
-    change(attempt, held -> held.handedOver = true).ifPresent(HeldIntent::wakeWriters);
+  public void handOver(TransactionCommand resolution) {
+    change(
+            resolution.getAttempt(),
+            held -> {
+              held.resolution = resolution;
+              held.handedOver = true;
+            })
+        .ifPresent(HeldIntent::wakeWriters);
   }
 
   /** Undoes {@link #handOver}, because the resolution has failed. */

@@ -31,6 +31,9 @@ public final class LockWaits {
   /** The longest time for which a resolution waits to share an entry with another write. */
   private static final Duration RESOLVE_DELAY = Duration.ofMillis(10);
 
+  /** The same limit while another commit is expected. Only reads at followers notice it. */
+  private static final Duration CONTENDED_RESOLVE_DELAY = Duration.ofMillis(50);
+
   private static final ThreadLocal<Boolean> RESUMING = ThreadLocal.withInitial(() -> false);
 
   private final Ticker ticker;
@@ -85,7 +88,6 @@ public final class LockWaits {
       ShardLog log, LockQueue locks, Command command, long deadlineNanos) {
     AttemptId attempt = command.getTransaction().getAttempt();
     CompletableFuture<Boolean> needed = locks.whenNeeded(attempt);
-    locks.decide(command.getTransaction());
     // A request that needs the keys must find the resolution queued when its flush returns.
     Executor submitter =
         task -> {
@@ -96,10 +98,12 @@ public final class LockWaits {
           }
         };
     CompletionStage<CommandResult> resolved =
-        timers
-            .completeAfter(RESOLVE_DELAY, needed, false)
-            .thenComposeAsync(due -> handOver(log, locks, command, deadlineNanos), submitter);
+        needed.thenComposeAsync(due -> handOver(log, locks, command, deadlineNanos), submitter);
+    locks.decide(command.getTransaction());
     reservations.release(locks, command.getReservation());
+    boolean entryFollows = command.getReservation() != 0 && reservations.existIn(locks);
+    var unused =
+        timers.completeAfter(entryFollows ? CONTENDED_RESOLVE_DELAY : RESOLVE_DELAY, needed, false);
     return resolved;
   }
 
@@ -108,7 +112,7 @@ public final class LockWaits {
     AttemptId attempt = resolution.getTransaction().getAttempt();
     CompletionStage<CommandResult> written = log.write(logged(resolution), deadlineNanos);
     if (!written.toCompletableFuture().isDone()) {
-      locks.handOver(attempt);
+      locks.handOver(resolution.getTransaction());
     }
     return written.whenComplete((result, failure) -> locks.takeBack(attempt));
   }

@@ -37,6 +37,12 @@ public final class Reservations {
   /** The one extension of a lease whose commit has arrived. */
   private static final Duration COMMIT_LEASE = Duration.ofSeconds(1);
 
+  /** The longest lease, apart from the extension for its commit. */
+  public static final Duration LEASE_MAX = Duration.ofSeconds(2);
+
+  /** A lease covers several typical turns, so that a slow cluster does not lose its queues. */
+  private static final int TURNS_PER_LEASE = 4;
+
   private static final long BYTES_MAX = 16 << 20;
 
   // Estimates of the objects of a request, and of each of its steps.
@@ -53,6 +59,7 @@ public final class Reservations {
   private long waiting;
   private long grants;
   private long expiries;
+  private long meanTurnNanos;
 
   /** The number of holders that block writes. Written under the lock. */
   private volatile int blocking;
@@ -66,6 +73,7 @@ public final class Reservations {
     final CompletableFuture<Grant> grant = new CompletableFuture<>();
     final CompletableFuture<Boolean> ended = new CompletableFuture<>();
     Timers.Timer timer = () -> {};
+    long grantedNanos;
     boolean held;
     boolean committing;
 
@@ -137,6 +145,11 @@ public final class Reservations {
     waiting++;
   }
 
+  /** Returns true if a shard has reservations, whose commits will soon need a log entry. */
+  synchronized boolean existIn(LockQueue shard) {
+    return queues.containsKey(shard);
+  }
+
   /** Ends a reservation or its wait, if it exists. */
   public void release(LockQueue shard, long id) {
     Reservation found = id == 0 ? null : find(shard, id);
@@ -183,11 +196,14 @@ public final class Reservations {
 
   private synchronized void startLease(Reservation holder) {
     holder.held = true;
+    holder.grantedNanos = ticker.nanos();
     waiting--;
     grants++;
     blocking += holder.blocksWrites() ? 1 : 0;
     holder.timer.cancel();
-    expireAfter(Duration.ofMillis(holder.terms.getLeaseMillis()), holder, true);
+    long asked = TimeUnit.MILLISECONDS.toNanos(holder.terms.getLeaseMillis());
+    long lease = Math.min(LEASE_MAX.toNanos(), Math.max(asked, TURNS_PER_LEASE * meanTurnNanos));
+    expireAfter(Duration.ofNanos(lease), holder, true);
   }
 
   private void expireAfter(Duration lease, Reservation holder, boolean extensible) {
@@ -221,6 +237,9 @@ public final class Reservations {
   private synchronized List<Reservation> remove(Reservation reservation) {
     byId.remove(reservation.id);
     reservation.timer.cancel();
+    if (reservation.held && reservation.committing) {
+      meanTurnNanos += (ticker.nanos() - reservation.grantedNanos - meanTurnNanos) / 8;
+    }
     bytes -= reservation.bytes;
     waiting -= reservation.held ? 0 : 1;
     blocking -= reservation.blocksWrites() ? 1 : 0;
