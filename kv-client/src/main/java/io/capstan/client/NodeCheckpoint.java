@@ -19,6 +19,9 @@ import java.util.concurrent.CompletionStage;
  * io.capstan.error.CapstanException}. Thread-safe.
  */
 public final class NodeCheckpoint {
+  /** A node replays the logs of all its shards on one thread. It retains them for twice as long. */
+  private static final Duration ADVANCE_DEADLINE = Duration.ofMinutes(5);
+
   private final BackupCalls calls;
   private final String address;
   private final Duration deadline;
@@ -61,7 +64,7 @@ public final class NodeCheckpoint {
     cut.stream()
         .filter(position -> shards().contains(position.getShard()))
         .forEach(request::addShards);
-    return AdminRetries.asRead(calls.advance(address, request.build(), deadline))
+    return AdminRetries.asRead(calls.advance(address, request.build(), ADVANCE_DEADLINE))
         .thenApply(advanced -> new NodeCheckpoint(calls, address, deadline, advanced));
   }
 

@@ -291,10 +291,8 @@ final class BackupRun {
   }
 
   private void copyShards(ClusterView cluster, Duration pauseMax) throws IOException {
-    try (var checkpoints = new StrongCheckpoints(client.admin(), cluster, watcher, slow);
-        var keepalive = new Keepalive()) {
+    try (var checkpoints = new StrongCheckpoints(client.admin(), cluster, watcher, slow)) {
       Map<String, NodeCheckpoint> byNode = checkpoints.take(skipped, pauseMax);
-      byNode.values().forEach(keepalive::add);
       for (Map.Entry<String, NodeCheckpoint> each : byNode.entrySet()) {
         copyShards(cluster, each.getKey(), each.getValue());
       }

@@ -44,6 +44,7 @@ final class StrongCheckpoints implements AutoCloseable {
   private final SlowNodes slow;
   private final ConsistencyCheck check;
   private final List<CompletionStage<NodeCheckpoint>> begun = new ArrayList<>();
+  private final Keepalive keepalive = new Keepalive();
 
   StrongCheckpoints(Admin admin, ClusterView cluster, BackupRun.Watcher watcher, SlowNodes slow) {
     this.admin = admin;
@@ -193,6 +194,8 @@ final class StrongCheckpoints implements AutoCloseable {
     Map<String, CompletionStage<NodeCheckpoint>> calls = new TreeMap<>();
     sources.forEach((node, shards) -> calls.put(node, request.apply(node, shards)));
     begun.addAll(calls.values());
+    // A checkpoint may wait for over a minute for the other nodes and the cut.
+    calls.values().forEach(call -> Futures.ignoreFailure(call.thenAccept(keepalive::add)));
     Map<String, NodeCheckpoint> checkpoints = new TreeMap<>();
     calls.forEach((node, checkpoint) -> checkpoints.put(node, await(checkpoint)));
     checkpoints.forEach(
@@ -215,6 +218,7 @@ final class StrongCheckpoints implements AutoCloseable {
   /** Releases the checkpoints, including those that are still being created. */
   @Override
   public void close() {
+    keepalive.close();
     for (CompletionStage<NodeCheckpoint> checkpoint : begun) {
       Futures.ignoreFailure(checkpoint.thenCompose(NodeCheckpoint::end));
     }

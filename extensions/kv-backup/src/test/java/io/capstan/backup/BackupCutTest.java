@@ -14,6 +14,7 @@ import io.capstan.error.Failure;
 import io.capstan.runtime.Clocks;
 import io.capstan.runtime.Poll;
 import io.capstan.server.node.Seams;
+import io.capstan.v1.ChangeShardsRequest;
 import io.capstan.v1.CutPosition;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -170,6 +171,55 @@ class BackupCutTest {
           };
       tool.before("TakeCut", 1, election).run(bank, root.resolve("copy"));
       assertFalse(tool.output().contains("taking new checkpoints"), tool.output());
+    }
+  }
+
+  @Test
+  @Tag("slow")
+  void checkpointsAreKeptAliveDuringASlowCut() throws IOException {
+    try (Bank bank = bank(1, "--strong-shards=2")) {
+      Runnable awaitKeepalive =
+          () ->
+              assertTrue(Poll.system().until(Bank.TIMEOUT, () -> tool.calls("ReadCheckpoint") > 0));
+      tool.before("TakeCut", 1, awaitKeepalive).run(bank, root.resolve("copy"));
+    }
+  }
+
+  @Test
+  @Tag("slow")
+  void anIntentCountsIfItsPrimaryHasBeenMergedAway() throws IOException {
+    try (Bank bank = bank(1, "--strong-shards=1")) {
+      bank.run(0, "admin", "shard", "split", "0");
+      int payer = bank.accountIn(1);
+      int payee = bank.accountIn(0);
+      resolves.holdFor(Integer.MAX_VALUE);
+      bank.transfer(payer, payee, 5);
+      var merge = ChangeShardsRequest.newBuilder();
+      merge.getMergeBuilder().setShard(0).setOther(1);
+      await(bank.admin().changeShards(merge.build()));
+      bank.awaitShards(1);
+      tool.run(bank, root.resolve("copy"));
+      resolves.holdFor(0);
+      bank.restore("copy");
+      assertEquals(
+          List.of(-5L, 5L), List.of(bank.balance("copy", payer), bank.balance("copy", payee)));
+    }
+  }
+
+  @Test
+  @Tag("slow")
+  void replicasThatAreRebuiltAfterTheirCheckpointStartANewPass() throws IOException {
+    try (Bank bank = bank(3, "--strong-shards=2")) {
+      bank.run(0, "keyspace", "drop", "eventual", "--yes");
+      int payer = bank.accountIn(0);
+      int payee = bank.accountIn(1);
+      bank.transfer(payer, payee, 0);
+      tool.before("TakeCut", 1, () -> bank.transfer(payer, payee, 5))
+          .before("AdvanceCheckpoint", 1, () -> bank.run(0, "admin", "rebuild", "n0"));
+      backUpAndRestore(bank);
+      assertTrue(tool.output().contains("taking new checkpoints"), tool.output());
+      assertEquals(
+          List.of(-5L, 5L), List.of(bank.balance("copy", payer), bank.balance("copy", payee)));
     }
   }
 
