@@ -60,6 +60,7 @@ final class FakeAdmin extends AdminGrpc.AdminImplBase {
   private volatile boolean describesNothing;
   private volatile Duration describedAfter = Duration.ZERO;
   volatile Duration statusDelay = Duration.ZERO;
+  volatile String shardPolicy = "";
 
   FakeAdmin(String id, FakeCluster cluster) {
     this.id = id;
@@ -164,7 +165,11 @@ final class FakeAdmin extends AdminGrpc.AdminImplBase {
   public void getNodeStatus(
       GetNodeStatusRequest request, StreamObserver<GetNodeStatusResponse> response) {
     var status =
-        GetNodeStatusResponse.newBuilder().setNodeId(id).setReady(true).addAllStaleness(staleness);
+        GetNodeStatusResponse.newBuilder()
+            .setNodeId(id)
+            .setReady(true)
+            .addAllStaleness(staleness)
+            .setShardPolicyStatus(shardPolicy);
     KeyspaceSpace size = space;
     if (size != null) {
       status.getSpaceBuilder().addKeyspaces(size);

@@ -171,6 +171,10 @@ public final class FakeNode {
     admin.statusDelay = delay;
   }
 
+  public void reportsShardPolicy(String status) {
+    admin.shardPolicy = status;
+  }
+
   /** Overrides the epoch in cluster views, but not in response frames. */
   public void describedEpochIs(long newEpoch) {
     describedEpoch = newEpoch;

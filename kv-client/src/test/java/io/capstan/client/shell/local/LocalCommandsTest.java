@@ -39,6 +39,19 @@ class LocalCommandsTest {
   }
 
   @Test
+  void statusShowsTheShardPolicyOnlyIfAChangeIsDue() throws IOException {
+    String due = "due in about 600 s: rebalancing to 6 shards to use all nodes";
+    try (FakeCluster cluster = FakeCluster.overTcp(1)) {
+      for (String policy : List.of("no change is due", due)) {
+        cluster.node(2).reportsShardPolicy(policy);
+        assertEquals(0, kv("status", "--server", cluster.address("n1"), "--timeout", "30s"));
+        assertEquals(
+            policy.equals(due), terminal.out().contains("shard policy: " + policy), terminal.out());
+      }
+    }
+  }
+
+  @Test
   void statusOfAServerNeedsNoDirectory() throws IOException {
     try (FakeCluster cluster = FakeCluster.overTcp(1)) {
       assertEquals(
