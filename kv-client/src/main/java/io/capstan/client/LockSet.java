@@ -17,8 +17,9 @@ import java.util.stream.Stream;
 /**
  * What an attempt has read and written, from which the next attempt's reservation follows.
  *
- * <p>Only reads can conflict, so only they are reserved. The exception is a write into a range that
- * was read: ranges are shared, and this key is what makes two such transactions take turns.
+ * <p>Only reads can conflict, so normally only they are reserved. One exception is a write into a
+ * range that was read: ranges are shared, and this key is what makes two such transactions take
+ * turns.
  */
 record LockSet(
     Map<TransactionKey, GetResult> rows,
@@ -53,6 +54,18 @@ record LockSet(
         kept,
         ranges.stream().filter(range -> keyspaces.contains(range.keyspace())).toList(),
         written);
+  }
+
+  /**
+   * Adds the blind writes in the given keyspaces, for a reservation that blocks writes. Otherwise a
+   * rival could lock one of them, and then wait for the reservation in a later shard.
+   */
+  LockSet withBlindWrites(List<String> keyspaces) {
+    Map<TransactionKey, GetResult> all = new LinkedHashMap<>(rows);
+    written.stream()
+        .filter(key -> keyspaces.contains(key.keyspace()))
+        .forEach(key -> all.putIfAbsent(key, GetResult.getDefaultInstance()));
+    return new LockSet(all, ranges, written);
   }
 
   /** Returns the locking read, addressed to the shard in which it queues first. */

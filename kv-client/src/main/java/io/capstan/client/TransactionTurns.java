@@ -74,8 +74,7 @@ final class TransactionTurns {
   /** Waits for a turn. Returns empty if the cluster refuses one, or time runs out. */
   CompletableFuture<Optional<Turn>> await(LockSet locks, long bodyNanos, BooleanSupplier hasTime) {
     var terms = new Reservation.Terms(Duration.ZERO, Duration.ofNanos(2 * bodyNanos), blocksWrites);
-    return new Reservation.Wait(
-            calls, lacksRole ? locks.inWrittenKeyspaces() : locks, terms, random, hasTime)
+    return new Reservation.Wait(calls, toReserve(locks), terms, random, hasTime)
         .start()
         .thenApply(granted -> granted.map(reservation -> begin(reservation, locks)))
         .exceptionallyCompose(
@@ -89,6 +88,16 @@ final class TransactionTurns {
                   failure == Failure.PERMISSION_DENIED || failure == Failure.VERSION_UNSUPPORTED;
               return refused ? completedFuture(Optional.empty()) : failedFuture(thrown);
             });
+  }
+
+  private LockSet toReserve(LockSet locks) {
+    LockSet allowed = lacksRole ? locks.inWrittenKeyspaces() : locks;
+    if (lacksRole) {
+      // A row that stayed hot would cost every later transaction a refused request.
+      Set<Name> kept = Set.copyOf(allowed.names());
+      locks.names().stream().filter(name -> !kept.contains(name)).forEach(hot::remove);
+    }
+    return blocksWrites ? allowed.withBlindWrites(calls.keyspaces()) : allowed;
   }
 
   private Turn begin(Reservation reservation, LockSet locks) {
@@ -115,6 +124,7 @@ final class TransactionTurns {
   /** Records a commit, which has ended the reservation if it involved all of its shards. */
   void committed(LockSet locks) {
     if (held.get() != null
+        && !blocksWrites // the reserved blind writes may have changed
         && !locks.written().isEmpty()
         && Set.copyOf(locks.names()).containsAll(reserved)) {
       held.set(null);

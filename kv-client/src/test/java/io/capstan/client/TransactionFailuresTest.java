@@ -19,6 +19,7 @@ import io.capstan.v1.KeyspaceOptions;
 import io.capstan.v1.Mode;
 import io.capstan.v1.OperationHeader;
 import io.capstan.v1.Outcome;
+import io.capstan.v1.Transact;
 import io.capstan.v1.TransactResult;
 import java.time.Duration;
 import java.util.List;
@@ -341,6 +342,43 @@ final class TransactionFailuresTest {
     read.run();
     assertTrue(header.isDone());
     return header.join();
+  }
+
+  @Test
+  void aRowThatMayNotBeReservedCausesNoRefusalsInLaterTransactions() throws Exception {
+    cluster.formatIs(10);
+    AtomicInteger refusals = new AtomicInteger();
+    Behaviour readOnlyPrices =
+        (item, link) -> {
+          Transact request = item.getOperation().getTransact();
+          if (request.hasReserve()) {
+            refusals.incrementAndGet();
+            Behaviour.refuse(Failure.PERMISSION_DENIED).handle(item, link);
+          } else if (request.getStepsCount() == 0) {
+            Behaviour.honest().handle(item, link);
+          } else {
+            var result =
+                TransactResult.newBuilder()
+                    .setApplied(runs.get() > 1)
+                    .setFailedStep(request.getSteps(0).hasCheck() ? 0 : 1);
+            Behaviour.answer(Outcome.newBuilder().setTransact(result).build()).handle(item, link);
+          }
+        };
+    try (CapstanClient client = cluster.client().deadline(Duration.ofMinutes(1)).build()) {
+      Outcomes.done(
+          client
+              .admin()
+              .createKeyspace("prices", Mode.MODE_STRONG, KeyspaceOptions.getDefaultInstance()));
+      cluster.node(1).always(readOnlyPrices);
+      for (int i = 0; i < 3; i++) {
+        client.transact(
+            tx -> {
+              tx.get("prices", KEY);
+              write(tx);
+            });
+      }
+    }
+    assertEquals(1, refusals.get());
   }
 
   @Test

@@ -8,6 +8,7 @@ import io.capstan.server.testing.ThreeNodes;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -124,6 +125,41 @@ class QueuedTransactionsTest {
         });
 
     assertRunsAtMost(5 * 10);
+  }
+
+  /** A batch that waits for the reserved row must not hold a row that the commit will write. */
+  @Test
+  void batchesDoNotStarveATransactionWithBlindWritesInOtherShards() {
+    List<String> keys = IntStream.range(0, 6).mapToObj(i -> "blind/" + i).toList();
+    AtomicBoolean done = new AtomicBoolean();
+    inParallel(
+        5,
+        caller -> {
+          while (caller > 0 && !done.get()) {
+            Batch<String, Long> batch = rows.batch();
+            keys.forEach(key -> batch.put(key, 0L));
+            batch.commit();
+          }
+          try {
+            for (int i = 0; caller == 0 && i < keys.size(); i++) {
+              copyToAll(keys.get(i), keys, done);
+            }
+          } finally {
+            done.set(true);
+          }
+        });
+  }
+
+  private void copyToAll(String source, List<String> keys, AtomicBoolean stopRivals) {
+    int limit = 10;
+    runs.set(0);
+    client.transact(
+        tx -> {
+          stopRivals.set(runs.incrementAndGet() > limit);
+          long value = tx.get(rows, source).orElse(0L);
+          keys.forEach(key -> tx.put(rows, key, value));
+        });
+    assertRunsAtMost(limit);
   }
 
   /** The limits leave room for leases that expire on a slow machine. */
