@@ -19,6 +19,7 @@ public final class Network {
   private static final int USUAL_NANOS = 1_000_000;
   private static final int SLOW_NANOS = 50_000_000;
   private static final int SLOWEST_NANOS = 1_500_000_000;
+  private static final int CONGESTED_NANOS = 300_000_000;
 
   /** The delays until nodes detect a partition and its end. */
   private static final long LOST_NANOS = Duration.ofSeconds(1).toNanos();
@@ -29,6 +30,7 @@ public final class Network {
   private final RandomGenerator random;
   private final Map<String, Long> changedNanos = new HashMap<>();
   private Set<String> partitioned = Set.of();
+  private String congested = "";
   private int lostPerMille;
   private int twicePerMille = TWICE_USUAL;
 
@@ -52,6 +54,14 @@ public final class Network {
   public void disturb(int lost, int twice) {
     lostPerMille = lost;
     twicePerMille = twice;
+  }
+
+  /**
+   * Delays a third of a node's messages so long that whole requests overtake them. An empty name
+   * ends that.
+   */
+  public void congest(String node) {
+    congested = node;
   }
 
   public boolean isCut() {
@@ -90,7 +100,9 @@ public final class Network {
 
   private void deliver(String from, String to, Runnable arrival) {
     events.after(
-        delayNanos(),
+        from.equals(congested) && random.nextInt(3) == 0
+            ? random.nextInt(CONGESTED_NANOS)
+            : delayNanos(),
         () -> {
           if (!isCut(from, to)) {
             arrival.run();

@@ -18,6 +18,7 @@ import java.util.stream.IntStream;
 /** The injection of faults, each of which ends by itself, and of an operator's changes. */
 final class Nemesis {
   static final int FAULT_MILLIS_MAX = 4_000;
+  private static final int CHURN_ELECTIONS = 6;
 
   enum Kind {
     CRASH,
@@ -25,7 +26,9 @@ final class Nemesis {
     PAUSE,
     PARTITION,
     LOSSY_NETWORK,
+    CONGESTION,
     DEPOSE_LEADER,
+    LEADER_CHURN,
     STARVE_FOLLOWER,
     SLOW_APPLY,
     CLOCK_JUMP,
@@ -74,6 +77,14 @@ final class Nemesis {
         events.after(time.toNanos(), () -> cluster.network().disturb(0, Network.TWICE_USUAL));
       }
       case DEPOSE_LEADER -> log.depose(time);
+      case LEADER_CHURN ->
+          random
+              .longs(CHURN_ELECTIONS, 0, time.toNanos())
+              .forEach(delay -> events.after(delay, () -> log.depose(Duration.ofMillis(1))));
+      case CONGESTION -> {
+        cluster.network().congest(host.id());
+        events.after(time.toNanos(), () -> cluster.network().congest(""));
+      }
       case STARVE_FOLLOWER -> log.starveFollower(time);
       case SLOW_APPLY -> {
         host.delayApplying(Duration.ofMillis(random.nextInt(1, 100)));

@@ -94,6 +94,11 @@ public record StrongPlan(
     return choices.get(random.nextInt(choices.size()));
   }
 
+  /** Returns the share of calls whose rows have a TTL. */
+  int expiringPercent() {
+    return seed % 3 == 0 ? 80 : 10;
+  }
+
   public StrongPlan with(List<Step> others) {
     return new StrongPlan(seed, nodes, shards, clients, skewMillis, isUpgraded, others);
   }

@@ -35,8 +35,8 @@ final class Writes {
     this.run = application.run;
     this.random = random;
     this.ttl =
-        random.nextInt(4) == 0
-            ? Duration.ofMillis(random.nextInt(10, random.nextBoolean() ? 200 : 3_000))
+        random.nextInt(100) < run.plan.expiringPercent()
+            ? Duration.ofMillis(random.nextInt(10, random.nextInt(4) > 0 ? 150 : 3_000))
             : Duration.ZERO;
   }
 
