@@ -169,7 +169,7 @@ final class Application {
   static RequestOptions options(Call call, RandomGenerator random) {
     return RequestOptions.DEFAULT
         .withTraceparent(call.id())
-        .withDeadline(random.nextInt(4) == 0 ? Duration.ofMillis(random.nextInt(5, 80)) : DEADLINE);
+        .withDeadline(random.nextInt(4) == 0 ? Duration.ofMillis(random.nextInt(5, 50)) : DEADLINE);
   }
 
   /** Reports a failure that no fault explains. */

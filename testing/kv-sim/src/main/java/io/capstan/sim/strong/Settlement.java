@@ -130,7 +130,7 @@ final class Settlement {
   private CompletionStage<Void> resolve(UnknownWrite write) {
     verdict.count(Count.UNKNOWN_OUTCOMES);
     CompletionStage<Void> reads =
-        random.nextBoolean() ? new Reads(application, random).inDoubt(call) : Application.done();
+        random.nextInt(4) > 0 ? new Reads(application, random).inDoubt(call) : Application.done();
     return application
         .toleratingFaults(reads)
         .thenCompose(

@@ -23,6 +23,9 @@ public final class StrongRun {
   private static final Duration SETTLES_WITHIN = Duration.ofMinutes(3);
   private static final long POLL_NANOS = Duration.ofMillis(500).toNanos();
 
+  /** About a hundred times the events of a usual run. */
+  private static final long EVENTS_MAX = 3_000_000;
+
   final StrongPlan plan;
   final Events events = new Events();
   final Verdict verdict;
@@ -113,6 +116,7 @@ public final class StrongRun {
       audited = true;
       clients.get(0).audit();
     }
+    verdict.require(events.done() < EVENTS_MAX, () -> "the cluster is in a busy loop");
     finished |= verdict.violation().isPresent();
     if (finished) {
       cluster.hosts().forEach(Host::kill);

@@ -12,6 +12,8 @@ import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import io.grpc.Status;
 import java.time.Duration;
+import java.util.HashSet;
+import java.util.Set;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
@@ -23,6 +25,11 @@ import org.jspecify.annotations.Nullable;
 public final class ClientChannels implements ChannelFactory {
   private static final Duration CONNECT_TIME = Duration.ofMillis(1);
   private static final Duration VIEW_TIMEOUT = Duration.ofSeconds(1);
+
+  /**
+   * Writes with less time lose their responses, so that clients are in doubt just after commits.
+   */
+  private static final int LOST_BELOW_MILLIS = 30;
 
   private final String client;
   private final SimulatedProcess process;
@@ -94,6 +101,7 @@ public final class ClientChannels implements ChannelFactory {
   private final class Connection<Q, R> extends ClientCall<Q, R> {
     private final String node;
     private final @Nullable Server server;
+    private final Set<Long> unanswered = new HashSet<>();
 
     /** Null once the call has ended. */
     private @Nullable Listener<R> listener;
@@ -133,7 +141,13 @@ public final class ClientChannels implements ChannelFactory {
     }
 
     private void send(Server to, RequestFrame frame) {
-      frame.getItemsList().forEach(cluster.commits::sent);
+      for (RequestFrame.Item item : frame.getItemsList()) {
+        cluster.commits.sent(item);
+        if (item.getHeader().hasRequestId()
+            && item.getHeader().getDeadlineMillis() < LOST_BELOW_MILLIS) {
+          unanswered.add(item.getId());
+        }
+      }
       frame
           .getItemsList()
           .forEach(
@@ -141,10 +155,20 @@ public final class ClientChannels implements ChannelFactory {
                   cluster.verdict.trace(
                       () -> client + " to " + node + " " + StrongCluster.print(item)));
       if (pipeline == null) {
-        pipeline = to.openPipeline(this::respond);
+        pipeline = to.openPipeline(response -> respond(withoutLostItems(response)));
       }
       Consumer<RequestFrame> receiver = pipeline;
       cluster.network.send(client, node, () -> to.process.run(() -> receiver.accept(frame)));
+    }
+
+    private ResponseFrame withoutLostItems(ResponseFrame frame) {
+      return frame.toBuilder()
+          .clearItems()
+          .addAllItems(
+              frame.getItemsList().stream()
+                  .filter(item -> !unanswered.contains(item.getId()))
+                  .toList())
+          .build();
     }
 
     private void respond(Object response) {
