@@ -13,6 +13,7 @@ import io.capstan.jepsen.workload.Reply;
 import io.capstan.jepsen.workload.Request;
 import io.capstan.jepsen.workload.ScanMethod;
 import io.capstan.jepsen.workload.TransactionRequests;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Function;
 import java.util.function.Supplier;
@@ -71,9 +72,11 @@ record OrderCall(Request request, PrefixReader customer, TransactionProbe probe)
   }
 
   private Reply ok(List<Row> open) {
-    boolean spans =
-        !RangeRequests.isTagged(request.key())
-            && probe.spansShards(open.stream().map(Row::key).toList());
+    List<byte[]> keys = new ArrayList<>(open.stream().map(Row::key).toList());
+    if (request.operation().equals(Orders.PLACE)) {
+      keys.add(key());
+    }
+    boolean spans = !RangeRequests.isTagged(request.key()) && probe.spansShards(keys);
     return Reply.ok(
         CapstanStoreClient.formatList(open.stream().map(customer::name).toList()),
         "",
