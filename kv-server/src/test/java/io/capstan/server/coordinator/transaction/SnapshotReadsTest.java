@@ -142,6 +142,33 @@ class SnapshotReadsTest {
   }
 
   @Test
+  void aTransactionThatCommitsAfterItsPrimaryIsPinnedPrecedesALaterWrite() {
+    CompletableFuture<Boolean> prepared = new CompletableFuture<>();
+    CompletableFuture<Boolean> mayDecide = new CompletableFuture<>();
+    node.dropped = TransactionCommand::hasResolve;
+    node.calls =
+        own ->
+            (shard, command, deadline) ->
+                own.call(shard, command, deadline)
+                    .whenComplete((vote, failure) -> prepared.complete(true))
+                    .thenCombine(mayDecide, (vote, allowed) -> vote);
+    var commit =
+        CompletableFuture.runAsync(
+            () -> node.transact(put(node.keyIn(2), "unread"), put(b, "first")), network);
+    Await.result(prepared);
+    node.calls =
+        own ->
+            (shard, command, deadline) ->
+                command.getSnapshot().getOpen().getPivot() && mayDecide.complete(true)
+                    ? commit
+                        .thenRunAsync(() -> node.transact(put(a, "second")), network)
+                        .thenCompose(done -> own.call(shard, command, deadline))
+                    : own.call(shard, command, deadline);
+
+    assertEquals(List.of("second", "first", ""), values(get(a), get(b), get(c)));
+  }
+
+  @Test
   void uncommittedIntentsAreIgnored() {
     node.dropped = command -> command.hasDecide() || command.hasResolve();
     assertRefused(Failure.DISK_FULL, "dropped", () -> node.transact(put(a, "1"), put(b, "2")));
