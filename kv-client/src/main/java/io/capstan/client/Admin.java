@@ -36,6 +36,8 @@ import io.capstan.v1.Node;
 import io.capstan.v1.PauseTransactionsRequest;
 import io.capstan.v1.PauseTransactionsResponse;
 import io.capstan.v1.RaiseVersionsRequest;
+import io.capstan.v1.RecoverShardsRequest;
+import io.capstan.v1.RecoveryReport;
 import io.capstan.v1.ReplaceKeyspaceRequest;
 import io.capstan.v1.ResetShardTimeRequest;
 import io.capstan.v1.Retention;
@@ -429,6 +431,18 @@ public final class Admin {
   /** Removes a member that no longer holds any replicas. */
   public CompletionStage<Void> removeNode(String nodeId) {
     return retries.change((address, limit) -> calls.removeNode(address, nodeId, limit));
+  }
+
+  /**
+   * Gives up on lost members, and recovers the shards and metadata that have no majority without
+   * them. Acknowledged writes may be lost. After any failure, repeat the call to complete the
+   * recovery.
+   *
+   * @param nodeId the survivor that runs the recovery, even after this call has timed out
+   */
+  public CompletionStage<RecoveryReport> recoverShards(
+      String nodeId, RecoverShardsRequest request, Duration timeout) {
+    return readAt(nodeId, address -> calls.recoverShards(address, request, timeout));
   }
 
   /** Allows a member that lost its disk to rejoin once, under the same id, with an empty disk. */

@@ -131,6 +131,7 @@ public enum Feature {
       10,
       "resuming a split or merge",
       "A split or merge starts its copy over when the source's leader changes."),
+  SHARD_RECOVERY(10, "recovering single shards"),
   SLICE_INGESTION(
       10,
       "copying slices as files",

@@ -4,6 +4,7 @@ import io.capstan.client.shell.CommandFailed;
 import io.capstan.client.shell.Confirmation;
 import io.capstan.client.shell.Exit;
 import io.capstan.client.shell.Terminal;
+import io.capstan.client.shell.admin.AdminFlags;
 import io.capstan.client.shell.output.FileErrors;
 import io.capstan.client.shell.output.Recoveries;
 import io.capstan.client.shell.output.Table;
@@ -26,51 +27,63 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** The {@code kv admin recover} command, which forms a new cluster from one surviving node. */
+/**
+ * The {@code kv admin recover} command, and its offline form. {@link LostNodes} has the online
+ * form.
+ */
 @Command(
     name = "recover",
     description = {
-      "Forms a new cluster from one surviving node, when most nodes are permanently lost.",
+      "Recovers from the permanent loss of a majority. Writes that only the lost nodes had are lost.",
       "",
-      "Without --unsafe it only shows what the node has. Run it on each surviving node, and"
-          + " continue",
-      "with the one that has all shards and the highest TERM, then the highest LAST ENTRY. Stop"
-          + " the",
-      "nodes first, and copy their directories.",
+      "With --lost, the running survivors recover each shard without a majority from its best replica, and then restore the replication factor. The other shards keep serving. The lost nodes' directories can never be used again. If the command is interrupted, repeat it.",
       "",
-      "Writes that only other nodes had are lost. The result is a new cluster with the old name:"
-          + " it",
-      "rejects the old cluster's sessions, and kv admin node list reports the recovery. Start",
-      "the node as usual, then start new ones with --join and add them. Never start any other node"
-          + " with",
-      "its old directory."
+      "With DIR, one stopped node becomes a new cluster, without the shards that it lacks. Without --unsafe, this only shows what the node has. Copy the survivors' directories, and choose the one with all shards and the highest TERM, then the highest LAST ENTRY. Start it as usual, then add new nodes with --join. Never start any other node with its old directory."
     },
     footer = {
       "%nExamples:",
+      "  kv admin recover --lost n4,n5 --plan         show what would be recovered",
+      "  kv admin recover --lost n4,n5                confirm, then recover",
       "  kv admin recover /var/lib/capstan            show what this node has",
       "  kv admin recover /var/lib/capstan --unsafe   confirm, then recover from it"
     })
 final class RecoverCommand implements Callable<Integer> {
-  @Parameters(paramLabel = "DIR", description = "The data directory of a stopped node.")
-  private Path directory = Path.of("");
+  @Parameters(
+      arity = "0..1",
+      paramLabel = "DIR",
+      description = "The data directory of a stopped node.")
+  private @Nullable Path directory;
 
-  @Option(names = "--unsafe", description = "Performs the recovery, although writes may be lost.")
+  @Option(
+      names = "--lost",
+      split = ",",
+      paramLabel = "NODE",
+      description = "All members that are permanently lost.")
+  private List<String> lost = new ArrayList<>();
+
+  @Option(names = "--plan", description = "Shows what would be recovered, and changes nothing.")
+  private boolean plan;
+
+  @Option(
+      names = "--unsafe",
+      description = "Performs the recovery from DIR, although writes may be lost.")
   private boolean unsafe;
 
   @Option(names = "--yes", description = "Skips the confirmation.")
   private boolean confirmed;
 
-  @Option(names = "--json", description = "Prints the table as JSON, one object per shard.")
-  private boolean json;
+  @Mixin private AdminFlags flags = new AdminFlags();
 
   private final Terminal terminal;
 
@@ -80,6 +93,18 @@ final class RecoverCommand implements Callable<Integer> {
 
   @Override
   public Integer call() {
+    if (lost.isEmpty() == (directory == null)) {
+      throw CommandFailed.usage(
+          "give either --lost or DIR", "for example: kv admin recover --lost n4,n5 --plan");
+    }
+    if (unsafe && (plan || directory == null)) {
+      throw CommandFailed.usage(
+          "--unsafe cannot be combined with --lost or --plan", "leave it out");
+    }
+    if (directory == null) {
+      var nodes = new LostNodes(lost, flags, terminal);
+      return (plan ? nodes.plan() : nodes.recover(confirmed)).code();
+    }
     try (NodeRecovery recovery =
         new NodeRecovery(FileOps.system(), directory, ProcessHandle.current().pid())) {
       return recover(recovery).code();
@@ -149,7 +174,7 @@ final class RecoverCommand implements Callable<Integer> {
   }
 
   private void show(ClusterState cluster, Map<Integer, LogEnd> ends) {
-    if (json) {
+    if (flags.json()) {
       cluster
           .shards()
           .forEach(
@@ -208,6 +233,10 @@ final class RecoverCommand implements Callable<Integer> {
       terminal.warn(
           "this node has no replica of %d slices of EVENTUAL keyspaces: their rows would be lost"
               .formatted(losses.getLostSlices()));
+    }
+    if (losses.getLostShardsCount() + losses.getLostSlices() > 0) {
+      terminal.warn(
+          "to keep what other survivors have, start them all and use kv admin recover --lost instead");
     }
   }
 }

@@ -1,4 +1,4 @@
-/** Offline recovery from the files of a stopped node: {@code kv admin recover}. */
+/** Recovery from the loss of a majority: {@code kv admin recover}. */
 @NullMarked
 package io.capstan.recovery;
 

@@ -37,6 +37,8 @@ import io.capstan.v1.ReadMergesRequest;
 import io.capstan.v1.ReadMergesResponse;
 import io.capstan.v1.RebuildShardRequest;
 import io.capstan.v1.RebuildShardResponse;
+import io.capstan.v1.RecoverShardsRequest;
+import io.capstan.v1.RecoveryReport;
 import io.capstan.v1.RemoveNodeRequest;
 import io.capstan.v1.RemoveUserRequest;
 import io.capstan.v1.ReplaceKeyspaceRequest;
@@ -150,6 +152,11 @@ public final class AdminCalls {
   public CompletableFuture<Void> allowRejoin(String address, String id, Duration limit) {
     AllowRejoinRequest request = AllowRejoinRequest.newBuilder().setId(id).build();
     return call(stub(address, limit), AdminStub::allowRejoin, request).thenAccept(allowed -> {});
+  }
+
+  public CompletableFuture<RecoveryReport> recoverShards(
+      String address, RecoverShardsRequest request, Duration limit) {
+    return call(stub(address, limit), AdminStub::recoverShards, request);
   }
 
   /** Starts rebuilding a replica and returns the node that supplies the snapshot. */

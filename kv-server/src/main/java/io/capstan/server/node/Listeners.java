@@ -125,8 +125,9 @@ final class Listeners {
                     : parts.bulk.answer(request),
             () -> MetadataApplier.replica(parts.storage.strong().get()),
             parts.strong.check()::answer,
-            request -> StaleDiskCheck.answer(request, parts.strong.raft(), parts.view.get()),
+            request -> StaleDiskCheck.answer(request, parts.strong.raft(), parts.view),
             parts.backups.checkpoints()::answer,
+            parts.recovery.survivor()::answer,
             parts.runtime.clock(),
             parts.threads.workers());
     this.peerService = peerService;
@@ -139,6 +140,7 @@ final class Listeners {
             parts.cluster.changes(),
             parts.resharding.changes(),
             parts.resharding.earlierClients(),
+            parts.recovery.requests()::recover,
             parts.management.status(),
             parts.management.administration(),
             parts.access,

@@ -1,11 +1,13 @@
 package io.capstan.server.node;
 
 import io.capstan.error.CapstanException;
+import io.capstan.server.bulk.RecordFile;
 import io.capstan.server.cluster.clock.PeerClocks;
 import io.capstan.server.cluster.metadata.AddressChanges;
 import io.capstan.server.cluster.metadata.MemberChanges;
 import io.capstan.server.cluster.metadata.MembershipView;
 import io.capstan.server.cluster.metadata.MetadataGroup;
+import io.capstan.server.cluster.recovery.Fence;
 import io.capstan.server.cluster.upgrade.Upgrade;
 import io.capstan.server.node.config.ServerConfig;
 import io.capstan.server.observability.metrics.Metric;
@@ -18,6 +20,7 @@ import io.capstan.server.transport.GrpcPeerClient;
 import io.capstan.server.transport.PeerClient;
 import io.capstan.server.transport.ReplicaLinks;
 import io.capstan.transport.ChannelFactory;
+import java.io.IOException;
 import java.util.function.Consumer;
 
 /**
@@ -36,7 +39,8 @@ record Membership(
     MetadataGroup metadata,
     Upgrade upgrade,
     AddressChanges addressChanges,
-    MemberChanges changes) {
+    MemberChanges changes,
+    Fence fence) {
   /** Wires the components. {@code fatal} receives an error that must stop the node. */
   static Membership of(
       ServerConfig config,
@@ -45,7 +49,8 @@ record Membership(
       ChannelFactory channels,
       Metrics metrics,
       NodeThreads threads,
-      Consumer<CapstanException> fatal) {
+      Consumer<CapstanException> fatal)
+      throws IOException {
     NodeDirectory directory = storage.directory();
     MembershipView view = new MembershipView();
     var self = Tuning.introduction(config, directory.identity().incarnation());
@@ -68,7 +73,16 @@ record Membership(
         new AddressChanges(
             self, Tuning.configuredNodes(config), view, metadata, peers, seams.ticker(), fatal);
     MemberChanges changes = new MemberChanges(view, metadata, peers);
-    return new Membership(self, view, greeting, peers, metadata, upgrade, addressChanges, changes);
+    Fence fence =
+        new Fence(
+            new RecordFile(seams.files(), directory.fence()),
+            self,
+            view,
+            peers,
+            threads.membership(),
+            fatal);
+    return new Membership(
+        self, view, greeting, peers, metadata, upgrade, addressChanges, changes, fence);
   }
 
   String id() {
@@ -78,7 +92,11 @@ record Membership(
   /** Starts comparing this node's clock with those of the other members. */
   PeerClocks startClocks(Seams seams, NodeThreads threads) {
     return new PeerClocks(
-        () -> view.others(id()), peers::clock, seams.clock(), seams.ticker(), threads.timer());
+        () -> view.others(id()),
+        node -> fence.watch(node, peers.clock(node)),
+        seams.clock(),
+        seams.ticker(),
+        threads.timer());
   }
 
   /** Opens the streams to the other members' replicas, which follow changes of the membership. */

@@ -5,6 +5,7 @@ import io.capstan.runtime.Futures;
 import io.capstan.server.cluster.metadata.ClusterState;
 import io.capstan.server.cluster.metadata.MetadataApplier;
 import io.capstan.server.cluster.metadata.MetadataFollower;
+import io.capstan.server.cluster.recovery.Fence;
 import io.capstan.server.node.config.ServerConfig;
 import io.capstan.server.node.config.Timeouts;
 import io.capstan.server.strong.shard.StaleDiskCheck;
@@ -12,6 +13,7 @@ import io.capstan.server.transport.RunningServer;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -64,10 +66,11 @@ public final class Node implements AutoCloseable {
     listeners.startAdmin();
     var unused = new MetadataApplier(parts.storage.strong().get(), parts.view::advance).restore();
     // A node with a stale disk must not serve anything.
-    parts
-        .strong
-        .raft()
-        .requireLatest(StaleDiskCheck.ask(parts.view.get(), parts.self, parts.cluster.peers()));
+    Fence fence = parts.cluster.fence();
+    Map<Long, Long> knownIndexes =
+        StaleDiskCheck.ask(parts.view.get(), parts.self, parts.cluster.peers(), fence::noteOwnLoss);
+    fence.requireNotLost();
+    parts.strong.raft().requireLatest(knownIndexes);
     RunningServer listening = listeners.startGrpc(() -> recovering.getAsBoolean());
     parts.strong.raft().start();
     startFreshnessProbes();
@@ -117,7 +120,9 @@ public final class Node implements AutoCloseable {
     Optional<CapstanException> refusal = state.refusal(parts.self);
     boolean wasMember = member;
     member = state.node(parts.self.getId()).isPresent();
-    if (wasMember && !member) {
+    if (parts.cluster.fence().isLost()) {
+      parts.cluster.fence().stopNode();
+    } else if (wasMember && !member) {
       stopped.completeExceptionally(ClusterEntry.removed(parts.self.getId()));
     } else if (refusal.isPresent()) {
       stopped.completeExceptionally(refusal.get());
@@ -177,6 +182,9 @@ public final class Node implements AutoCloseable {
     parts.strong.raft().reopen(parts.storage.strong()::reopen);
     parts.cluster.upgrade().follow();
     parts.placement.run();
+    if (parts.strong.leadsMetadata()) {
+      parts.recovery.requests().removeLostMembers();
+    }
     parts.resharding.earlierClients().flush();
     parts.resharding.policy().run();
     parts.cluster.addressChanges().run();
@@ -209,6 +217,7 @@ public final class Node implements AutoCloseable {
     parts.strong.local().close();
     for (AutoCloseable part :
         List.<AutoCloseable>of(
+            parts.recovery,
             parts.bulk,
             parts.backups.checkpoints(),
             parts.loads,

@@ -58,6 +58,7 @@ final class NodeComponents {
   final PlacementKeeper placement;
   final Backups backups;
   final Loads loads;
+  final OnlineRecovery recovery;
 
   final InFlight inFlight;
   final SliceLoad load;
@@ -148,6 +149,7 @@ final class NodeComponents {
     access = new Access(view, seams.clock(), Audit.writer());
     // These come last, because they read the other fields.
     loads = Loads.of(this);
+    recovery = OnlineRecovery.of(this);
     management = Management.of(this);
     watch();
   }

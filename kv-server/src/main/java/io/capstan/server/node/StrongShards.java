@@ -14,6 +14,7 @@ import io.capstan.server.strong.log.RaftSettings;
 import io.capstan.server.strong.log.ReplicaRuntime;
 import io.capstan.server.strong.raft.RaftGroup;
 import io.capstan.server.strong.raft.host.RaftHost;
+import io.capstan.server.strong.raft.inbound.FencedSenders;
 import io.capstan.server.strong.request.FreshnessProbe;
 import io.capstan.server.strong.request.SharedTermChecks;
 import io.capstan.server.strong.request.TermCheckHandler;
@@ -122,7 +123,10 @@ record StrongShards(
             directory.raft(),
             settings,
             states,
-            connections.raft().withAddresses(peerId -> RaftPeers.raftAddress(view, peerId)),
+            connections
+                .raft()
+                .withAddresses(peerId -> RaftPeers.raftAddress(view, peerId))
+                .withInterceptor(new FencedSenders(view.fencedDisks())),
             runtime);
     raft.compareDiskWith(
         () ->

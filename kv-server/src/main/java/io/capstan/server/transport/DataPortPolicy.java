@@ -32,6 +32,9 @@ final class DataPortPolicy implements PortPolicy {
   /** Room for a list of about 40,000 files. */
   private static final long CHECKPOINT_BYTES_MAX = 4 << 20;
 
+  /** Room for the whole metadata. */
+  private static final long RECOVERY_BYTES_MAX = 16 << 20;
+
   /** Room for one chunk of a file. */
   private static final long LOAD_BYTES_MAX = 4 << 20;
 
@@ -68,6 +71,9 @@ final class DataPortPolicy implements PortPolicy {
   public long parsedBytesMax(MethodDescriptor<?, ?> method) {
     if (method.equals(PeerGrpc.getShareCheckpointMethod())) {
       return CHECKPOINT_BYTES_MAX;
+    }
+    if (method.equals(PeerGrpc.getRecoverMethod())) {
+      return RECOVERY_BYTES_MAX;
     }
     if (method.equals(BackupGrpc.getLoadMethod())) {
       return LOAD_BYTES_MAX;

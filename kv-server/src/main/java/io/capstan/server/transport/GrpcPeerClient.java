@@ -20,7 +20,9 @@ import io.capstan.peer.v1.KnownEntriesResponse;
 import io.capstan.peer.v1.PeerGrpc;
 import io.capstan.peer.v1.ProposeRequest;
 import io.capstan.peer.v1.ProposeResponse;
+import io.capstan.peer.v1.RecoveryStep;
 import io.capstan.peer.v1.ShareCheckpointRequest;
+import io.capstan.peer.v1.SurvivorReport;
 import io.capstan.peer.v1.TermCheckRequest;
 import io.capstan.peer.v1.TermCheckResponse;
 import io.capstan.peer.v1.TransferRequest;
@@ -56,6 +58,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class GrpcPeerClient implements PeerClient {
   private static final Duration STATUS_TIMEOUT = Duration.ofSeconds(1);
+  private static final Duration RECOVERY_TIMEOUT = Duration.ofHours(1);
   private static final Duration CHECKPOINT_TIMEOUT = Duration.ofMinutes(1);
 
   /** A source may wait this long for a small I/O budget. A silent one is detected much sooner. */
@@ -124,7 +127,11 @@ public final class GrpcPeerClient implements PeerClient {
   }
 
   private CompletionStage<Long> clock(String nodeId, Duration timeout) {
-    ClockRequest request = ClockRequest.newBuilder().setClusterId(greeting.clusterId()).build();
+    ClockRequest request =
+        ClockRequest.newBuilder()
+            .setClusterId(greeting.clusterId())
+            .setPeerId(greeting.self().getId() + "." + greeting.self().getIncarnation())
+            .build();
     return member(nodeId, PeerGrpc.getClockMethod(), request, timeout)
         .thenApply(ClockResponse::getMillis);
   }
@@ -175,6 +182,14 @@ public final class GrpcPeerClient implements PeerClient {
   public CompletionStage<BeginCheckpointResponse> shareCheckpoint(
       String nodeId, ShareCheckpointRequest request) {
     return member(nodeId, PeerGrpc.getShareCheckpointMethod(), request, CHECKPOINT_TIMEOUT);
+  }
+
+  @Override
+  public CompletionStage<SurvivorReport> recover(String nodeId, RecoveryStep step) {
+    CompletableFuture<SurvivorReport> result = new CompletableFuture<>();
+    forward(member(nodeId, PeerGrpc.getRecoverMethod(), step, RECOVERY_TIMEOUT), result);
+    failWhenSilent(nodeId, result);
+    return result;
   }
 
   @Override

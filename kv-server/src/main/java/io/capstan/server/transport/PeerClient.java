@@ -15,7 +15,9 @@ import io.capstan.peer.v1.KnownEntriesRequest;
 import io.capstan.peer.v1.KnownEntriesResponse;
 import io.capstan.peer.v1.ProposeRequest;
 import io.capstan.peer.v1.ProposeResponse;
+import io.capstan.peer.v1.RecoveryStep;
 import io.capstan.peer.v1.ShareCheckpointRequest;
+import io.capstan.peer.v1.SurvivorReport;
 import io.capstan.peer.v1.TermCheckRequest;
 import io.capstan.peer.v1.TermCheckResponse;
 import io.capstan.peer.v1.TransferRequest;
@@ -80,6 +82,12 @@ public interface PeerClient extends AutoCloseable {
    */
   CompletionStage<BeginCheckpointResponse> shareCheckpoint(
       String nodeId, ShareCheckpointRequest request);
+
+  /**
+   * Sends a member one step of a recovery (protocols/recovery.md R27), and waits while it responds
+   * to probes.
+   */
+  CompletionStage<SurvivorReport> recover(String nodeId, RecoveryStep step);
 
   /** Proposes a metadata change to a member, which should be the metadata leader. */
   CompletionStage<ProposeResponse> propose(String nodeId, ProposeRequest request);

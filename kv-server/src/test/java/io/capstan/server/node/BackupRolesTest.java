@@ -16,6 +16,7 @@ import io.capstan.v1.BackupGrpc;
 import io.capstan.v1.GetNodeStatusRequest;
 import io.capstan.v1.LoadRequest;
 import io.capstan.v1.PauseTransactionsRequest;
+import io.capstan.v1.RecoverShardsRequest;
 import io.capstan.v1.Role;
 import io.capstan.v1.SetUserRequest;
 import io.capstan.v1.TakeCutRequest;
@@ -30,7 +31,8 @@ import org.junit.jupiter.api.io.TempDir;
 
 class BackupRolesTest {
   @Test
-  void aPauseOrCutNeedsTheBackupRoleWhichAllowsNoLoad(@TempDir Path directory) throws IOException {
+  void aPauseOrCutNeedsTheBackupRoleWhichAllowsNoLoadOrRecovery(@TempDir Path directory)
+      throws IOException {
     CompanyCa ca = CompanyCa.create(directory);
     ca.run(
         """
@@ -71,6 +73,13 @@ class BackupRolesTest {
       }
       grant(admin, Role.ROLE_BACKUP);
       assertEquals(1, backup.takeCut(cut).getShardsCount());
+      var recover = RecoverShardsRequest.newBuilder().addLost("n1").setPlanOnly(true).build();
+      var denied =
+          assertThrows(
+              StatusRuntimeException.class,
+              () -> AdminGrpc.newBlockingStub(backup.getChannel()).recoverShards(recover));
+      assertEquals(Failure.PERMISSION_DENIED, GrpcErrors.fromStatus(denied).failure());
+
       var load = LoadRequest.newBuilder().setGetPosition(true).build();
       var refusal = assertThrows(StatusRuntimeException.class, () -> backup.load(load));
       assertEquals(Failure.PERMISSION_DENIED, GrpcErrors.fromStatus(refusal).failure());

@@ -12,11 +12,13 @@ import io.capstan.client.shell.output.Table;
 import io.capstan.ring.ShardUsages;
 import io.capstan.runtime.Clocks;
 import io.capstan.util.JsonWriter;
+import io.capstan.v1.GetClusterResponse;
 import io.capstan.v1.GetNodeStatusResponse;
 import io.capstan.v1.Node;
 import io.capstan.v1.ShardStatus;
 import io.capstan.v1.ShardUsage;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
@@ -82,7 +84,7 @@ public final class StatusCommand implements Callable<Integer> {
             client ->
                 NodeAnswers.ask(client, client.admin()::nodeStatus).toCompletableFuture().join());
     answers.reportUnresponsive(terminal);
-    ClosedKeyspaces.warn(terminal, answers.view().keyspaces());
+    warn(answers.view().toProto(), answers.unresponsive().keySet());
     List<NodeLine> lines = new ArrayList<>();
     for (Node node : answers.view().nodes()) {
       var status = Optional.ofNullable(answers.responses().get(node.getId()));
@@ -91,6 +93,11 @@ public final class StatusCommand implements Callable<Integer> {
     }
     lines.sort(Comparator.comparing(NodeLine::id));
     return show(answers.view().clusterId(), lines);
+  }
+
+  private void warn(GetClusterResponse cluster, Collection<String> silent) {
+    ClosedKeyspaces.warn(terminal, cluster.getKeyspacesList());
+    Recoveries.advice(cluster, silent).ifPresent(terminal::warn);
   }
 
   private int show(String clusterId, List<NodeLine> lines) {
@@ -122,11 +129,13 @@ public final class StatusCommand implements Callable<Integer> {
               .mapToObj(i -> line(directory, cluster.nodes().get(i), responses.get(i).get()))
               .map(line -> isOtherCluster(cluster, line, probe) ? line.unanswered() : line)
               .toList();
+      List<String> silent =
+          lines.stream().filter(line -> line.status().isEmpty()).map(NodeLine::id).toList();
       lines.stream()
-          .filter(NodeLine::ready)
-          .findFirst()
+          .filter(line -> line.status().isPresent())
+          .max(Comparator.comparing(NodeLine::ready))
           .flatMap(line -> probe.cluster(line.address()).get())
-          .ifPresent(view -> ClosedKeyspaces.warn(terminal, view.getKeyspacesList()));
+          .ifPresent(view -> warn(view, silent));
       List<LocalNode> down =
           lines.stream().filter(NodeLine::isDown).map(line -> cluster.node(line.id())).toList();
       Set<LocalNode> removed = new RemovedNodes(directory, cluster, probe).among(down);

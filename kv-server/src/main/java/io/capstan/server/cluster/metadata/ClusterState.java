@@ -26,6 +26,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /** The cluster metadata at one epoch: members, keyspaces and placement. Immutable. */
@@ -173,7 +174,20 @@ public final class ClusterState {
     return nodes().stream().map(ClusterState::peerId).anyMatch(peerId::equals);
   }
 
-  static String peerId(Node node) {
+  /** Returns the Raft peer ids that recoveries have declared lost (protocols/recovery.md R27). */
+  public Set<String> lostDisks() {
+    return metadata.getRecoveriesList().stream()
+        .flatMap(recovery -> recovery.getLostDisksList().stream())
+        .collect(Collectors.toSet());
+  }
+
+  /** Returns the IDs of the members that were declared lost, and have not been removed yet. */
+  public List<String> lostMembers() {
+    Set<String> disks = lostDisks();
+    return nodes().stream().filter(node -> disks.contains(peerId(node))).map(Node::getId).toList();
+  }
+
+  public static String peerId(Node node) {
     return node.getId() + "." + node.getIncarnation();
   }
 
@@ -476,7 +490,7 @@ public final class ClusterState {
     return keyspaces.containsKey(name);
   }
 
-  static String unknownNode(String name, Collection<Node> known) {
+  public static String unknownNode(String name, Collection<Node> known) {
     List<String> names = known.stream().map(Node::getId).toList();
     return "no node '%s' in the cluster%s (kv admin node list shows them all)"
         .formatted(

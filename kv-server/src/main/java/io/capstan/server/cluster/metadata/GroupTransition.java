@@ -67,7 +67,8 @@ final class GroupTransition {
         // Only a move removes a lost disk from the voters, even if the replicas stay the same.
         boolean mayHaveLostVoter =
             group.getPlannedReplicasCount() > 0
-                && state.getNodesList().stream().anyMatch(Node::getRejoined);
+                && (state.hasRecoveryPlan()
+                    || state.getNodesList().stream().anyMatch(Node::getRejoined));
         group.clearPlannedReplicas();
         if (!to.equals(group.getReplicasList())
             || group.getNextReplicasCount() > 0

@@ -3,8 +3,11 @@ package io.capstan.server.cluster.metadata;
 import io.capstan.log.v1.ClusterMetadata;
 import io.capstan.runtime.Futures;
 import io.capstan.v1.Node;
+import java.util.Collection;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
@@ -32,6 +35,8 @@ public final class MembershipView implements Supplier<ClusterState> {
   /** Members whose current addresses differ from those in the state, by ID. */
   private final Map<String, Node> moved = new ConcurrentHashMap<>();
 
+  private final Set<String> lostDisks = ConcurrentHashMap.newKeySet();
+
   private volatile LongFunction<CompletionStage<?>> fetch =
       epoch -> CompletableFuture.completedFuture(null);
 
@@ -40,11 +45,40 @@ public final class MembershipView implements Supplier<ClusterState> {
     introduced = List.copyOf(members);
   }
 
-  /** Returns the current members, or the introduced ones if no cluster state is known yet. */
+  /**
+   * Returns the members that are not fenced, or the introduced ones if no cluster state is known
+   * yet.
+   */
   public List<Node> members() {
     ClusterState state = get();
     List<Node> known = state.formed() ? state.nodes() : introduced;
+    if (!lostDisks.isEmpty()) {
+      known = known.stream().filter(node -> !isFenced(ClusterState.peerId(node))).toList();
+    }
     return moved.isEmpty() ? known : known.stream().map(this::withCurrentAddresses).toList();
+  }
+
+  /** Excludes the disks with these Raft peer ids, even before the metadata declares them lost. */
+  public void fence(Collection<String> peerIds) {
+    lostDisks.addAll(peerIds);
+  }
+
+  /** Returns a live view of the fenced Raft peer ids. */
+  public Set<String> fencedDisks() {
+    return Collections.unmodifiableSet(lostDisks);
+  }
+
+  public boolean isFenced(String peerId) {
+    return lostDisks.contains(peerId);
+  }
+
+  /** Returns true if a node's disk is fenced, and no member with another disk has taken its ID. */
+  public boolean isFencedNode(String id) {
+    return !lostDisks.isEmpty()
+        && get()
+            .node(id)
+            .map(node -> isFenced(ClusterState.peerId(node)))
+            .orElseGet(() -> lostDisks.stream().anyMatch(disk -> disk.startsWith(id + ".")));
   }
 
   public List<String> others(String self) {
@@ -88,6 +122,7 @@ public final class MembershipView implements Supplier<ClusterState> {
       if (next.state().epoch() <= before.state().epoch()) {
         return;
       }
+      fence(next.state().lostDisks());
       current = next;
     }
     for (Node node : next.state().nodes()) {

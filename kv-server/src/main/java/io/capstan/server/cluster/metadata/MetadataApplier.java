@@ -7,6 +7,7 @@ import io.capstan.log.v1.MetadataCommand;
 import io.capstan.log.v1.MetadataRecord;
 import io.capstan.log.v1.MetadataResult;
 import io.capstan.protocol.Feature;
+import io.capstan.server.storage.MemoryRowStore;
 import io.capstan.server.storage.RecordCodec;
 import io.capstan.server.storage.RowKey;
 import io.capstan.server.storage.RowStore;
@@ -41,6 +42,13 @@ public final class MetadataApplier implements LogApplier {
   public MetadataApplier(RowStore store, Consumer<ClusterMetadata> published) {
     this.store = store;
     this.published = published;
+  }
+
+  /** Returns a state machine over a copy of the local replica, which leaves the store unchanged. */
+  public static MetadataApplier inMemory(RowStore store, Consumer<ClusterMetadata> published) {
+    var copy = new MemoryRowStore();
+    copy.putDurably(ROW, RecordCodec.encode(ROW, read(store, ROW)));
+    return new MetadataApplier(copy, published);
   }
 
   @Override

@@ -57,6 +57,7 @@ final class MetadataFormats {
       case RAISE_FORMAT -> Feature.CLUSTER_FORMAT;
       case REPLACE_KEYSPACE -> Feature.KEYSPACE_REPLACEMENT;
       case ALLOW_REJOIN, REJOIN_NODE -> Feature.REJOIN;
+      case PLAN_RECOVERY, FINISH_RECOVERY -> Feature.SHARD_RECOVERY;
       case CHANGE_LOAD -> Feature.LOADS;
       case CHANGE_SHARDS -> Feature.RESHARDING;
       case BOOTSTRAP -> command.getBootstrap().getFormat() == 0 ? null : Feature.CLUSTER_FORMAT;

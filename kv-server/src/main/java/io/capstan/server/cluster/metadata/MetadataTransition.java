@@ -77,6 +77,8 @@ public final class MetadataTransition {
       case REPLACE_KEYSPACE -> replace(state, command.getReplaceKeyspace());
       case ALLOW_REJOIN -> RejoinTransition.allow(state, command.getAllowRejoin().getId());
       case REJOIN_NODE -> RejoinTransition.rejoin(state, command.getRejoinNode());
+      case PLAN_RECOVERY -> RecoveryTransition.plan(state, command.getPlanRecovery());
+      case FINISH_RECOVERY -> RecoveryTransition.finish(state, command.getFinishRecovery());
       case CHANGE_LOAD -> LoadTransition.apply(state, command.getChangeLoad());
       case CHANGE_SHARDS -> ShardTransition.apply(state, command.getChangeShards());
       case KIND_NOT_SET ->

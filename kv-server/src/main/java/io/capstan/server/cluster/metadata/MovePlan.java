@@ -45,6 +45,17 @@ public record MovePlan(
    *     remain than each shard has replicas
    */
   public static MovePlan of(ClusterState state, List<Change> changes) {
+    return of(state, changes, false);
+  }
+
+  /**
+   * Plans the moves after a loss of nodes, which may leave fewer nodes than the replication factor.
+   */
+  public static MovePlan afterLoss(ClusterState state, List<Change> changes) {
+    return of(state, changes, true);
+  }
+
+  private static MovePlan of(ClusterState state, List<Change> changes, boolean mayShrink) {
     Map<String, Node> members = new TreeMap<>();
     state.nodes().forEach(node -> members.put(node.getId(), node));
     List<Node> changed = new ArrayList<>();
@@ -60,7 +71,9 @@ public record MovePlan(
     }
     List<Member> holders = holders(state, members.values());
     int replication = state.metadata().getReplication();
-    requireEnough(state, holders.size(), replication);
+    if (!mayShrink) {
+      requireEnough(state, holders.size(), replication);
+    }
     return plan(state, changed, holders, holders, replication);
   }
 

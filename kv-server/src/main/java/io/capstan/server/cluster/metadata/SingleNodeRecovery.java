@@ -18,7 +18,7 @@ public final class SingleNodeRecovery {
    * Added to the epoch and the next keyspace incarnation. Lost nodes may have reached higher values
    * than the survivor, and their stale state must not appear newer.
    */
-  private static final int GAP = 1 << 20;
+  public static final int GAP = 1 << 20;
 
   private SingleNodeRecovery() {}
 
@@ -54,21 +54,23 @@ public final class SingleNodeRecovery {
             .clearNodes()
             .addNodes(self)
             .clearReports()
+            .clearRecoveryPlan()
             .clearShards()
             .clearSlices()
-            .setMetadataGroup(withOnlyReplica(before.metadataGroup(), self))
+            .setMetadataGroup(withOnlyReplica(before.metadataGroup(), self.getId()))
             .addRecoveries(recovery);
-    before.shards().forEach(shard -> after.addShards(withOnlyReplica(shard, self)));
+    before.shards().forEach(shard -> after.addShards(withOnlyReplica(shard, self.getId())));
     Slice slice =
         Slice.newBuilder().addReplicas(self.getId()).setChangedEpoch(after.getEpoch()).build();
     before.metadata().getSlicesList().forEach(each -> after.addSlices(slice));
     return after.build();
   }
 
-  private static Shard withOnlyReplica(Shard group, Node self) {
+  /** Returns the group with one replica and no move. */
+  public static Shard withOnlyReplica(Shard group, String node) {
     return group.toBuilder()
         .clearReplicas()
-        .addReplicas(self.getId())
+        .addReplicas(node)
         .clearNextReplicas()
         .clearPlannedReplicas()
         .build();

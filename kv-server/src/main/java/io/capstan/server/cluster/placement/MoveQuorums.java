@@ -15,10 +15,15 @@ import java.util.function.Predicate;
  * The conditions under which a moving slice may take its next step (repair.md Q6). Pure.
  *
  * @param keyspaces the EVENTUAL keyspaces, of which the most demanding one decides
+ * @param fenced the members that a recovery has declared lost, for which no move waits
  */
-record MoveQuorums(Slice slice, List<Keyspace> keyspaces) {
+record MoveQuorums(Slice slice, List<Keyspace> keyspaces, List<String> fenced) {
+  MoveQuorums(Slice slice, List<Keyspace> keyspaces) {
+    this(slice, keyspaces, List.of());
+  }
+
   static MoveQuorums of(ClusterState state, int slice) {
-    return new MoveQuorums(state.metadata().getSlices(slice), eventual(state));
+    return new MoveQuorums(state.metadata().getSlices(slice), eventual(state), state.lostMembers());
   }
 
   static List<Keyspace> eventual(ClusterState state) {
@@ -43,13 +48,14 @@ record MoveQuorums(Slice slice, List<Keyspace> keyspaces) {
     int replicas = slice.getReplicasCount();
     List<String> skipped =
         slice.getReplicasList().stream()
-            .filter(node -> !slice.getNextReplicasList().contains(node) && !merged.contains(node))
+            .filter(node -> fenced.contains(node) || !slice.getNextReplicasList().contains(node))
+            .filter(node -> !merged.contains(node))
             .toList();
     // Writes that only lost leavers have are given up, unless those could be a majority.
     int attainable =
         Math.max(
             replicas - skipped.size(), Quorums.overlapping(replicas, Quorums.majority(replicas)));
-    return skipped.stream().allMatch(lost)
+    return skipped.stream().allMatch(lost.or(fenced::contains))
         && keyspaces.stream()
             .allMatch(
                 keyspace ->
@@ -80,6 +86,7 @@ record MoveQuorums(Slice slice, List<Keyspace> keyspaces) {
     }
     long behind =
         slice.getReplicasList().stream()
+            .filter(node -> !fenced.contains(node))
             .filter(
                 node -> nodeEpochs.containsKey(node) ? !informed.contains(node) : !lost.test(node))
             .count();

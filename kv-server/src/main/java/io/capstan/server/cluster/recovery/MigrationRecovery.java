@@ -53,8 +53,7 @@ final class MigrationRecovery {
   }
 
   /** Adds the pins that a replica knows and the lagging metadata does not. */
-  private static ClusterState withMissedPins(
-      ClusterState before, Map<Integer, OwnershipRecord> replicas) {
+  static ClusterState withMissedPins(ClusterState before, Map<Integer, OwnershipRecord> replicas) {
     ClusterMetadata.Builder after = before.metadata().toBuilder();
     for (OwnershipRecord replica : replicas.values()) {
       after.getKeyspacesBuilderList().stream()
@@ -82,7 +81,10 @@ final class MigrationRecovery {
       Recovery losses = recovered.getRecoveries(recovered.getRecoveriesCount() - 1);
       cluster
           .shards()
-          .forEach(shard -> shards.conform(cluster, shard, losses.getLostStrongSlicesList()));
+          .forEach(
+              shard ->
+                  shards.conform(
+                      cluster, shard, losses.getLostStrongSlicesList(), /* migration= */ 0));
     }
   }
 }

@@ -29,7 +29,6 @@ import io.capstan.server.strong.shard.RaftPeers;
 import io.capstan.server.strong.shard.ReplicaStates;
 import io.capstan.server.strong.shard.StagedSnapshots;
 import io.capstan.session.SessionToken;
-import io.capstan.v1.Keyspace;
 import io.capstan.v1.Recovery;
 import io.capstan.v1.Shard;
 import java.io.IOException;
@@ -184,11 +183,7 @@ public final class NodeRecovery implements AutoCloseable {
   }
 
   private void execute(RecoveryPlan plan, InstantSource clock) throws IOException {
-    List<Integer> histories =
-        plan.getMetadata().getKeyspacesList().stream()
-            .filter(Keyspace::hasHistory)
-            .map(Keyspace::getIncarnation)
-            .toList();
+    List<Integer> histories = ShardRestart.histories(plan.getMetadata());
     var node = plan.getMetadata().getNodes(0);
     RaftPeerSpec self = RaftPeers.voter(node);
     // The transfers belong to the old cluster.

@@ -25,7 +25,7 @@ import java.util.Optional;
 import java.util.function.BiConsumer;
 
 /**
- * The stored shards of a stopped node, which a recovery adapts to a {@link RecoveredLayout}. Every
+ * The stored rows of closed shards, which a recovery adapts to a {@link RecoveredLayout}. Every
  * change is idempotent, and the caller must flush the store. Not thread-safe.
  */
 final class OfflineShards {
@@ -86,20 +86,31 @@ final class OfflineShards {
   /**
    * Makes a shard serve exactly its slices, and deletes its rows in all other slices and in lost
    * ones.
+   *
+   * @param migration the migration id below which the shard refuses all steps from now on
    */
-  void conform(ClusterState cluster, Shard shard, List<SliceRange> lost) {
-    BitSet kept = new BitSet();
-    kept.set(shard.getFirstSlice(), shard.getFirstSlice() + shard.getSlices());
-    lost.forEach(range -> kept.clear(range.getFirst(), SliceRanges.end(range)));
-    cluster.metadata().getKeyspacesList().stream()
-        .filter(OfflineShards::isUnpinned)
-        .forEach(keyspace -> retain(keyspace, shard.getId(), kept));
+  void conform(ClusterState cluster, Shard shard, List<SliceRange> lost, long migration) {
+    AppliedRecord applied = applied(shard.getId()).orElseThrow();
+    OwnershipRecord before = applied.getOwnership();
+    if (!applied.hasOwnership()
+        || before.getPhase() != OwnershipRecord.Phase.PHASE_IDLE
+        || !before.getServed().equals(SliceRanges.of(shard))) {
+      BitSet kept = new BitSet();
+      kept.set(shard.getFirstSlice(), shard.getFirstSlice() + shard.getSlices());
+      lost.forEach(range -> kept.clear(range.getFirst(), SliceRanges.end(range)));
+      cluster.metadata().getKeyspacesList().stream()
+          .filter(OfflineShards::isUnpinned)
+          .forEach(keyspace -> retain(keyspace, shard.getId(), kept));
+    }
     // The sessions may name shard ids that the recovered cluster will issue again.
-    rewrite(new ShardKeys(shard.getId()).sessions(), (entry, batch) -> batch.delete(entry.key()));
-    var ownership = OwnershipRecord.newBuilder().setServed(SliceRanges.of(shard));
-    write(
-        shard.getId(),
-        applied(shard.getId()).orElseThrow().toBuilder().setOwnership(ownership).build());
+    endSessions(shard.getId());
+    var ownership =
+        OwnershipRecord.newBuilder().setServed(SliceRanges.of(shard)).setMigration(migration);
+    write(shard.getId(), applied.toBuilder().setOwnership(ownership).build());
+  }
+
+  void endSessions(int shard) {
+    rewrite(new ShardKeys(shard).sessions(), (entry, batch) -> batch.delete(entry.key()));
   }
 
   private void retain(Keyspace keyspace, int shard, BitSet slices) {

@@ -53,6 +53,16 @@ public final class Ownership {
     return state.getAcquired() == state.getMigration();
   }
 
+  /**
+   * Returns true if no step of the migration can change the shard's slices, and it has no other
+   * rows.
+   */
+  public static boolean isSettled(OwnershipRecord state, long migration) {
+    return state.getMigration() == migration
+        && state.getPhase() == Phase.PHASE_IDLE
+        && isDecided(state);
+  }
+
   /** Returns the slices of which the shard stores all rows, although it may not serve them. */
   public static SliceRange completeSlices(OwnershipRecord state) {
     boolean justReleased =

@@ -55,6 +55,8 @@ import io.capstan.v1.ReadMergesRequest;
 import io.capstan.v1.ReadMergesResponse;
 import io.capstan.v1.RebuildShardRequest;
 import io.capstan.v1.RebuildShardResponse;
+import io.capstan.v1.RecoverShardsRequest;
+import io.capstan.v1.RecoveryReport;
 import io.capstan.v1.RemoveNodeRequest;
 import io.capstan.v1.RemoveNodeResponse;
 import io.capstan.v1.RemoveUserRequest;
@@ -72,6 +74,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
+import java.util.function.Function;
 import java.util.function.Supplier;
 
 /** The gRPC service for cluster status and administration. Thread-safe; calls run on workers. */
@@ -99,6 +102,7 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
   private final KeyspaceChanges keyspaces;
   private final MemberChanges members;
   private final ShardChanges shardChanges;
+  private final Function<RecoverShardsRequest, CompletionStage<RecoveryReport>> recovery;
   private final LocalNode local;
   private final LocalAdministration admin;
   private final Access access;
@@ -112,6 +116,7 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
       MemberChanges members,
       ShardChanges shardChanges,
       EarlierClientDetector earlierClients,
+      Function<RecoverShardsRequest, CompletionStage<RecoveryReport>> recovery,
       LocalNode local,
       LocalAdministration admin,
       Access access,
@@ -124,6 +129,7 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
     this.keyspaces = new KeyspaceChanges(cluster, metadata, access, users, workers);
     this.members = members;
     this.shardChanges = shardChanges;
+    this.recovery = recovery;
     this.local = local;
     this.admin = admin;
     this.access = access;
@@ -349,6 +355,14 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
     onWorker(
         Need.admin("let node " + request.getId() + " rejoin"),
         () -> members.allowRejoin(request),
+        answer);
+  }
+
+  @Override
+  public void recoverShards(RecoverShardsRequest request, StreamObserver<RecoveryReport> answer) {
+    onWorker(
+        Need.admin("recover shards").withDetails(AuditDetails.fields(request)),
+        () -> recovery.apply(request),
         answer);
   }
 

@@ -25,20 +25,24 @@ import io.capstan.peer.v1.KnownEntriesResponse;
 import io.capstan.peer.v1.PeerGrpc;
 import io.capstan.peer.v1.ProposeRequest;
 import io.capstan.peer.v1.ProposeResponse;
+import io.capstan.peer.v1.RecoveryStep;
 import io.capstan.peer.v1.ReplicaAnswer;
 import io.capstan.peer.v1.ReplicaAnswers;
 import io.capstan.peer.v1.ReplicaFrame;
 import io.capstan.peer.v1.ReplicaRequest;
 import io.capstan.peer.v1.ShareCheckpointRequest;
+import io.capstan.peer.v1.SurvivorReport;
 import io.capstan.peer.v1.TermCheckRequest;
 import io.capstan.peer.v1.TermCheckResponse;
 import io.capstan.peer.v1.TransferRequest;
 import io.capstan.peer.v1.TransferResponse;
 import io.capstan.protocol.Feature;
+import io.capstan.server.cluster.metadata.ClusterState;
 import io.capstan.server.cluster.metadata.Greeter;
 import io.capstan.server.cluster.metadata.MembershipView;
 import io.capstan.server.cluster.metadata.MetadataFollower;
 import io.capstan.server.cluster.metadata.MetadataGroup;
+import io.capstan.server.cluster.metadata.RecoveryTransition;
 import io.capstan.server.cluster.metadata.RejoinTransition;
 import io.capstan.server.transport.budget.ParsedSize;
 import io.capstan.v1.BeginCheckpointResponse;
@@ -75,6 +79,7 @@ public final class PeerService extends PeerGrpc.PeerImplBase {
   private final Function<KnownEntriesRequest, KnownEntriesResponse> knownEntries;
   private final Function<ShareCheckpointRequest, CompletionStage<BeginCheckpointResponse>>
       checkpoints;
+  private final Function<RecoveryStep, CompletionStage<SurvivorReport>> recovery;
   private final InstantSource clock;
   private final Executor workers;
   private final Set<ReplicaAnswerStream> streams = ConcurrentHashMap.newKeySet();
@@ -92,6 +97,7 @@ public final class PeerService extends PeerGrpc.PeerImplBase {
    * @param digests handles requests for a shard's digest; must not block
    * @param knownEntries handles requests from a starting node that checks whether its disk is stale
    * @param checkpoints handles the steps of a backup that another node arranges; must not block
+   * @param recovery handles the steps of a recovery; must not block
    */
   public PeerService(
       Greeter greeter,
@@ -106,6 +112,7 @@ public final class PeerService extends PeerGrpc.PeerImplBase {
       Function<HashOfShardRequest, HashOfShardResponse> digests,
       Function<KnownEntriesRequest, KnownEntriesResponse> knownEntries,
       Function<ShareCheckpointRequest, CompletionStage<BeginCheckpointResponse>> checkpoints,
+      Function<RecoveryStep, CompletionStage<SurvivorReport>> recovery,
       InstantSource clock,
       Executor workers) {
     this.greeter = greeter;
@@ -120,13 +127,19 @@ public final class PeerService extends PeerGrpc.PeerImplBase {
     this.digests = digests;
     this.knownEntries = knownEntries;
     this.checkpoints = checkpoints;
+    this.recovery = recovery;
     this.clock = clock;
     this.workers = workers;
   }
 
   @Override
   public void hello(HelloRequest request, StreamObserver<HelloResponse> answer) {
-    Responses.send(() -> CompletableFuture.completedFuture(greeter.answer(request)), answer);
+    Responses.send(
+        () -> {
+          checkNotFenced(ClusterState.peerId(request.getNode()));
+          return CompletableFuture.completedFuture(greeter.answer(request));
+        },
+        answer);
   }
 
   @Override
@@ -154,6 +167,7 @@ public final class PeerService extends PeerGrpc.PeerImplBase {
     Responses.send(
         () -> {
           checkCluster(request.getClusterId());
+          checkNotFenced(request.getPeerId());
           return CompletableFuture.completedFuture(
               ClockResponse.newBuilder().setMillis(clock.millis()).build());
         },
@@ -229,6 +243,16 @@ public final class PeerService extends PeerGrpc.PeerImplBase {
   }
 
   @Override
+  public void recover(RecoveryStep step, StreamObserver<SurvivorReport> answer) {
+    Responses.send(
+        () -> {
+          checkCluster(step.getClusterId());
+          return recovery.apply(step);
+        },
+        answer);
+  }
+
+  @Override
   public void join(JoinRequest request, StreamObserver<JoinResponse> answer) {
     workers.execute(
         () ->
@@ -281,6 +305,7 @@ public final class PeerService extends PeerGrpc.PeerImplBase {
     ReplicaAnswerStream stream =
         new ReplicaAnswerStream(
             greeter.clusterId(),
+            view::isFencedNode,
             replicas,
             workers,
             (ServerCallStreamObserver<ReplicaAnswers>) answers,
@@ -313,6 +338,12 @@ public final class PeerService extends PeerGrpc.PeerImplBase {
       return MetadataCommand.parseFrom(request.getCommand());
     } catch (IOException e) {
       throw CapstanException.of(Failure.MALFORMED_FRAME, "cannot parse the proposed command");
+    }
+  }
+
+  private void checkNotFenced(String peerId) {
+    if (view.isFenced(peerId)) {
+      throw RecoveryTransition.declaredLost(peerId);
     }
   }
 

@@ -51,6 +51,8 @@ final class Proposals {
       case ALLOW_REJOIN,
           CHANGE_SHARDS,
           CHANGE_LOAD,
+          PLAN_RECOVERY,
+          FINISH_RECOVERY,
           ALTER_KEYSPACE,
           DROP_KEYSPACE,
           REPORT_VOTERS,

@@ -10,6 +10,7 @@ import io.capstan.peer.v1.ReplicaFrame;
 import io.capstan.peer.v1.ReplicaRequest;
 import io.capstan.runtime.Flushes;
 import io.capstan.runtime.Futures;
+import io.capstan.server.cluster.metadata.RecoveryTransition;
 import io.capstan.server.coordinator.admission.InboundQueue;
 import io.capstan.server.transport.budget.ParsedSize;
 import io.capstan.server.transport.budget.StreamMemory;
@@ -23,6 +24,7 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -52,6 +54,7 @@ final class ReplicaAnswerStream
 
   private final StreamMemory memory = StreamMemory.current();
   private final String clusterId;
+  private final Predicate<String> fenced;
   private final Function<ReplicaRequest, CompletionStage<ReplicaAnswer>> replicas;
   private final InboundQueue inbound;
   private final ServerCallStreamObserver<ReplicaAnswers> out;
@@ -67,11 +70,13 @@ final class ReplicaAnswerStream
 
   ReplicaAnswerStream(
       String clusterId,
+      Predicate<String> fenced,
       Function<ReplicaRequest, CompletionStage<ReplicaAnswer>> replicas,
       Executor workers,
       ServerCallStreamObserver<ReplicaAnswers> out,
       Consumer<ReplicaAnswerStream> onClose) {
     this.clusterId = clusterId;
+    this.fenced = fenced;
     this.replicas = replicas;
     this.inbound = new InboundQueue(workers);
     this.out = out;
@@ -97,6 +102,8 @@ final class ReplicaAnswerStream
               Failure.WRONG_CLUSTER,
               "the frame is for cluster %s, this node belongs to %s"
                   .formatted(frame.getClusterId(), clusterId)));
+    } else if (fenced.test(frame.getFrom())) {
+      refuse(RecoveryTransition.declaredLost(frame.getFrom()));
     } else if (frame.getRequestsCount() > FRAME_REQUESTS_MAX) {
       refuse(
           CapstanException.of(

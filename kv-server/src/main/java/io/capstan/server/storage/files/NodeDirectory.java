@@ -196,6 +196,11 @@ public final class NodeDirectory implements AutoCloseable {
     return root.resolve(RECOVERY);
   }
 
+  /** Returns the file that lists the disks that were declared lost. It need not exist. */
+  public Path fence() {
+    return root.resolve("fence");
+  }
+
   /** Returns the file that records whether a downgrade to release 1 is possible. May not exist. */
   public Path downgradeMarker() {
     return root.resolve("way-back");

@@ -81,6 +81,16 @@ public final class Voters {
     appenders.ifPresent(all -> all.superviseNewcomer(wanted));
   }
 
+  /** Returns the voters of the latest configuration in the log. Followers know them too. */
+  public List<String> current() {
+    return leader.getRaftConf().getCurrentPeers().stream().map(Voters::id).toList();
+  }
+
+  /** Returns the voters before a change that is in progress, or an empty list. */
+  public List<String> previous() {
+    return leader.getRaftConf().getPreviousPeers().stream().map(Voters::id).toList();
+  }
+
   /** Returns the followers that have not answered for an election timeout. */
   public Set<String> unresponsive() {
     return leader.getInfo().getRoleInfoProto().getLeaderInfo().getFollowerInfoList().stream()

@@ -84,7 +84,9 @@ public final class LocalShards implements AutoCloseable {
    * Raft group the host has reopened. Called periodically, so failures are retried.
    */
   public void open(ClusterState state) {
-    unopened.keySet().removeIf(state::isRetired);
+    unopened
+        .keySet()
+        .removeIf(id -> state.isRetired(id) || !ClusterState.takesPart(state.shard(id), self));
     List<Shard> initial = new ArrayList<>();
     for (Shard shard : state.shards()) {
       if (!ClusterState.takesPart(shard, self) || isOpen(shard)) {

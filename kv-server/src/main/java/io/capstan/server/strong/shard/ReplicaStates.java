@@ -143,13 +143,18 @@ public final class ReplicaStates implements LogAppliers {
       return;
     }
     int shard = shard(lineage).orElseThrow();
+    closeRows(shard);
+    snapshots.install(shard, rows.get());
+  }
+
+  /** Ends the reads and exports of a closed shard, whose rows are about to change. */
+  public void closeRows(int shard) {
     Parts before = parts.get(shard);
     if (before != null) {
       // Close first, so that no read sees a row as absent while it is being replaced.
       before.rows().close();
     }
     replaced.accept(shard);
-    snapshots.install(shard, rows.get());
   }
 
   @Override

@@ -4,6 +4,7 @@ import io.capstan.peer.v1.KnownEntriesRequest;
 import io.capstan.peer.v1.KnownEntriesResponse;
 import io.capstan.peer.v1.KnownEntriesResponse.Known;
 import io.capstan.server.cluster.metadata.ClusterState;
+import io.capstan.server.cluster.metadata.MembershipView;
 import io.capstan.server.storage.files.IdentityException;
 import io.capstan.server.strong.raft.RaftGroup;
 import io.capstan.server.strong.raft.host.RaftHost;
@@ -28,10 +29,12 @@ public final class StaleDiskCheck {
    * Queries all members. Members that do not respond within the call timeout are ignored, because
    * the whole cluster may be starting.
    *
+   * @param declaredLost called if a member has fenced this disk
    * @return the highest log index that this node is known to have had, by lineage
    * @throws IdentityException if the node has rejoined with another disk since this one was in use
    */
-  public static Map<Long, Long> ask(ClusterState state, Node self, PeerClient peers) {
+  public static Map<Long, Long> ask(
+      ClusterState state, Node self, PeerClient peers, Runnable declaredLost) {
     AtomicLong replacedBy = new AtomicLong();
     Map<Long, Long> knownIndexes = new ConcurrentHashMap<>();
     KnownEntriesRequest request =
@@ -48,6 +51,9 @@ public final class StaleDiskCheck {
                 .thenAccept(
                     answer -> {
                       add(answer, knownIndexes);
+                      if (answer.getDeclaredLost()) {
+                        declaredLost.run();
+                      }
                       replacedBy.accumulateAndGet(answer.getReplacedByEpoch(), Math::max);
                     })
                 .exceptionally(failure -> null)
@@ -71,8 +77,10 @@ public final class StaleDiskCheck {
 
   /** Responds to another node's {@link #ask}. */
   public static KnownEntriesResponse answer(
-      KnownEntriesRequest request, RaftHost host, ClusterState state) {
-    KnownEntriesResponse.Builder answer = KnownEntriesResponse.newBuilder();
+      KnownEntriesRequest request, RaftHost host, MembershipView view) {
+    ClusterState state = view.get();
+    KnownEntriesResponse.Builder answer =
+        KnownEntriesResponse.newBuilder().setDeclaredLost(view.isFenced(request.getPeerId()));
     if (!state.isMember(request.getPeerId())
         && state
             .node(RaftPeerSpec.nodeIdOf(request.getPeerId()))

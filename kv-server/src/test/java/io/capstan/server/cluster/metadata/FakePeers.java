@@ -17,7 +17,9 @@ import io.capstan.peer.v1.KnownEntriesRequest;
 import io.capstan.peer.v1.KnownEntriesResponse;
 import io.capstan.peer.v1.ProposeRequest;
 import io.capstan.peer.v1.ProposeResponse;
+import io.capstan.peer.v1.RecoveryStep;
 import io.capstan.peer.v1.ShareCheckpointRequest;
+import io.capstan.peer.v1.SurvivorReport;
 import io.capstan.peer.v1.TermCheckRequest;
 import io.capstan.peer.v1.TermCheckResponse;
 import io.capstan.peer.v1.TransferRequest;
@@ -147,6 +149,11 @@ public final class FakePeers implements PeerClient {
   public CompletionStage<BeginCheckpointResponse> shareCheckpoint(
       String nodeId, ShareCheckpointRequest request) {
     throw new AssertionError("unexpected call of shareCheckpoint");
+  }
+
+  @Override
+  public CompletionStage<SurvivorReport> recover(String nodeId, RecoveryStep step) {
+    throw new AssertionError("unexpected call of recover");
   }
 
   @Override

@@ -1,6 +1,7 @@
 package io.capstan.server.cluster.placement;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.capstan.server.core.quorum.Quorums;
@@ -76,6 +77,16 @@ class MoveQuorumsTest {
         }
       }
     }
+  }
+
+  @Test
+  void aSwapWaitsForNoFencedReplicaButStillNeedsAMajority() {
+    Slice slice =
+        Slice.newBuilder().addAllReplicas(nodes(0, 5)).addAllNextReplicas(nodes(1, 5)).build();
+    var move = new MoveQuorums(slice, keyspaces(5), nodes(0, 2));
+
+    assertTrue(move.areEnoughSources(nodes(2, 3), node -> false));
+    assertFalse(move.areEnoughSources(nodes(2, 2), node -> true));
   }
 
   private static int minWrite(MoveQuorums move) {

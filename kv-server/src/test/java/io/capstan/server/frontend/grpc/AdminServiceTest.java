@@ -89,6 +89,7 @@ class AdminServiceTest {
         members,
         new ShardChanges(view, metadata, peers, Runnable::run),
         new EarlierClientDetector(view, metadata::propose, InstantSource.system()),
+        request -> new CompletableFuture<>(),
         local,
         local,
         new Access(view, InstantSource.system()),

@@ -28,7 +28,7 @@ class ReplicaAnswerStreamTest {
   private final List<ReplicaRequest> asked = new ArrayList<>();
   private final List<CompletableFuture<ReplicaAnswer>> reads = new ArrayList<>();
   private final ReplicaAnswerStream stream =
-      new ReplicaAnswerStream("demo", this::read, Runnable::run, peer, gone -> {});
+      new ReplicaAnswerStream("demo", "lost"::equals, this::read, Runnable::run, peer, gone -> {});
 
   private CompletableFuture<ReplicaAnswer> read(ReplicaRequest request) {
     CompletableFuture<ReplicaAnswer> answer = new CompletableFuture<>();
@@ -89,8 +89,23 @@ class ReplicaAnswerStreamTest {
   }
 
   @Test
+  void aFencedNodesRequestsAreNotExecuted() {
+    stream.onNext(
+        ReplicaFrame.newBuilder()
+            .setFormat(1)
+            .setClusterId("demo")
+            .setFrom("lost")
+            .addRequests(page().setId(1))
+            .build());
+
+    assertEquals(List.of(), asked);
+    assertTrue(stream.isOver());
+  }
+
+  @Test
   void aProbeIsAnsweredWhileAllWorkersAreBusy() {
-    var busy = new ReplicaAnswerStream("demo", this::read, task -> {}, peer, gone -> {});
+    var busy =
+        new ReplicaAnswerStream("demo", "lost"::equals, this::read, task -> {}, peer, gone -> {});
     peer.read();
 
     busy.onNext(

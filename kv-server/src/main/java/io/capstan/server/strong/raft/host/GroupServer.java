@@ -213,6 +213,10 @@ final class GroupServer {
 
   private RaftGroup open(RaftServer running, long lineage, Collection<RaftPeer> peers)
       throws IOException {
+    if (directory.isSealed(lineage)) {
+      throw new IOException(
+          "it is being recovered; if kv admin recover was interrupted, run it again");
+    }
     RaftGroupId id = groupId(lineage);
     management.remove(running, id);
     RaftGroup before = groups.get(lineage);
@@ -248,6 +252,18 @@ final class GroupServer {
   /** Durably records that this node has left a closed group, and unregisters the group. */
   void leave(long lineage) throws IOException {
     directory.leave(lineage);
+    groups.remove(lineage);
+    machines.remove(groupId(lineage));
+  }
+
+  void seal(long lineage) throws IOException {
+    if (groups.containsKey(lineage)) {
+      var unused = closeGroup(lineage);
+    } else if (directory.hasLeft(lineage)) {
+      deleteData(lineage);
+      directory.rejoin(lineage);
+    }
+    directory.seal(lineage);
     groups.remove(lineage);
     machines.remove(groupId(lineage));
   }

@@ -150,6 +150,29 @@ public final class RaftHost implements GroupHost, AutoCloseable {
     server.deleteData(lineage);
   }
 
+  /**
+   * Closes a group, of which this node need not have a replica, for a recovery. It stays closed,
+   * even across restarts, until this node leaves it or becomes its only voter. Idempotent.
+   *
+   * @throws IOException if the group cannot be closed yet
+   */
+  public synchronized void seal(long lineage) throws IOException {
+    if (!server.isServing() || reopener.isKeptClosed(lineage)) {
+      throw new IOException("group " + lineage + " is being opened, replaced or removed");
+    }
+    server.seal(lineage);
+    reopener.forget(lineage);
+  }
+
+  /** Returns true if the groups on disk have been opened, and the host has not been closed. */
+  public synchronized boolean isServing() {
+    return server.isServing();
+  }
+
+  public RaftDirectory directory() {
+    return directory;
+  }
+
   /** Allows a group that was closed for leaving to be reopened. */
   public synchronized void stay(long lineage) {
     reopener.allow(lineage);

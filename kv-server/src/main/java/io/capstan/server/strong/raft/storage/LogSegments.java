@@ -2,11 +2,14 @@ package io.capstan.server.strong.raft.storage;
 
 import io.capstan.server.strong.log.LogPosition;
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Set;
 import java.util.function.Consumer;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.apache.ratis.server.RaftServerConfigKeys.Log.CorruptionPolicy;
@@ -189,6 +192,40 @@ public final class LogSegments {
               }
             });
       }
+    }
+  }
+
+  /**
+   * Visits the commands in a log that may be in use, without changing a file. Entries that are
+   * unreadable, or are being written or purged, are skipped. An entry may be visited twice.
+   */
+  public static void search(Path directory, Consumer<ByteBuffer> commands) throws IOException {
+    Set<Path> searched = new HashSet<>();
+    // The second listing finds the open segment if it was closed and renamed during the first.
+    for (int listing = 0; listing < 2; listing++) {
+      for (Segment segment : Segment.in(directory)) {
+        if (searched.add(segment.path())) {
+          search(segment, commands);
+        }
+      }
+    }
+  }
+
+  private static void search(Segment segment, Consumer<ByteBuffer> commands) {
+    try {
+      LogSegment.readSegmentFile(
+          segment.path().toFile(),
+          segment.file().getStartEnd(),
+          ENTRY_BYTES_MAX,
+          CorruptionPolicy.EXCEPTION,
+          null,
+          entry -> {
+            if (entry.hasStateMachineLogEntry()) {
+              commands.accept(entry.getStateMachineLogEntry().getLogData().asReadOnlyByteBuffer());
+            }
+          });
+    } catch (IOException | IllegalStateException e) {
+      LOG.info("Stopped searching segment {}: {}", segment.path(), e.toString());
     }
   }
 

@@ -13,13 +13,16 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.List;
+import java.util.Map;
 import java.util.Properties;
+import java.util.TreeMap;
+import java.util.stream.Stream;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.apache.ratis.proto.RaftProtos.RaftConfigurationProto;
 
 /**
- * Offline recovery that makes a stopped node the only voter of its Raft groups, after they have
- * permanently lost their majority.
+ * The recovery that makes a node the only voter of closed Raft groups, after they have permanently
+ * lost their majority.
  *
  * <p>First, {@link #applyAll} treats every log entry as committed. Then {@link #becomeSoleVoter}
  * discards the log and continues it at terms and indexes that no former replica has used, so
@@ -29,7 +32,9 @@ public final class LoneVoter {
   /** An index jump larger than any realistic log, so that no index is reused. */
   private static final long INDEX_GAP = 1L << 40;
 
-  private static final long TERM_GAP = 1L << 20;
+  /** The least difference between the term of a restart and that of the first leader after it. */
+  public static final long TERM_GAP = 1L << 20;
+
   private static final String VOTES = "raft-meta";
   private static final String VOTERS = "raft-meta.conf";
 
@@ -45,7 +50,7 @@ public final class LoneVoter {
   /** Returns the lineages of the groups of which the node has a replica. */
   public List<Long> lineages() throws IOException {
     directory.check();
-    return directory.lineages();
+    return Stream.concat(directory.lineages().stream(), directory.sealed().stream()).toList();
   }
 
   /** Returns the end of a group's log, read from its last nonempty segment. */
@@ -62,8 +67,16 @@ public final class LoneVoter {
   public LogPosition applyAll(long lineage) throws IOException {
     Path log = directory.log(lineage);
     var unused = SnapshotInstall.run(appliers, lineage, log);
-    LogApplier applier = appliers.open(lineage);
+    return applyAll(lineage, appliers.open(lineage));
+  }
+
+  /** Applies every entry to the given state machine, instead of the group's own. */
+  public LogPosition applyAll(long lineage, LogApplier applier) throws IOException {
+    Path log = directory.log(lineage);
     LogPosition[] last = {applier.restore()};
+    if (last[0].index() - end(lineage).last().index() > INDEX_GAP / 2) {
+      return last[0]; // An interrupted recovery has moved the rows past this log.
+    }
     LogSegments.in(log).requireIntact(last[0]);
     LogSegments.in(log) // list again: a segment may have been renamed
         .forEachAfter(
@@ -82,6 +95,16 @@ public final class LoneVoter {
     return last[0];
   }
 
+  /** Returns the last entry of each term in a group's log, from a position on. */
+  public List<LogPosition> termEnds(long lineage, LogPosition after) throws IOException {
+    Map<Long, LogPosition> ends = new TreeMap<>();
+    LogSegments.in(directory.log(lineage))
+        .forEachAfter(
+            after,
+            entry -> ends.put(entry.getTerm(), new LogPosition(entry.getTerm(), entry.getIndex())));
+    return List.copyOf(ends.values());
+  }
+
   /** Deletes the records of groups that the node had left. Their votes belong to the old disk. */
   public void forgetLeft() throws IOException {
     directory.removeLeft();
@@ -90,6 +113,14 @@ public final class LoneVoter {
   /** Returns the position from which a recovered group continues, given its last entry. */
   public static LogPosition behind(LogPosition last) {
     return new LogPosition(Math.max(0, last.term()), last.index() + INDEX_GAP);
+  }
+
+  /** Like {@link #behind(LogPosition)}, for a replica that may have missed earlier recoveries. */
+  public static LogPosition behind(LogPosition last, int recoveries) {
+    return behind(
+        new LogPosition(
+            Math.max(last.term(), recoveries * TERM_GAP),
+            Math.max(last.index(), recoveries * INDEX_GAP)));
   }
 
   /**
@@ -116,6 +147,7 @@ public final class LoneVoter {
     long next = term >= position.term() + TERM_GAP ? term : term + TERM_GAP;
     write(log.resolve(VOTES), "term=%d\nvotedFor=\n".formatted(next).getBytes(UTF_8));
     LogStart.force(log);
+    directory.unseal(lineage);
   }
 
   private static long term(Path votes) throws IOException {

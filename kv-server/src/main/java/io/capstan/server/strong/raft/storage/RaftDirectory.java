@@ -29,6 +29,9 @@ public record RaftDirectory(Path root, long clusterFingerprint) {
   /** The directory suffix of a group that this node has left. */
   private static final String LEFT = ".left";
 
+  /** The directory suffix of a group that awaits a recovery. Ratis ignores such a directory. */
+  private static final String SEALED = ".sealed";
+
   /** The file that records the last log index at the time this node left the group. */
   private static final String ENDED = "ended";
 
@@ -144,11 +147,40 @@ public record RaftDirectory(Path root, long clusterFingerprint) {
 
   /** Returns the lineages of the groups that this node has left. */
   public List<Long> left() throws IOException {
+    return withSuffix(LEFT);
+  }
+
+  /** Durably prevents a closed or absent group from being opened (protocols/recovery.md R27). */
+  public void seal(long lineage) throws IOException {
+    if (Files.exists(unsealedPath(lineage))) {
+      Files.move(unsealedPath(lineage), sealedPath(lineage));
+    }
+    Files.createDirectories(sealedPath(lineage));
+    LogStart.force(root);
+  }
+
+  void unseal(long lineage) throws IOException {
+    if (isSealed(lineage)) {
+      Files.move(sealedPath(lineage), unsealedPath(lineage));
+      LogStart.force(root);
+    }
+  }
+
+  public boolean isSealed(long lineage) {
+    return Files.isDirectory(sealedPath(lineage));
+  }
+
+  /** Returns the lineages of the sealed groups, which {@link #lineages} omits. */
+  public List<Long> sealed() throws IOException {
+    return withSuffix(SEALED);
+  }
+
+  private List<Long> withSuffix(String suffix) throws IOException {
     try (Stream<Path> children = Files.list(root)) {
       return children
           .map(child -> child.getFileName().toString())
-          .filter(name -> name.endsWith(LEFT))
-          .map(name -> UUID.fromString(name.substring(0, name.length() - LEFT.length())))
+          .filter(name -> name.endsWith(suffix))
+          .map(name -> UUID.fromString(name.substring(0, name.length() - suffix.length())))
           .map(UUID::getLeastSignificantBits)
           .toList();
     }
@@ -212,6 +244,14 @@ public record RaftDirectory(Path root, long clusterFingerprint) {
   }
 
   private Path group(long lineage) {
+    return isSealed(lineage) ? sealedPath(lineage) : unsealedPath(lineage);
+  }
+
+  private Path sealedPath(long lineage) {
+    return root.resolve(groupId(lineage) + SEALED);
+  }
+
+  private Path unsealedPath(long lineage) {
     return root.resolve(groupId(lineage).toString());
   }
 

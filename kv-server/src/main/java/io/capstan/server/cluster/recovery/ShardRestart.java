@@ -1,0 +1,130 @@
+package io.capstan.server.cluster.recovery;
+
+import com.google.protobuf.ByteString;
+import io.capstan.log.v1.AppliedRecord;
+import io.capstan.log.v1.AttemptId;
+import io.capstan.log.v1.ClusterMetadata;
+import io.capstan.log.v1.Command;
+import io.capstan.log.v1.Intent;
+import io.capstan.log.v1.ShardEntry;
+import io.capstan.log.v1.ShardRecoveryPlan;
+import io.capstan.log.v1.ShardRecoveryPlan.Restart;
+import io.capstan.log.v1.TransactionCommand;
+import io.capstan.log.v1.Write;
+import io.capstan.server.cluster.metadata.ClusterState;
+import io.capstan.server.core.EntryCodec;
+import io.capstan.server.node.scheduling.BackgroundScans;
+import io.capstan.server.storage.RowStore;
+import io.capstan.server.storage.ShardKeys;
+import io.capstan.server.strong.apply.DigestMarks;
+import io.capstan.server.strong.apply.ShardApplier;
+import io.capstan.server.strong.log.LogPosition;
+import io.capstan.v1.Keyspace;
+import io.capstan.version.LogVersion;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+
+/**
+ * The changes to the rows of replayed shards before they continue. Idempotent, even after a crash.
+ */
+record ShardRestart(RowStore rows, ClusterState cluster, ShardRecoveryPlan plan, long wallMillis) {
+  /** The indexes before a restart's position, which are used to resolve intents. */
+  private static final int RESERVED_ENTRIES = 1 << 16;
+
+  void run(List<Restart> restarts) {
+    var shards = new OfflineShards(rows);
+    restarts.stream().filter(restart -> !restart.hasCopyOf()).forEach(this::advance);
+    for (Restart restart : restarts) {
+      // A copy writes the applied record last.
+      if (restart.hasCopyOf() && shards.applied(restart.getShard().getId()).isEmpty()) {
+        shards.copy(cluster, restart.getCopyOf(), restart.getShard());
+      }
+    }
+    for (Restart restart : restarts) {
+      // A retry whose outcome was lost could apply a transaction twice in other shards.
+      shards.endSessions(restart.getShard().getId());
+      if (plan.getMigration() != 0) {
+        shards.conform(
+            cluster,
+            restart.getShard(),
+            plan.getReport().getSummary().getLostStrongSlicesList(),
+            plan.getMigration());
+      }
+    }
+    rows.flush();
+  }
+
+  /** Raises versions and revisions, resolves all intents, and moves the rows to the position. */
+  private void advance(Restart restart) {
+    var keys = new ShardKeys(restart.getShard().getId());
+    var shard =
+        new ShardApplier(
+            rows, keys, new DigestMarks(rows, keys, BackgroundScans.unlimited(Runnable::run)));
+    var raised = new LogPosition(restart.getTerm(), restart.getIndex() - RESERVED_ENTRIES);
+    if (shard.restore().index() < raised.index()) {
+      shard.moveTo(raised, histories(cluster.metadata()), wallMillis);
+    }
+    resolveAll(restart, shard);
+    if (shard.position().index() < restart.getIndex()) {
+      apply(shard, restart.getIndex(), List.of());
+    }
+  }
+
+  /** Returns the incarnations of the keyspaces with history. */
+  static List<Integer> histories(ClusterMetadata metadata) {
+    return metadata.getKeyspacesList().stream()
+        .filter(Keyspace::hasHistory)
+        .map(Keyspace::getIncarnation)
+        .toList();
+  }
+
+  private void resolveAll(Restart restart, ShardApplier shard) {
+    Map<AttemptId, TransactionCommand> commits = new HashMap<>();
+    restart.getCommitsList().forEach(commit -> commits.put(commit.getAttempt(), commit));
+    AppliedRecord applied =
+        new OfflineShards(rows).applied(restart.getShard().getId()).orElseThrow();
+    // The fallback for a commit whose version no survivor knows.
+    var fresh = new LogVersion(applied.getIndex() + applied.getVersionOffset() + 1, 0);
+    for (Intent intent : List.copyOf(shard.transactions().locks().intents())) {
+      var resolve =
+          TransactionCommand.newBuilder()
+              .setAttempt(intent.getAttempt())
+              .setResolve(0)
+              .setVersion(ByteString.copyFrom(fresh.toBytes()))
+              .mergeFrom(
+                  commits.getOrDefault(
+                      intent.getAttempt(), TransactionCommand.getDefaultInstance()));
+      List<Command> commands =
+          new ArrayList<>(List.of(Command.newBuilder().setTransaction(resolve).build()));
+      intent.getLocksList().stream()
+          .filter(Intent.Lock::hasAddition)
+          .map(ShardRestart::renewVersion)
+          .forEach(commands::add);
+      apply(shard, shard.position().index() + 1, commands);
+    }
+  }
+
+  /**
+   * Returns a write that gives a sum a new version once its last addition is resolved. The lost
+   * replicas may have given the row's next version to another sum.
+   */
+  private static Command renewVersion(Intent.Lock lock) {
+    return Command.newBuilder()
+        .setKeyspaceIncarnation(lock.getKeyspaceIncarnation())
+        .setPinned(true) // skips the check of the slice, which the intent has passed
+        .setWrite(Write.newBuilder().setKey(lock.getKey()).setIncrement(0))
+        .build();
+  }
+
+  private static void apply(ShardApplier shard, long index, List<Command> commands) {
+    ShardEntry entry =
+        ShardEntry.newBuilder().setRepeatsExpiry(true).addAllCommands(commands).build();
+    var unused =
+        shard.apply(
+            new LogPosition(shard.position().term(), index),
+            ByteBuffer.wrap(EntryCodec.encode(entry)));
+  }
+}

@@ -1,0 +1,48 @@
+package io.capstan.server.node;
+
+import io.capstan.server.cluster.recovery.RecoveryEnvironment;
+import io.capstan.server.cluster.recovery.RecoveryRequests;
+import io.capstan.server.cluster.recovery.SealedGroups;
+import io.capstan.server.cluster.recovery.Survivor;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutorService;
+
+/** The wiring of a node's two roles in a recovery. Their threads start with the first request. */
+record OnlineRecovery(Survivor survivor, RecoveryRequests requests, List<ExecutorService> threads)
+    implements AutoCloseable {
+  static OnlineRecovery of(NodeComponents parts) {
+    Membership cluster = parts.cluster;
+    StrongShards strong = parts.strong;
+    ExecutorService steps = NodeThreads.fixed("capstan-recovery-step", 1);
+    ExecutorService runs = NodeThreads.fixed("capstan-recovery", 1);
+    var groups =
+        new SealedGroups(
+            parts.self,
+            strong.raft(),
+            strong.states(),
+            parts.storage.strong(),
+            lineage ->
+                CompletableFuture.runAsync(
+                    () -> strong.local().leave(lineage), parts.threads.membership()),
+            parts.runtime.shardClock()::millis);
+    var environment =
+        new RecoveryEnvironment(
+            parts.view,
+            cluster.peers()::recover,
+            cluster.metadata(),
+            parts.transactions.leaders(),
+            parts.seams.ticker(),
+            parts.seams.clock());
+    return new OnlineRecovery(
+        new Survivor(parts.view, cluster.peers(), cluster.fence(), groups, steps),
+        new RecoveryRequests(environment, runs),
+        List.of(runs, steps));
+  }
+
+  @Override
+  public void close() {
+    threads.forEach(ExecutorService::shutdownNow);
+    survivor.close();
+  }
+}

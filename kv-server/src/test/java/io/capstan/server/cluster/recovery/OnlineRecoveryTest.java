@@ -1,0 +1,257 @@
+package io.capstan.server.cluster.recovery;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import com.google.protobuf.ByteString;
+import io.capstan.error.CapstanException;
+import io.capstan.log.v1.MigrationStep;
+import io.capstan.peer.v1.RecoveryStep.KindCase;
+import io.capstan.ring.SliceRanges;
+import io.capstan.server.storage.files.IdentityException;
+import io.capstan.server.testing.Await;
+import io.capstan.v1.ChangeShardsRequest;
+import io.capstan.v1.GetResult;
+import io.capstan.v1.OperationHeader;
+import io.capstan.v1.RecoverShardsRequest;
+import io.capstan.v1.RecoveryReport;
+import io.capstan.v1.Shard;
+import io.capstan.v1.SliceRange;
+import io.capstan.version.LogVersion;
+import io.capstan.version.Version;
+import io.grpc.StatusRuntimeException;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CancellationException;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+@Tag("slow")
+@Timeout(value = 10, unit = TimeUnit.MINUTES)
+class OnlineRecoveryTest {
+  @TempDir Path directory;
+
+  @Test
+  void aLaggingSurvivorCompletesProvenTransactionsAndListsPartialOnes() throws IOException {
+    try (var cluster = new LossyCluster(directory, 5, "--strong-shards=2")) {
+      Shard broken = cluster.shards().get(0);
+      Shard intact = cluster.shards().get(1);
+      List<String> lost = majorityOfOnly(broken, intact);
+      String survivor =
+          broken.getReplicasList().stream()
+              .filter(id -> !lost.contains(id))
+              .findAny()
+              .orElseThrow();
+      List<String> b = keys(cluster, SliceRanges.of(broken));
+      List<String> i = keys(cluster, SliceRanges.of(intact));
+      cluster.blocked = command -> command.getTransaction().hasResolve();
+      cluster.write("proven", i.get(0), b.get(0));
+      cluster.awaitAgreement(0);
+      cluster.stop(survivor);
+      cluster.blocked = command -> false;
+      cluster.write("partial", i.get(1), b.get(1));
+      cluster.write("partial", b.get(2), i.get(2));
+      assertEquals(
+          List.of("proven", "partial"), List.of(cluster.read(b.get(0)), cluster.read(i.get(2))));
+      LogVersion lostVersion = version(cluster.get(b.get(2)));
+      cluster.blocked = command -> command.getTransaction().hasResolve();
+      ByteString session = cluster.write("unknown", b.get(3), i.get(3)).getHeader().getSession();
+      assertRefused(cluster, List.of(survivor, lost.get(0)), "is not lost");
+      lost.forEach(cluster::stop);
+      cluster.blocked = command -> false;
+      cluster.start(survivor);
+      assertRefused(cluster, lost.subList(0, 1), "name it as lost too");
+      assertRefused(cluster, List.of("n9"), "no node 'n9'");
+
+      RecoveryReport report = cluster.recover(lost);
+
+      assertEquals(List.of(0), report.getSummary().getRestartedShardsList());
+      assertEquals(List.of("proven", "", "", ""), b.stream().map(cluster::read).toList());
+      assertEquals(
+          List.of("proven", "partial", "partial", ""), i.stream().map(cluster::read).toList());
+      assertEquals(Map.of(i.get(1), true, i.get(2), true, i.get(3), false), outcomes(report));
+      cluster.write("new", b.get(2), i.get(3));
+      assertTrue(version(cluster.get(b.get(2))).compareTo(lostVersion) > 0);
+      assertFalse(
+          cluster.get(OperationHeader.newBuilder().setSession(session), b.get(3)).getFound());
+      cluster.awaitReplicas(3);
+      assertEquals(report, cluster.recover(lost));
+      assertStaysDown(cluster, lost.get(0));
+    }
+  }
+
+  @Test
+  void aRecoveryFromTwoOfFiveVotersSurvivesARestartAfterEveryKindOfStep() throws IOException {
+    try (var cluster = new LossyCluster(directory, 5, "--replication=5")) {
+      List<String> lost = List.of("n3", "n4", "n5");
+      cluster.stop("n1");
+      cluster.write("only n2 survives with it", "key");
+      cluster.awaitAgreement(0);
+      lost.forEach(cluster::stop);
+      cluster.start("n1");
+      for (KindCase kind :
+          List.of(
+              KindCase.FENCE,
+              KindCase.SEAL,
+              KindCase.REPLAY,
+              KindCase.DISCARD,
+              KindCase.RESTART_METADATA,
+              KindCase.RESTART)) {
+        var run =
+            new RecoveryRun(
+                cluster.driver(
+                    (node, step) -> {
+                      if (step.getKindCase() == kind
+                          && (node.equals("n2") || step.hasRestartMetadata())) {
+                        throw new CancellationException();
+                      }
+                    }),
+                lost);
+        assertThrows(CancellationException.class, run::run, kind::toString);
+        cluster.stop("n2");
+        cluster.start("n2");
+      }
+      // Another run overtakes this one.
+      var overtaken =
+          new RecoveryRun(
+              cluster.driver(
+                  (node, step) -> {
+                    if (step.hasRestart() && node.equals("n1")) {
+                      assertTrue(cluster.recover(lost).getSummary().getRestartedMetadata());
+                    }
+                  }),
+              lost);
+      assertTrue(
+          assertThrows(CapstanException.class, overtaken::run)
+              .toString()
+              .contains("another recovery"));
+
+      assertEquals("only n2 survives with it", cluster.read("key"));
+      cluster.awaitReplicas(2);
+      assertEquals(1, cluster.view().getRecoveriesCount());
+    }
+  }
+
+  @ParameterizedTest
+  @CsvSource({"CHUNK, 1", "ACTIVATE, 1", "ACTIVATE, 0"})
+  void aSplitThatLosesAShardKeepsAllRowsAndCanBeRepeated(MigrationStep.KindCase stuck, int broken)
+      throws IOException {
+    try (var cluster = new LossyCluster(directory, 5)) {
+      String[] rows = {
+        cluster.keyIn(SliceRanges.between(0, 128)), cluster.keyIn(SliceRanges.between(128, 256))
+      };
+      cluster.write("kept", rows);
+      cluster.blocked = command -> command.getMigration().getKindCase() == stuck;
+      split(cluster);
+      Await.until("the split is stuck", () -> cluster.refusals.get() > 0);
+      cluster.awaitAgreement(0);
+      List<String> lost =
+          majorityOfOnly(cluster.shards().get(broken), cluster.shards().get(1 - broken));
+      lost.forEach(cluster::stop);
+
+      RecoveryReport report = cluster.recover(lost);
+
+      assertEquals(1, report.getEndedMigrationsCount());
+      assertEquals(
+          List.of(SliceRanges.ALL), cluster.shards().stream().map(SliceRanges::of).toList());
+      assertTrue(
+          stuck != MigrationStep.KindCase.CHUNK
+              || !report.getSummary().getRestartedShardsList().contains(0));
+      cluster.blocked = command -> false;
+      cluster.awaitReplicas(3);
+      split(cluster);
+      Await.untilPollingSlowly(
+          "the split has finished", () -> cluster.view().getMigrationsCount() == 0);
+      assertEquals(List.of("kept", "kept"), Stream.of(rows).map(cluster::read).toList());
+    }
+  }
+
+  @Test
+  void aShardWithoutASurvivingReplicaIsNamedAndContinuesEmpty() throws IOException {
+    try (var cluster = new LossyCluster(directory, 2, "--replication=1", "--strong-shards=2")) {
+      Shard gone =
+          cluster.shards().stream()
+              .filter(shard -> shard.getReplicas(0).equals("n1"))
+              .findAny()
+              .orElseThrow();
+      String key = cluster.keyIn(SliceRanges.of(gone));
+      cluster.write("lost", key);
+      cluster.stop("n1"); // also the only replica of the metadata
+
+      assertEquals(
+          List.of(gone.getId()), cluster.recover(List.of("n1")).getSummary().getLostShardsList());
+
+      assertEquals("", cluster.read(key));
+      cluster.write("new", key);
+      cluster.awaitReplicas(1);
+    }
+  }
+
+  /** Checks that a lost node refuses to start, and remembers that without any survivor. */
+  private static void assertStaysDown(LossyCluster cluster, String lost) {
+    for (int start = 0; start < 2; start++) {
+      assertTrue(
+          assertThrows(IdentityException.class, () -> cluster.start(lost))
+              .toString()
+              .contains("declared lost"));
+      cluster.stop(lost);
+      List.copyOf(cluster.running).forEach(cluster::stop);
+    }
+  }
+
+  private static void assertRefused(LossyCluster cluster, List<String> lost, String reason) {
+    var request = RecoverShardsRequest.newBuilder().addAllLost(lost).build();
+    var refusal =
+        assertThrows(
+            StatusRuntimeException.class,
+            () -> cluster.admin(cluster.running.first()).recoverShards(request));
+    assertTrue(refusal.toString().contains(reason), refusal::toString);
+  }
+
+  private static void split(LossyCluster cluster) {
+    var request =
+        ChangeShardsRequest.newBuilder().setSplit(ChangeShardsRequest.Split.getDefaultInstance());
+    LossyCluster.retry(() -> cluster.admin(cluster.running.first()).changeShards(request.build()));
+  }
+
+  private static List<String> majorityOfOnly(Shard broken, Shard intact) {
+    return broken.getReplicasList().stream()
+        .sorted(Comparator.comparing(intact.getReplicasList()::contains))
+        .limit(2)
+        .toList();
+  }
+
+  private static List<String> keys(LossyCluster cluster, SliceRange slices) {
+    return Stream.generate(() -> cluster.keyIn(slices)).limit(4).toList();
+  }
+
+  /** Returns whether each listed key's transaction is known to have committed. */
+  private static Map<String, Boolean> outcomes(RecoveryReport report) {
+    Map<String, Boolean> outcomes = new HashMap<>();
+    report
+        .getInDoubtList()
+        .forEach(
+            doubt ->
+                doubt
+                    .getKeysList()
+                    .forEach(
+                        key -> outcomes.put(key.getKey().toStringUtf8(), doubt.getCommitted())));
+    return outcomes;
+  }
+
+  private static LogVersion version(GetResult row) {
+    return (LogVersion) Version.parse(row.getVersion().toByteArray());
+  }
+}
