@@ -31,6 +31,7 @@ public final class Network {
   private final Map<String, Long> changedNanos = new HashMap<>();
   private Set<String> partitioned = Set.of();
   private String congested = "";
+  private long steadyNanos;
   private int lostPerMille;
   private int twicePerMille = TWICE_USUAL;
 
@@ -62,6 +63,11 @@ public final class Network {
    */
   public void congest(String node) {
     congested = node;
+  }
+
+  /** Gives every message the same delay, for measurements of throughput. */
+  public void steady(Duration delay) {
+    steadyNanos = delay.toNanos();
   }
 
   public boolean isCut() {
@@ -111,6 +117,9 @@ public final class Network {
   }
 
   private long delayNanos() {
+    if (steadyNanos > 0) {
+      return steadyNanos;
+    }
     int kind = random.nextInt(PER_MILLE);
     int most = kind < 900 ? USUAL_NANOS : kind < 995 ? SLOW_NANOS : SLOWEST_NANOS;
     return NANOS_MIN + random.nextInt(most);
