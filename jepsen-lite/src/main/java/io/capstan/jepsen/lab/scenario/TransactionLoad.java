@@ -9,7 +9,6 @@ import io.capstan.runtime.Ticker;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentSkipListMap;
@@ -17,6 +16,7 @@ import java.util.concurrent.atomic.LongAdder;
 import java.util.function.IntConsumer;
 import java.util.random.RandomGenerator;
 import java.util.stream.IntStream;
+import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -64,7 +64,7 @@ record TransactionLoad(
     private final LongAdder timedReads = new LongAdder();
     private final LongAdder commits = new LongAdder();
     private final LongAdder runs = new LongAdder();
-    private final Set<Integer> served = ConcurrentHashMap.newKeySet();
+    private final Map<Integer, Long> served = new ConcurrentHashMap<>();
     private final Map<Failure, Integer> failures = new ConcurrentSkipListMap<>();
     private double seconds;
     private long entries;
@@ -100,7 +100,7 @@ record TransactionLoad(
       load.call.run(caller, random, runs::increment);
       commits.increment();
       if (ticker.nanos() - end < 0) {
-        served.add(caller);
+        served.merge(caller, 1L, Long::sum);
       }
     }
 
@@ -139,6 +139,24 @@ record TransactionLoad(
       if (load.reader != null) {
         report.put(load.name + "_reads_per_second", timedReads.sum() / seconds);
       }
+    }
+
+    /** Reports how evenly the commits are divided among the callers. */
+    void reportFairness(LabReport report) {
+      long[] each =
+          IntStream.range(0, load.callers)
+              .mapToLong(i -> served.getOrDefault(i, 0L))
+              .sorted()
+              .toArray();
+      report.put("commits_min", each[0]);
+      report.put("commits_median", each[each.length / 2]);
+      report.put("commits_max", each[each.length - 1]);
+      report.put("commits_total", LongStream.of(each).sum());
+      report.put("failures", failures.isEmpty() ? "none" : failures);
+    }
+
+    String name() {
+      return load.name;
     }
 
     /** Adds the missed targets to {@code problems}. Ratios are judged only on warm nodes. */

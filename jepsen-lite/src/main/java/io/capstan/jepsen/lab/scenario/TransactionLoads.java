@@ -25,6 +25,8 @@ final class TransactionLoads implements AutoCloseable {
   static final List<String> ROWS =
       List.of("transfers", "batches", "increments", "buyers", "bounded-buyers", "writer");
 
+  static final String CONTENDED_TRANSFERS = "transfers_threads";
+
   private static final int CLIENTS = 64;
   private static final int ACCOUNTS = 10;
   private static final int BUYERS = 200;
@@ -77,7 +79,7 @@ final class TransactionLoads implements AutoCloseable {
     Call shared = transfer(caller -> client, TransferAccounts::add);
     return List.of(
         new TransactionLoad("transfers_alone", 1, 0, shared),
-        new TransactionLoad("transfers_threads", CLIENTS, 1.2, shared),
+        new TransactionLoad(CONTENDED_TRANSFERS, CLIENTS, 1.2, shared),
         new TransactionLoad(
             "transfers_clients", CLIENTS, 1.2, transfer(own::get, TransferAccounts::add)));
   }

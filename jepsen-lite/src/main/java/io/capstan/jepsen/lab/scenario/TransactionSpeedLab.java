@@ -176,6 +176,9 @@ public final class TransactionSpeedLab implements Lab {
       }
       for (Meter meter : meters) {
         meter.report(meters.get(0), report);
+        if (meter.name().equals(TransactionLoads.CONTENDED_TRANSFERS)) {
+          meter.reportFairness(report);
+        }
         meter.judge(meters.get(0), warm, problems);
       }
       return meters.stream().mapToLong(Meter::commits).sum();
