@@ -5,6 +5,7 @@ import io.capstan.error.Failure;
 import io.capstan.log.v1.AttemptId;
 import io.capstan.log.v1.Command;
 import io.capstan.runtime.Flushes;
+import io.capstan.runtime.Futures;
 import io.capstan.runtime.Ticker;
 import io.capstan.runtime.Timers;
 import io.capstan.server.core.transaction.Claim;
@@ -102,8 +103,9 @@ public final class LockWaits {
     locks.decide(command.getTransaction());
     reservations.release(locks, command.getReservation());
     boolean entryFollows = command.getReservation() != 0 && reservations.existIn(locks);
-    var unused =
-        timers.completeAfter(entryFollows ? CONTENDED_RESOLVE_DELAY : RESOLVE_DELAY, needed, false);
+    Futures.reportFailure(
+        timers.completeAfter(
+            entryFollows ? CONTENDED_RESOLVE_DELAY : RESOLVE_DELAY, needed, false));
     return resolved;
   }
 
