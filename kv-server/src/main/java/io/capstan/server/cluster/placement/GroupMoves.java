@@ -291,9 +291,16 @@ public final class GroupMoves {
         .orElseGet(() -> CompletableFuture.completedFuture(null));
   }
 
-  /** Returns a voter whose node has rejoined with another disk. Such a voter never comes back. */
-  private static Optional<String> lostDisk(ClusterState state, Set<String> voters) {
-    return voters.stream().filter(peer -> !state.isMember(peer)).sorted().findFirst();
+  /**
+   * Returns a voter that was declared lost, or whose node has rejoined with another disk. It never
+   * comes back, so removing any other voter first could cost the majority.
+   */
+  static Optional<String> lostDisk(ClusterState state, Set<String> voters) {
+    Set<String> declared = state.lostDisks();
+    return voters.stream()
+        .filter(peer -> !state.isMember(peer) || declared.contains(peer))
+        .sorted()
+        .findFirst();
   }
 
   private static CompletionStage<Void> take(

@@ -1,0 +1,25 @@
+package io.capstan.server.cluster.placement;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import io.capstan.log.v1.ClusterMetadata;
+import io.capstan.server.cluster.metadata.ClusterState;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import org.junit.jupiter.api.Test;
+
+class GroupMovesTest {
+  @Test
+  void aMemberThatWasDeclaredLostIsTheFirstVoterToBeRemoved() {
+    var metadata = ClusterMetadata.newBuilder();
+    List.of("n1", "n2", "n3")
+        .forEach(id -> metadata.addNodesBuilder().setId(id).setIncarnation("disk"));
+    metadata.addRecoveriesBuilder().addLostDisks("n3.disk");
+
+    assertEquals(
+        Optional.of("n3.disk"),
+        GroupMoves.lostDisk(
+            new ClusterState(metadata.build()), Set.of("n1.disk", "n2.disk", "n3.disk")));
+  }
+}
