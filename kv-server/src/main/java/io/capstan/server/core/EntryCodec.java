@@ -81,6 +81,7 @@ public final class EntryCodec {
   /** A time comes from an entry of format 3 in some shard, so the upgrade has been finished. */
   private static boolean needsFormat3(TransactionCommand message) {
     return message.getTimeMillis() != 0
+        || message.getRenewSums()
         || message.getDecide().getPrepared().getTimeMillis() != 0
         || message.getStepsList().stream()
             .anyMatch(

@@ -136,6 +136,9 @@ public final class TransactionTable {
     TransactionCommand message = command.getTransaction();
     AttemptId attempt = message.getAttempt();
     message.getForgetList().forEach(this::forget);
+    if (message.getRenewSums()) {
+      renewSums(attempt, at);
+    }
     return switch (message.getKindCase()) {
       case PREPARE ->
           blocks(command) || intents.containsKey(attempt)
@@ -240,6 +243,20 @@ public final class TransactionTable {
       }
     }
     return Outcomes.DONE;
+  }
+
+  /** Adds 0 to each row, which skips the versions that snapshots have given to pending sums. */
+  private void renewSums(AttemptId attempt, At at) {
+    List<Intent.Lock> zeros =
+        intents.getOrDefault(attempt, Intent.getDefaultInstance()).getLocksList().stream()
+            .filter(Intent.Lock::hasAddition)
+            .map(
+                lock ->
+                    lock.toBuilder()
+                        .setAddition(lock.getAddition().toBuilder().clearDelta())
+                        .build())
+            .toList();
+    write(zeros, ByteString.copyFrom(at.version.toBytes()), 0, at);
   }
 
   private void forget(AttemptId attempt) {

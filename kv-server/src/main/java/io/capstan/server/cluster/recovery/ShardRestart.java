@@ -10,7 +10,6 @@ import io.capstan.log.v1.ShardEntry;
 import io.capstan.log.v1.ShardRecoveryPlan;
 import io.capstan.log.v1.ShardRecoveryPlan.Restart;
 import io.capstan.log.v1.TransactionCommand;
-import io.capstan.log.v1.Write;
 import io.capstan.server.cluster.metadata.ClusterState;
 import io.capstan.server.core.EntryCodec;
 import io.capstan.server.node.scheduling.BackgroundScans;
@@ -22,7 +21,6 @@ import io.capstan.server.strong.log.LogPosition;
 import io.capstan.v1.Keyspace;
 import io.capstan.version.LogVersion;
 import java.nio.ByteBuffer;
-import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -93,30 +91,16 @@ record ShardRestart(RowStore rows, ClusterState cluster, ShardRecoveryPlan plan,
           TransactionCommand.newBuilder()
               .setAttempt(intent.getAttempt())
               .setResolve(0)
+              .setRenewSums(true) // lost replicas may have used the rows' next versions
               .setVersion(ByteString.copyFrom(fresh.toBytes()))
               .mergeFrom(
                   commits.getOrDefault(
                       intent.getAttempt(), TransactionCommand.getDefaultInstance()));
-      List<Command> commands =
-          new ArrayList<>(List.of(Command.newBuilder().setTransaction(resolve).build()));
-      intent.getLocksList().stream()
-          .filter(Intent.Lock::hasAddition)
-          .map(ShardRestart::renewVersion)
-          .forEach(commands::add);
-      apply(shard, shard.position().index() + 1, commands);
+      apply(
+          shard,
+          shard.position().index() + 1,
+          List.of(Command.newBuilder().setTransaction(resolve).build()));
     }
-  }
-
-  /**
-   * Returns a write that gives a sum a new version once its last addition is resolved. The lost
-   * replicas may have given the row's next version to another sum.
-   */
-  private static Command renewVersion(Intent.Lock lock) {
-    return Command.newBuilder()
-        .setKeyspaceIncarnation(lock.getKeyspaceIncarnation())
-        .setPinned(true) // skips the check of the slice, which the intent has passed
-        .setWrite(Write.newBuilder().setKey(lock.getKey()).setIncrement(0))
-        .build();
   }
 
   private static void apply(ShardApplier shard, long index, List<Command> commands) {

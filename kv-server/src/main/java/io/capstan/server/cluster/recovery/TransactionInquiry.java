@@ -39,18 +39,18 @@ record TransactionInquiry(
       evidence.addAll(inspect(affected.stream().map(AttemptTrace::getAttempt).distinct().toList()));
     }
     var verdicts = new Verdicts(evidence, planner.ends(sealed));
-    planner.state().shards().stream()
-        .map(Shard::getId)
-        .filter(this::isIntact)
-        .forEach(
-            shard ->
-                verdicts
-                    .commits(shard)
-                    .forEach(
-                        resolve ->
-                            environment.write(
-                                shard, Command.newBuilder().setTransaction(resolve))));
+    for (Shard shard : planner.state().shards()) {
+      int id = shard.getId();
+      if (isIntact(id)) {
+        verdicts.commits(id).forEach(commit -> write(id, commit));
+        verdicts.renewals(id).forEach(renewal -> write(id, renewal));
+      }
+    }
     return verdicts;
+  }
+
+  private void write(int shard, TransactionCommand message) {
+    environment.write(shard, Command.newBuilder().setTransaction(message));
   }
 
   private boolean isIntact(int shard) {

@@ -75,6 +75,25 @@ final class Verdicts {
         .toList();
   }
 
+  /**
+   * Returns the commands for a shard's unproven intents. Their commits may have been lost after a
+   * snapshot read their sums, whose versions must not be used again.
+   */
+  List<TransactionCommand> renewals(int shard) {
+    return traces.values().stream()
+        .filter(trace -> !trace.getCommitted())
+        .filter(
+            trace -> trace.getPendingList().stream().anyMatch(intent -> intent.getShard() == shard))
+        .map(
+            trace ->
+                TransactionCommand.newBuilder()
+                    .setAttempt(trace.getAttempt())
+                    .setCleanUp(true)
+                    .setRenewSums(true)
+                    .build())
+        .toList();
+  }
+
   private Stream<Prepared> applied(AttemptTrace trace) {
     return trace.getPendingList().stream()
         .filter(intent -> trace.getCommitted() && !isDuplicate(trace, intent));

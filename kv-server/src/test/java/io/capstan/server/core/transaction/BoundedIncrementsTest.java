@@ -5,9 +5,11 @@ import static io.capstan.server.core.Commands.withTtl;
 import static io.capstan.server.core.transaction.Plans.bounded;
 import static io.capstan.server.core.transaction.TestShard.kind;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.capstan.log.v1.Bounds;
+import io.capstan.log.v1.Command;
 import io.capstan.log.v1.CommitRecord;
 import io.capstan.log.v1.TransactionStep;
 import io.capstan.log.v1.WriteOutcome;
@@ -95,6 +97,33 @@ class BoundedIncrementsTest {
     shard.resolve(vote, true);
     assertEquals("4", shard.replica.get("k"));
     assertEquals(1010, shard.row("k").expiryMillis());
+  }
+
+  @Test
+  void noSumGetsTheVersionOfOneWhoseCommitWasLost() {
+    shard.write(put("k", "5"));
+    WriteOutcome lost = shard.prepare(BUY);
+    WriteOutcome other = shard.prepare(bounded("k", 3, Bounds.newBuilder()));
+    var read =
+        (Effect.Store)
+            IntentEffects.of(
+                shard.intent(lost).getLocks(0),
+                shard.row("k"),
+                CommitRecord.getDefaultInstance(),
+                ShardTime.ZERO);
+    var renew = Command.newBuilder();
+    renew
+        .getTransactionBuilder()
+        .setAttempt(shard.intent(lost).getAttempt())
+        .setCleanUp(true)
+        .setRenewSums(true);
+
+    shard.apply(renew.build());
+    shard.resolve(lost, false);
+    shard.resolve(other, true);
+
+    assertEquals("8", shard.replica.get("k"));
+    assertNotEquals(read.row().version(), shard.row("k").version());
   }
 
   @Test
