@@ -83,6 +83,12 @@ public final class RejoinTransition {
 
   private static void requireRecoverable(ClusterState state, String id) {
     state.require(Feature.REJOIN);
+    if (state.lostMembers().contains(id)) {
+      throw CapstanException.of(
+          Failure.INVALID_ARGUMENT,
+          "node '%s' cannot rejoin: it was declared lost. Start it with --join once kv admin node list no longer shows it"
+              .formatted(id));
+    }
     for (Shard group : state.groups()) {
       if (group.getReplicasList().contains(id) && group.getReplicasCount() < 3) {
         throw CapstanException.of(

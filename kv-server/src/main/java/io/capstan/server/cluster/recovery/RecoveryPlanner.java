@@ -37,6 +37,16 @@ record RecoveryPlanner(ClusterState state, Survey survey, Set<String> lost, bool
     return new RecoveryPlanner(state, later, lost, metadataLost);
   }
 
+  /** Adopts a later state, unless its changes could affect the sealed shards or the verdicts. */
+  RecoveryPlanner rebasedOn(ClusterState later) {
+    boolean unaffected =
+        later.nodes().equals(state.nodes())
+            && later.migrations().equals(state.migrations())
+            && later.metadata().getLastMigration() == state.metadata().getLastMigration()
+            && later.metadata().getRecoveryPlan().equals(state.metadata().getRecoveryPlan());
+    return unaffected ? new RecoveryPlanner(later, survey, lost, metadataLost) : this;
+  }
+
   long lineage(int shard) {
     return MetadataTransition.shardLineage(state.clusterId(), shard);
   }

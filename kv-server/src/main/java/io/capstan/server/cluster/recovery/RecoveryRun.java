@@ -17,6 +17,7 @@ import io.capstan.server.cluster.metadata.RecoveryTransition;
 import io.capstan.server.cluster.recovery.Survey.Health;
 import io.capstan.server.core.migration.MigrationRun;
 import io.capstan.server.strong.log.LogPosition;
+import io.capstan.server.strong.raft.transport.RaftPeerSpec;
 import io.capstan.v1.Migration;
 import io.capstan.v1.RecoveryReport;
 import io.capstan.v1.Shard;
@@ -103,6 +104,9 @@ final class RecoveryRun {
       if (!metadataLost && broken.isEmpty() && planner.newLosses().isEmpty()) {
         return Optional.of(state.metadata().getRecoveryPlan().getReport());
       }
+      if (!metadataLost) {
+        planner.newLosses().forEach(this::requireFenced);
+      }
       commit(planner, plan(planner, broken));
     } else if (metadataLost) {
       commit(planner, planner.resume());
@@ -153,10 +157,26 @@ final class RecoveryRun {
       throw CapstanException.of(Failure.EPOCH_STALE, "a migrating shard has changed its leader");
     }
     Verdicts verdicts = new TransactionInquiry(environment, survivors, replayed, sealed).run();
-    ClusterMetadata planned = replayed.plan(sealed, verdicts, environment.clock().millis());
-    survivors.seal(
-        planned.getRecoveryPlan().getSealedList()); // includes the shards that the plan creates
+    // The steps above can take minutes, in which moves and other changes keep ending epochs.
+    RecoveryPlanner current =
+        planner.metadataLost()
+            ? replayed
+            : replayed.rebasedOn(orNextRound(environment.metadata().latest()));
+    ClusterMetadata planned = current.plan(sealed, verdicts, environment.clock().millis());
+    if (planned.getRecoveryPlan().getSealedCount() > sealed.size()) {
+      survivors.seal(planned.getRecoveryPlan().getSealedList()); // the plan creates shards
+    }
     return planned;
+  }
+
+  /** Throws if a named node has a disk other than the one that this run found silent. */
+  private void requireFenced(String disk) {
+    if (!survey.isFenced(disk)) {
+      throw CapstanException.of(
+          Failure.UNAVAILABLE,
+          "node %s has returned with another disk; do not name it as lost"
+              .formatted(RaftPeerSpec.nodeIdOf(disk)));
+    }
   }
 
   /** Stops an intact source from freezing, so that it can keep serving. */

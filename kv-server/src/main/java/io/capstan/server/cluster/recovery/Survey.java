@@ -110,6 +110,11 @@ record Survey(SortedMap<String, SurvivorReport> reports) {
     return best.getLeads() ? Health.SERVING : Health.ELECTING;
   }
 
+  boolean isFenced(String disk) {
+    return reports.values().stream()
+        .anyMatch(report -> report.getFence().getLostDisksList().contains(disk));
+  }
+
   boolean hasLostVoter(Shard group) {
     return !nodes().containsAll(group.getReplicasList())
         || best(group.getLineage())

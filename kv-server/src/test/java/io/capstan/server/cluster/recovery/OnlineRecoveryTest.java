@@ -7,18 +7,23 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.protobuf.ByteString;
 import io.capstan.error.CapstanException;
+import io.capstan.log.v1.MetadataCommand;
 import io.capstan.log.v1.MigrationStep;
 import io.capstan.peer.v1.RecoveryStep.KindCase;
 import io.capstan.ring.SliceRanges;
 import io.capstan.server.storage.files.IdentityException;
 import io.capstan.server.testing.Await;
 import io.capstan.v1.ChangeShardsRequest;
+import io.capstan.v1.CreateKeyspaceRequest;
 import io.capstan.v1.GetResult;
+import io.capstan.v1.Mode;
+import io.capstan.v1.Node;
 import io.capstan.v1.OperationHeader;
 import io.capstan.v1.RecoverShardsRequest;
 import io.capstan.v1.RecoveryReport;
 import io.capstan.v1.Shard;
 import io.capstan.v1.SliceRange;
+import io.capstan.v1.TransactRequest;
 import io.capstan.version.LogVersion;
 import io.capstan.version.Version;
 import io.grpc.StatusRuntimeException;
@@ -30,6 +35,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -196,6 +202,108 @@ class OnlineRecoveryTest {
       assertEquals("", cluster.read(key));
       cluster.write("new", key);
       cluster.awaitReplicas(1);
+    }
+  }
+
+  @Test
+  void unrelatedChangesOfTheMetadataDoNotRestartThePlanning() throws IOException {
+    try (var cluster = new LossyCluster(directory, 3, "--replication=1", "--strong-shards=8")) {
+      cluster.stop("n3");
+      var inspections = new AtomicInteger();
+      RecoveryEnvironment driver =
+          cluster.driver(
+              (node, step) -> {
+                if (step.hasInspect() && node.equals("n1")) {
+                  assertTrue(inspections.incrementAndGet() < 5, "the plan never commits");
+                  var create =
+                      CreateKeyspaceRequest.newBuilder()
+                          .setName("new" + inspections)
+                          .setMode(Mode.MODE_STRONG);
+                  LossyCluster.retry(() -> cluster.admin(node).createKeyspace(create.build()));
+                }
+              });
+
+      RecoveryReport report = new RecoveryRun(driver, List.of("n3")).run();
+
+      assertTrue(report.getSummary().getRestartedShardsCount() > 0);
+      assertFalse(report.getSummary().getRestartedMetadata());
+      assertTrue(driver.view().get().hasKeyspace("new1"));
+    }
+  }
+
+  @Test
+  void aDiskThatRejoinsDuringARunIsNotDeclaredLost() throws IOException {
+    try (var cluster = new LossyCluster(directory, 3)) {
+      cluster.stop("n3");
+      RecoveryEnvironment driver = cluster.driver((node, step) -> {});
+      Node replaced =
+          driver.view().get().node("n3").orElseThrow().toBuilder()
+              .setIncarnation("0123456789abcdef")
+              .build();
+      var rejoin = MetadataCommand.newBuilder();
+      rejoin.getRejoinNodeBuilder().setOptedIn(true).setNode(replaced);
+      RecoveryEnvironment racing =
+          cluster.driver(
+              (node, step) -> {
+                if (step.hasFence() && node.equals("n2")) {
+                  Await.untilPollingSlowly(
+                      "n3 has rejoined",
+                      () ->
+                          Await.result(
+                              driver
+                                  .metadata()
+                                  .propose(rejoin.build())
+                                  .handle((done, failure) -> failure == null)));
+                }
+              });
+
+      var refusal =
+          assertThrows(CapstanException.class, new RecoveryRun(racing, List.of("n3"))::run);
+
+      assertTrue(refusal.toString().contains("another disk"), refusal::toString);
+      assertEquals(0, cluster.view().getRecoveriesCount());
+    }
+  }
+
+  @Test
+  void aRowSkipsTheVersionOfASumWhoseCommitWasLost() throws IOException {
+    try (var cluster = new LossyCluster(directory, 2, "--replication=1", "--strong-shards=2")) {
+      Shard primary = cluster.shards().get(0);
+      String order = cluster.keyIn(SliceRanges.of(primary));
+      String stock = cluster.keyIn(SliceRanges.of(cluster.shards().get(1)));
+      cluster.write("5", stock, order);
+      assertEquals("5", cluster.read(order));
+      cluster.blocked = command -> command.getTransaction().getResolve() != 0;
+      var buy =
+          TransactRequest.newBuilder()
+              .setHeader(OperationHeader.newBuilder().setKeyspace("strong"));
+      var read = buy.clone();
+      buy.getTransactBuilder()
+          .addStepsBuilder()
+          .getPutBuilder()
+          .setKey(ByteString.copyFromUtf8(order));
+      buy.getTransactBuilder()
+          .addStepsBuilder()
+          .getBoundedIncrementBuilder()
+          .getIncrementBuilder()
+          .setKey(ByteString.copyFromUtf8(stock))
+          .setDelta(-1);
+      read.getTransactBuilder()
+          .addStepsBuilder()
+          .getGetBuilder()
+          .setKey(ByteString.copyFromUtf8(stock));
+      LossyCluster.retry(() -> cluster.data().transact(buy.build()));
+      GetResult seen =
+          LossyCluster.retry(() -> cluster.data().transact(read.build()))
+              .getResult()
+              .getResults(0)
+              .getRow();
+      cluster.stop(primary.getReplicas(0));
+
+      assertTrue(cluster.recover(primary.getReplicasList()).getInDoubtCount() > 0);
+
+      assertEquals("5", cluster.read(stock));
+      assertTrue(version(cluster.get(stock)).compareTo(version(seen)) > 0);
     }
   }
 

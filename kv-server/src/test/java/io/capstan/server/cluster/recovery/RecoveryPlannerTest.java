@@ -99,6 +99,32 @@ class RecoveryPlannerTest {
   }
 
   @Test
+  void aLostMemberCannotRejoinBeforeItIsRemoved() {
+    sealed(1, "n3", at(1, 7));
+    ClusterState planned = plan(false);
+    var rejoin = MetadataCommand.newBuilder();
+    rejoin
+        .getRejoinNodeBuilder()
+        .setOptedIn(true)
+        .setNode(planned.node("n5").orElseThrow().toBuilder().setIncarnation("new"));
+
+    assertTrue(
+        MetadataTransition.apply(planned.metadata(), rejoin.build())
+            .getError()
+            .getMessage()
+            .contains("declared lost"));
+  }
+
+  @Test
+  void aPlanIsNotRebasedOverAMigrationOrAnotherPlan() {
+    var planner = new RecoveryPlanner(new ClusterState(metadata.build()), survey(), LOST, false);
+
+    assertEquals(planner, planner.rebasedOn(plan(false)));
+    assertEquals(
+        planner, planner.rebasedOn(new ClusterState(metadata.setLastMigration(1).build())));
+  }
+
+  @Test
   void theLatestLogWinsUnlessItLacksAnEntryThatASurvivorApplied() {
     var longer = sealed(1, "n2", at(1, 3)).addTermEnds(at(2, 9));
     sealed(1, "n3", at(1, 3)).addTermEnds(at(2, 4)).addTermEnds(at(3, 6));
