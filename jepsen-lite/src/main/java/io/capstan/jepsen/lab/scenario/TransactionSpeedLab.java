@@ -3,12 +3,18 @@ package io.capstan.jepsen.lab.scenario;
 import io.capstan.client.CapstanClient;
 import io.capstan.client.routing.ClusterView;
 import io.capstan.jepsen.cluster.Await;
+import io.capstan.jepsen.cluster.LoopbackNetwork;
+import io.capstan.jepsen.cluster.Network;
 import io.capstan.jepsen.cluster.ServerJvm;
 import io.capstan.jepsen.lab.Lab;
 import io.capstan.jepsen.lab.LabCluster;
 import io.capstan.jepsen.lab.LabContext;
 import io.capstan.jepsen.lab.Outcome;
 import io.capstan.jepsen.lab.scenario.TransactionLoad.Meter;
+import io.capstan.jepsen.network.Disturbance;
+import io.capstan.jepsen.network.FaultyNetwork;
+import io.capstan.jepsen.network.proxy.ProxyNetwork;
+import io.capstan.runtime.Randoms;
 import io.capstan.runtime.Ticker;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -24,6 +30,7 @@ import java.util.function.IntConsumer;
 public final class TransactionSpeedLab implements Lab {
   private static final double RATIO_MAX = 3;
   private static final String LATENCY = "latency";
+  private static final int NODES = 3;
   private static final int COLD_ACCOUNTS = 999;
   private static final int WARM_UP_THREADS = 4;
 
@@ -65,7 +72,16 @@ public final class TransactionSpeedLab implements Lab {
             : ServerJvm.ofThisProcess().withHeap(C2_HEAP_MEBIBYTES);
     Map<String, String> settings =
         Map.of("strong-shards", Integer.toString(TransferAccounts.SHARDS));
-    try (LabCluster cluster = new LabCluster(context.directory(), name(), jvm, settings)) {
+    Duration delay = Duration.ofMillis(report.setting("KV_TRANSACTION_DELAY_MS", 0));
+    try (Network network =
+            delay.isZero()
+                ? new LoopbackNetwork()
+                : ProxyNetwork.forAnyClient(Randoms.seeded(seed), Ticker.system());
+        LabCluster cluster =
+            new LabCluster(context.directory(), name(), NODES, jvm, settings, network)) {
+      if (network instanceof FaultyNetwork proxies) {
+        proxies.disturb(proxies.links(), new Disturbance.Delay(delay, Duration.ZERO));
+      }
       Run run = new Run(cluster, report, seed);
       try (TransactionLoads loads = new TransactionLoads(cluster, run.view)) {
         var rows = TransactionLoads.ROWS.stream().filter(chosen::contains).map(loads::row).toList();
