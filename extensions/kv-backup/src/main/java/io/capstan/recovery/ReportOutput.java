@@ -116,6 +116,11 @@ record ReportOutput(RecoveryReport report, Terminal terminal) {
                 terminal.warn(
                     "the migration from shard %d to shard %d ends, which may restart both"
                         .formatted(migration.getSource(), migration.getTarget())));
+    for (String node : report.getRebuildingNodesList()) {
+      terminal.warn(
+          "node %s is rebuilding its EVENTUAL rows; if it needs a lost node for that, its slices are not restored until you restart it with the eventual-accept-loss that its /ready page shows"
+              .formatted(node));
+    }
     if (report.getUnknownKeyspaces() > 0) {
       terminal.warn(
           "%d keyspaces are dropped, because no survivor has their definition"
@@ -133,6 +138,7 @@ record ReportOutput(RecoveryReport report, Terminal terminal) {
             summary.getLostStrongSlicesList().stream().map(SliceRanges::format).toList())
         .field("minority_eventual_slices", summary.getMinoritySlices())
         .field("lost_eventual_slices", summary.getLostSlices())
+        .array("rebuilding_nodes", report.getRebuildingNodesList())
         .field("ended_migrations", report.getEndedMigrationsCount())
         .field("unknown_keyspaces", report.getUnknownKeyspaces());
   }

@@ -35,7 +35,13 @@ record OnlineRecovery(Survivor survivor, RecoveryRequests requests, List<Executo
             parts.seams.ticker(),
             parts.seams.clock());
     return new OnlineRecovery(
-        new Survivor(parts.view, cluster.peers(), cluster.fence(), groups, steps),
+        new Survivor(
+            parts.view,
+            cluster.peers(),
+            cluster.fence(),
+            groups,
+            parts.storage.completeness(),
+            steps),
         new RecoveryRequests(environment, runs),
         List.of(runs, steps));
   }

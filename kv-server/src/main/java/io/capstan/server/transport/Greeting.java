@@ -14,6 +14,11 @@ import java.util.Optional;
  * the cluster and the formats: the server checks the request, and the client the response.
  */
 public record Greeting(String clusterId, Node self, FormatRanges formats) {
+  /** Returns the name of this node's disk, by which a recovery fences it. */
+  String peerId() {
+    return self.getId() + "." + self.getIncarnation();
+  }
+
   /** Returns the handshake request that this node sends first on a connection. */
   public HelloRequest request() {
     return HelloRequest.newBuilder()

@@ -130,7 +130,7 @@ public final class GrpcPeerClient implements PeerClient {
     ClockRequest request =
         ClockRequest.newBuilder()
             .setClusterId(greeting.clusterId())
-            .setPeerId(greeting.self().getId() + "." + greeting.self().getIncarnation())
+            .setPeerId(greeting.peerId())
             .build();
     return member(nodeId, PeerGrpc.getClockMethod(), request, timeout)
         .thenApply(ClockResponse::getMillis);
@@ -213,7 +213,8 @@ public final class GrpcPeerClient implements PeerClient {
   }
 
   @Override
-  public CompletionStage<ProposeResponse> propose(String nodeId, ProposeRequest request) {
+  public CompletionStage<ProposeResponse> propose(String nodeId, ProposeRequest proposal) {
+    ProposeRequest request = proposal.toBuilder().setPeerId(greeting.peerId()).build();
     if (request.getCommand().isEmpty()
         || timeouts.requestDeadlineMax().compareTo(timeouts.peerCall()) <= 0) {
       return member(nodeId, PeerGrpc.getProposeMethod(), request, timeouts.peerCall());

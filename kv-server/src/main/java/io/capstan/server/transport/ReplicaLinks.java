@@ -152,6 +152,7 @@ public final class ReplicaLinks implements ReplicaPeers {
             .setFormat(ReplicaStream.FORMAT)
             .setClusterId(greeting.clusterId())
             .setFrom(greeting.self().getId())
+            .setPeerId(greeting.peerId())
             .build();
     return new ReplicaLink(
         connection,

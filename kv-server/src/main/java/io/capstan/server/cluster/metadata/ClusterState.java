@@ -174,6 +174,14 @@ public final class ClusterState {
     return nodes().stream().map(ClusterState::peerId).anyMatch(peerId::equals);
   }
 
+  /** Returns true if a recovery has declared the node lost, and no new member has taken its ID. */
+  public boolean isLost(String id) {
+    Set<String> lost = lostDisks();
+    return node(id)
+        .map(node -> lost.contains(peerId(node)))
+        .orElseGet(() -> lost.stream().anyMatch(disk -> disk.startsWith(id + ".")));
+  }
+
   /** Returns the Raft peer ids that recoveries have declared lost (protocols/recovery.md R27). */
   public Set<String> lostDisks() {
     return metadata.getRecoveriesList().stream()

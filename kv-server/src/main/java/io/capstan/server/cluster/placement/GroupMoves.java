@@ -55,6 +55,7 @@ public final class GroupMoves {
   private static final Duration RECEIVER_WAIT_MAX = SOURCE_WAIT_MAX.multipliedBy(2);
 
   private static final Duration COMMIT_PROPAGATION_MAX = Duration.ofMillis(200);
+  private static final Duration FAILURE_DETECTION_MAX = Duration.ofSeconds(5);
   private static final Duration COMMIT_POLL = Duration.ofMillis(10);
 
   private final String self;
@@ -201,6 +202,9 @@ public final class GroupMoves {
     }
     List<String> voters = leadership.current().stream().sorted().toList();
     List<String> planned = peerIds(view.get(), target(group));
+    if (dependsOnLeavers(voters.size(), planned.size())) {
+      detectFailures(replica);
+    }
     // Followers learn of a commit a moment after the leader does.
     var unused =
         new Poll(ticker, COMMIT_POLL)
@@ -225,6 +229,24 @@ public final class GroupMoves {
     return metadata
         .propose(MetadataCommand.newBuilder().setReportVoters(report).build())
         .thenCompose(done -> change(replica, leadership, new ClusterState(done.getMetadata())));
+  }
+
+  /** Returns true if the planned voters alone are no majority after the next removal. */
+  static boolean dependsOnLeavers(int voters, int planned) {
+    return 2 * planned <= voters - 1;
+  }
+
+  /** Waits until a voter that has just died counts as unresponsive, so that it is removed first. */
+  private void detectFailures(RaftGroup replica) {
+    long start = ticker.nanos();
+    var unused =
+        new Poll(ticker, COMMIT_POLL)
+            .until(
+                FAILURE_DETECTION_MAX,
+                () ->
+                    replica
+                        .voters()
+                        .haveAnsweredOrTimedOut(Duration.ofNanos(ticker.nanos() - start)));
   }
 
   /** Returns the nodes that the latest plan gives the group. */

@@ -29,6 +29,9 @@ import org.slf4j.LoggerFactory;
 public final class Fence {
   private static final Logger LOG = LoggerFactory.getLogger(Fence.class);
 
+  /** Far more runs than a node can have missed. A higher ballot could block all later runs. */
+  private static final int BALLOT_STEP_MAX = 1 << 16;
+
   private final RecordFile file;
   private final Node self;
   private final MembershipView view;
@@ -69,7 +72,10 @@ public final class Fence {
     if (ballot <= stored.getBallot()) {
       throw superseded();
     }
-    if (ballot > Integer.MAX_VALUE || !disks.stream().allMatch(this::canFence)) {
+    if (disks.isEmpty() && view.fencedDisks().isEmpty()) {
+      throw CapstanException.of(Failure.INVALID_ARGUMENT, "the step names no lost disk");
+    }
+    if (ballot - stored.getBallot() > BALLOT_STEP_MAX || !disks.stream().allMatch(this::canFence)) {
       throw CapstanException.of(
           Failure.INVALID_ARGUMENT,
           "the ballot is too high, or a lost disk is not that of another known member");

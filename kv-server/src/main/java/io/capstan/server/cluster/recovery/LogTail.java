@@ -29,10 +29,11 @@ import java.nio.ByteBuffer;
 record LogTail(RaftGroup replica, long start) {
   /** Blocks until the replica has applied its log up to the cut. */
   void await(CutPosition cut, long deadlineNanos) {
-    if (cut.getLineage() != replica.lineage()) {
+    if (cut.getLineage() != replica.lineage() || !replica.running()) {
       throw CapstanException.of(
           Failure.UNAVAILABLE,
-          "shard %d has been recovered since the checkpoint".formatted(cut.getShard()));
+          "the replica of shard %d has been stopped, moved or recovered since the checkpoint; start a new backup"
+              .formatted(cut.getShard()));
     }
     var unused = replica.awaitApplied(cut.getIndex(), deadlineNanos).toCompletableFuture().join();
   }

@@ -43,7 +43,8 @@ public final class RecoveryRequests {
     }
     state.require(Feature.SHARD_RECOVERY);
     if (request.getLostCount() == 0) {
-      throw CapstanException.of(Failure.INVALID_ARGUMENT, "name the lost nodes");
+      throw CapstanException.of(
+          Failure.INVALID_ARGUMENT, "name the lost nodes; " + Survivors.ALL_REJOINED);
     }
     for (String node : request.getLostList()) {
       if (state.node(node).isEmpty() && !environment.view().isFencedNode(node)) {

@@ -65,6 +65,7 @@ final class RecoveryRun {
     return new RecoveryPlanner(
             state, survey, survivors.lost(), survey.health(state.metadataGroup()) == Health.BROKEN)
         .preview(broken)
+        .addAllRebuildingNodes(survey.rebuilding())
         .build();
   }
 
@@ -75,7 +76,7 @@ final class RecoveryRun {
       try {
         Optional<RecoveryReport> report = round();
         if (report.isPresent()) {
-          return report.get();
+          return report.get().toBuilder().addAllRebuildingNodes(survey.rebuilding()).build();
         }
       } catch (CapstanException e) {
         if (e.failure() != Failure.EPOCH_STALE || round == ROUNDS_MAX || !poll.pause()) {

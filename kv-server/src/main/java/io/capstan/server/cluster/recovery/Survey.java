@@ -10,6 +10,7 @@ import io.capstan.server.strong.raft.storage.LoneVoter;
 import io.capstan.v1.Shard;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
@@ -34,6 +35,13 @@ record Survey(SortedMap<String, SurvivorReport> reports) {
 
   Set<String> nodes() {
     return reports.keySet();
+  }
+
+  List<String> rebuilding() {
+    return reports.entrySet().stream()
+        .filter(report -> report.getValue().getRebuilding())
+        .map(Map.Entry::getKey)
+        .toList();
   }
 
   /** Returns the latest metadata that any survivor has applied or received. */

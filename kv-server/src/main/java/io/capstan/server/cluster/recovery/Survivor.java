@@ -11,8 +11,10 @@ import io.capstan.peer.v1.SurvivorReport;
 import io.capstan.server.cluster.metadata.ClusterState;
 import io.capstan.server.cluster.metadata.Hellos;
 import io.capstan.server.cluster.metadata.MembershipView;
+import io.capstan.server.eventual.replica.Completeness;
 import io.capstan.server.storage.StoreClosedException;
 import io.capstan.server.storage.StoreException;
+import io.capstan.server.strong.raft.storage.LogSegments;
 import io.capstan.server.transport.PeerClient;
 import io.capstan.v1.Node;
 import java.io.IOException;
@@ -26,16 +28,22 @@ public final class Survivor {
   private final PeerClient peers;
   private final Fence fence;
   private final SealedGroups groups;
+  private final Completeness eventual;
   private final BoundedJobs steps;
   private boolean closed; // Guarded by this.
 
   public Survivor(
-      MembershipView view, PeerClient peers, Fence fence, SealedGroups groups, Executor thread) {
-
+      MembershipView view,
+      PeerClient peers,
+      Fence fence,
+      SealedGroups groups,
+      Completeness eventual,
+      Executor thread) {
     this.view = view;
     this.peers = peers;
     this.fence = fence;
     this.groups = groups;
+    this.eventual = eventual;
     this.steps = new BoundedJobs(thread);
   }
 
@@ -44,7 +52,14 @@ public final class Survivor {
         () -> {
           try {
             return execute(step).build();
-          } catch (IOException | StoreException | StoreClosedException e) {
+          } catch (IOException | StoreException e) {
+            // The usual advice is to rejoin, which needs a majority.
+            String cause = String.valueOf(e.getMessage()).replace(". " + LogSegments.ADVICE, "");
+            throw CapstanException.of(
+                Failure.UNAVAILABLE,
+                "its storage failed; if that persists, stop it and name it as lost too, which gives up its data: "
+                    + cause);
+          } catch (StoreClosedException e) {
             throw CapstanException.of(Failure.UNAVAILABLE, String.valueOf(e.getMessage()));
           }
         });
@@ -83,6 +98,7 @@ public final class Survivor {
         .filter(node -> view.get().isMember(ClusterState.peerId(node)))
         .forEach(node -> report.addResponding(node.getId()));
     groups.describe(report);
+    report.setRebuilding(eventual.loss().isPresent());
     report.setPeerId(fence.peerId()).setFence(fence.promises()).setMetadata(view.get().metadata());
   }
 

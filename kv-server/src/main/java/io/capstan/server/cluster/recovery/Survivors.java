@@ -21,6 +21,9 @@ import java.util.function.Function;
 
 /** One run's calls to the members that are not lost. Every call blocks. Confined to one thread. */
 final class Survivors {
+  static final String ALL_REJOINED =
+      "if all lost nodes have rejoined with empty disks, stop one of them and name only that one";
+
   private final RecoveryEnvironment environment;
   private final Set<String> lost;
   private long ballot;
@@ -51,9 +54,11 @@ final class Survivors {
         .forEach(
             (node, report) -> {
               if (report.getRespondingCount() > 0) {
+                String named = report.getResponding(0);
+                boolean rejoined = state.node(named).filter(Node::getRejoined).isPresent();
                 throw invalid(
-                    "node %s is not lost: it responds to %s"
-                        .formatted(report.getResponding(0), node));
+                    "node %s is not lost: it responds to %s%s"
+                        .formatted(named, node, rejoined ? "; " + ALL_REJOINED : ""));
               }
               for (String disk : report.getFence().getLostDisksList()) {
                 if (state.isMember(disk) && !lost.contains(RaftPeerSpec.nodeIdOf(disk))) {

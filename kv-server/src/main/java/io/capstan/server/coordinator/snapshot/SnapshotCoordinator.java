@@ -212,6 +212,12 @@ public final class SnapshotCoordinator implements SnapshotRunner {
     SnapshotQuery query =
         SnapshotQuery.of(state, request.header(), transact.getStepsList(), handle.getPartsList());
     query.keyspaces().forEach(keyspace -> SnapshotHandles.requireCovered(handle, keyspace));
+    for (int shard : query.shards()) {
+      if (state.isLost(SnapshotHandles.node(handle, shard))) {
+        release(handle);
+        throw PinTable.expired(new PinTable.Id(shard, handle.getId()));
+      }
+    }
     return QueryResult.of(query, pinsOf(handle, deadline))
         .whenComplete(
             (rows, failure) -> {

@@ -305,7 +305,7 @@ public final class PeerService extends PeerGrpc.PeerImplBase {
     ReplicaAnswerStream stream =
         new ReplicaAnswerStream(
             greeter.clusterId(),
-            view::isFencedNode,
+            view::isFenced,
             replicas,
             workers,
             (ServerCallStreamObserver<ReplicaAnswers>) answers,
@@ -327,6 +327,7 @@ public final class PeerService extends PeerGrpc.PeerImplBase {
     if (request.getCommand().isEmpty()) {
       return CompletableFuture.completedFuture(MetadataFollower.response(view.get(), request));
     }
+    checkNotFenced(request.getPeerId());
     MetadataCommand command = command(request);
     Proposals.check(command);
     return metadata.proposeHere(command);

@@ -102,8 +102,8 @@ final class ReplicaAnswerStream
               Failure.WRONG_CLUSTER,
               "the frame is for cluster %s, this node belongs to %s"
                   .formatted(frame.getClusterId(), clusterId)));
-    } else if (fenced.test(frame.getFrom())) {
-      refuse(RecoveryTransition.declaredLost(frame.getFrom()));
+    } else if (fenced.test(frame.getPeerId())) {
+      refuse(RecoveryTransition.declaredLost(frame.getPeerId()));
     } else if (frame.getRequestsCount() > FRAME_REQUESTS_MAX) {
       refuse(
           CapstanException.of(

@@ -6,6 +6,7 @@ import io.capstan.runtime.Futures;
 import io.capstan.server.strong.raft.appender.GroupAppenders;
 import io.capstan.server.strong.raft.transport.RaftPeerSpec;
 import java.io.IOException;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -97,6 +98,15 @@ public final class Voters {
         .filter(peer -> peer.getLastRpcElapsedTimeMs() >= leader.properties().minRpcTimeoutMs())
         .map(peer -> peer.getId().getId().toStringUtf8())
         .collect(Collectors.toSet());
+  }
+
+  /** Returns true if each follower has answered within the period, or is {@link #unresponsive}. */
+  public boolean haveAnsweredOrTimedOut(Duration period) {
+    return leader.getInfo().getRoleInfoProto().getLeaderInfo().getFollowerInfoList().stream()
+        .mapToLong(peer -> peer.getLastRpcElapsedTimeMs())
+        .allMatch(
+            silence ->
+                silence < period.toMillis() || silence >= leader.properties().minRpcTimeoutMs());
   }
 
   /** Returns true if a peer is known to have committed the leader's current configuration. */

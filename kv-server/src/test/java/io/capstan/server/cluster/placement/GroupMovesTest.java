@@ -1,6 +1,8 @@
 package io.capstan.server.cluster.placement;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.capstan.log.v1.ClusterMetadata;
 import io.capstan.server.cluster.metadata.ClusterState;
@@ -10,6 +12,14 @@ import java.util.Set;
 import org.junit.jupiter.api.Test;
 
 class GroupMovesTest {
+  @Test
+  void onlyAShrinkToAMinorityDependsOnTheLeavingVoters() {
+    assertTrue(GroupMoves.dependsOnLeavers(3, 1));
+    assertTrue(GroupMoves.dependsOnLeavers(5, 2));
+    assertFalse(GroupMoves.dependsOnLeavers(2, 1));
+    assertFalse(GroupMoves.dependsOnLeavers(5, 3));
+  }
+
   @Test
   void aMemberThatWasDeclaredLostIsTheFirstVoterToBeRemoved() {
     var metadata = ClusterMetadata.newBuilder();

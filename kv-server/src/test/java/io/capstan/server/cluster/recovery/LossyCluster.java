@@ -106,11 +106,13 @@ final class LossyCluster implements Substitutes, AutoCloseable {
     return Objects.requireNonNull(nodes.get(id));
   }
 
-  void start(String id) throws IOException {
+  void start(String id, String... more) throws IOException {
     node(id)
         .launch(
             Seams.system().with(this),
-            Stream.concat(flags.stream(), Stream.of("--node-id=" + id)).toArray(String[]::new));
+            Stream.of(flags, List.of(more), List.of("--node-id=" + id))
+                .flatMap(List::stream)
+                .toArray(String[]::new));
     running.add(id);
   }
 
@@ -138,7 +140,7 @@ final class LossyCluster implements Substitutes, AutoCloseable {
         CapstanException.of(Failure.DISK_FULL, "blocked by the test"));
   }
 
-  private ManagedChannel channel(String id) {
+  ManagedChannel channel(String id) {
     return channels.computeIfAbsent(id, unused -> node(id).channel());
   }
 

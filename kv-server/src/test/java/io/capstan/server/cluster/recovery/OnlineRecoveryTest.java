@@ -9,26 +9,44 @@ import com.google.protobuf.ByteString;
 import io.capstan.error.CapstanException;
 import io.capstan.log.v1.MetadataCommand;
 import io.capstan.log.v1.MigrationStep;
+import io.capstan.peer.v1.PeerGrpc;
+import io.capstan.peer.v1.ProposeRequest;
+import io.capstan.peer.v1.RecoveryStep;
 import io.capstan.peer.v1.RecoveryStep.KindCase;
 import io.capstan.ring.SliceRanges;
 import io.capstan.server.storage.files.IdentityException;
 import io.capstan.server.testing.Await;
+import io.capstan.server.testing.TestNode;
+import io.capstan.v1.AdvanceCheckpointRequest;
+import io.capstan.v1.BackupGrpc;
+import io.capstan.v1.BeginCheckpointRequest;
 import io.capstan.v1.ChangeShardsRequest;
 import io.capstan.v1.CreateKeyspaceRequest;
+import io.capstan.v1.ErrorCode;
+import io.capstan.v1.GetNodeStatusRequest;
 import io.capstan.v1.GetResult;
+import io.capstan.v1.KeyValueGrpc;
 import io.capstan.v1.Mode;
 import io.capstan.v1.Node;
 import io.capstan.v1.OperationHeader;
+import io.capstan.v1.Outcome;
+import io.capstan.v1.ReadChanges;
 import io.capstan.v1.RecoverShardsRequest;
 import io.capstan.v1.RecoveryReport;
+import io.capstan.v1.RequestFrame;
 import io.capstan.v1.Shard;
 import io.capstan.v1.SliceRange;
+import io.capstan.v1.Store;
+import io.capstan.v1.TakeCutRequest;
 import io.capstan.v1.TransactRequest;
 import io.capstan.version.LogVersion;
 import io.capstan.version.Version;
+import io.grpc.StatusException;
 import io.grpc.StatusRuntimeException;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
@@ -40,6 +58,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.function.Executable;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -307,6 +326,182 @@ class OnlineRecoveryTest {
     }
   }
 
+  @Test
+  void malformedRequestsChangeNothingAndAFencedDiskCannotPropose() throws IOException {
+    try (var cluster = new LossyCluster(directory, 3)) {
+      var peer = PeerGrpc.newBlockingStub(cluster.channel("n1"));
+      var survey =
+          RecoveryStep.newBuilder()
+              .setClusterId(TestNode.CLUSTER)
+              .setSurvey(RecoveryStep.Names.getDefaultInstance())
+              .build();
+      for (long ballot : List.of(0L, 1L, -1L, (long) Integer.MAX_VALUE, Long.MAX_VALUE)) {
+        for (var kind : RecoveryStep.getDescriptor().getRealOneofs().get(0).getFields()) {
+          var step =
+              survey.toBuilder().setBallot(ballot).setField(kind, survey.getField(kind)).build();
+          if (!step.hasSurvey()) {
+            assertThrows(StatusRuntimeException.class, () -> peer.recover(step), step::toString);
+          }
+        }
+      }
+      assertRefused(cluster, List.of(), "stop one of them");
+      assertRefused(cluster, List.of(""), "no node");
+      assertEquals(0, peer.recover(survey).getFence().getBallot());
+
+      cluster.stop("n3");
+      String disk = cluster.recover(List.of("n3")).getSummary().getLostDisks(0);
+      var proposal =
+          ProposeRequest.newBuilder()
+              .setClusterId(TestNode.CLUSTER)
+              .setPeerId(disk)
+              .setCommand(MetadataCommand.newBuilder().setFinishRecovery(1).build().toByteString())
+              .build();
+      assertFails("declared lost", () -> peer.propose(proposal));
+    }
+  }
+
+  @Test
+  void aCorruptSurvivorCanBeNamedAsLost() throws IOException {
+    try (var cluster = new LossyCluster(directory, 5, "--replication=5")) {
+      cluster.write("kept", "key");
+      cluster.awaitAgreement(0);
+      List<String> lost = List.of("n3", "n4", "n5");
+      lost.forEach(cluster::stop);
+      try (Stream<Path> files = Files.walk(cluster.node("n2").directory)) {
+        for (Path segment :
+            files.filter(file -> file.toFile().getName().startsWith("log_")).toList()) {
+          Files.writeString(segment, "no segment header", StandardOpenOption.WRITE);
+        }
+      }
+
+      assertFails("stop it and name it as lost too", () -> cluster.recover(lost));
+
+      cluster.stop("n2");
+      cluster.recover(List.of("n2", "n3", "n4", "n5"));
+      assertEquals("kept", cluster.read("key"));
+    }
+  }
+
+  @Test
+  void aRebuildingSurvivorIsNamedAndContinuesOnceItsLossIsAccepted() throws IOException {
+    try (var cluster = new LossyCluster(directory, 3)) {
+      List.copyOf(cluster.running).forEach(cluster::stop);
+      Files.writeString(
+          cluster.node("n1").directory.resolve("eventual.lost"), "0badd15c\na test\n");
+      cluster.start("n1");
+
+      assertEquals(List.of("n1"), cluster.recover(List.of("n2", "n3")).getRebuildingNodesList());
+
+      cluster.stop("n1");
+      cluster.start("n1", "--eventual-accept-loss=0badd15c");
+      cluster.node("n1").awaitReady();
+      cluster.awaitReplicas(1);
+    }
+  }
+
+  @ParameterizedTest
+  @CsvSource({"true", "false"})
+  void watchesHeldSnapshotsAndBackupsDoNotSpanARecovery(boolean leaderSurvives) throws IOException {
+    try (var cluster = new LossyCluster(directory, 3)) {
+      var create = CreateKeyspaceRequest.newBuilder().setName("history").setMode(Mode.MODE_STRONG);
+      create.getHistoryBuilder().setRevisions(1000);
+      LossyCluster.retry(() -> cluster.admin("n1").createKeyspace(create.build()));
+      cluster.write("old", "key");
+      cluster.awaitAgreement(0);
+      String leader =
+          cluster
+              .admin("n1")
+              .getNodeStatus(GetNodeStatusRequest.getDefaultInstance())
+              .getShards(0)
+              .getLeader();
+      String survivor =
+          cluster.running.stream()
+              .filter(id -> id.equals(leader) == leaderSurvives)
+              .findFirst()
+              .orElseThrow();
+      var read =
+          TransactRequest.newBuilder()
+              .setHeader(OperationHeader.newBuilder().setKeyspace("strong"));
+      read.getTransactBuilder()
+          .setHoldMillis(600_000)
+          .addStepsBuilder()
+          .getGetBuilder()
+          .setKey(ByteString.copyFromUtf8("key"));
+      ByteString snapshot =
+          LossyCluster.retry(() -> cluster.data().transact(read.build())).getResult().getSnapshot();
+      var watch = ReadChanges.newBuilder();
+      Await.untilPollingSlowly(
+          "the watch starts",
+          () -> watch.mergeFrom(resumption(changes(cluster, leader, watch))).hasFrom());
+      var backup = BackupGrpc.newBlockingStub(cluster.channel(survivor));
+      var begin =
+          BeginCheckpointRequest.newBuilder()
+              .setStore(Store.STORE_STRONG)
+              .addShards(0)
+              .setAdvances(true)
+              .setEpoch(cluster.view().getEpoch());
+      long checkpoint =
+          LossyCluster.retry(() -> backup.beginCheckpoint(begin.build())).getCheckpoint();
+      List<String> lost = cluster.running.stream().filter(id -> !id.equals(survivor)).toList();
+      lost.forEach(cluster::stop);
+
+      cluster.recover(lost);
+      cluster.write("new", "key");
+
+      var cut = LossyCluster.retry(() -> backup.takeCut(TakeCutRequest.getDefaultInstance()));
+      assertFails(
+          "start a new",
+          () ->
+              backup.advanceCheckpoint(
+                  AdvanceCheckpointRequest.newBuilder()
+                      .setCheckpoint(checkpoint)
+                      .addAllShards(cut.getShardsList())
+                      .build()));
+      assertEquals(
+          ErrorCode.ERROR_CODE_REVISION_COMPACTED,
+          changes(cluster, survivor, watch).getError().getCode());
+      read.getTransactBuilder().clearHoldMillis().setSnapshot(snapshot);
+      assertFails("start the read again", () -> cluster.data().transact(read.build()));
+    }
+  }
+
+  private static ReadChanges resumption(Outcome page) {
+    return page.hasReadChanges()
+        ? ReadChanges.newBuilder().setFrom(page.getReadChanges().getNext()).build()
+        : ReadChanges.getDefaultInstance();
+  }
+
+  private static Outcome changes(LossyCluster cluster, String node, ReadChanges.Builder watch) {
+    var frame = RequestFrame.newBuilder().setFormat(1);
+    frame
+        .addItemsBuilder()
+        .setId(1)
+        .setHeader(OperationHeader.newBuilder().setKeyspace("history"))
+        .getOperationBuilder()
+        .setReadChanges(watch);
+    var call =
+        KeyValueGrpc.newBlockingV2Stub(cluster.channel(node))
+            .withDeadlineAfter(Await.LONGEST)
+            .pipeline();
+    try {
+      call.write(frame.build());
+      var response = call.read();
+      while (response.getItemsCount() == 0) {
+        response = call.read();
+      }
+      return response.getItems(0).getOutcome();
+    } catch (InterruptedException | StatusException e) {
+      throw new IllegalStateException(e);
+    } finally {
+      call.cancel("done", null);
+    }
+  }
+
+  private static void assertFails(String reason, Executable call) {
+    var failure = assertThrows(StatusRuntimeException.class, call);
+    assertTrue(failure.toString().contains(reason), failure::toString);
+  }
+
   /** Checks that a lost node refuses to start, and remembers that without any survivor. */
   private static void assertStaysDown(LossyCluster cluster, String lost) {
     for (int start = 0; start < 2; start++) {
@@ -321,11 +516,7 @@ class OnlineRecoveryTest {
 
   private static void assertRefused(LossyCluster cluster, List<String> lost, String reason) {
     var request = RecoverShardsRequest.newBuilder().addAllLost(lost).build();
-    var refusal =
-        assertThrows(
-            StatusRuntimeException.class,
-            () -> cluster.admin(cluster.running.first()).recoverShards(request));
-    assertTrue(refusal.toString().contains(reason), refusal::toString);
+    assertFails(reason, () -> cluster.admin(cluster.running.first()).recoverShards(request));
   }
 
   private static void split(LossyCluster cluster) {

@@ -94,7 +94,8 @@ class ReplicaAnswerStreamTest {
         ReplicaFrame.newBuilder()
             .setFormat(1)
             .setClusterId("demo")
-            .setFrom("lost")
+            .setFrom("reused")
+            .setPeerId("lost")
             .addRequests(page().setId(1))
             .build());
 
