@@ -187,7 +187,14 @@ class ServerArchitectureTest extends ModuleRules {
   void servingRequestsDoesNotDependOnPlacementOrRecovery() {
     forbid(
         in("frontend", "coordinator", "strong", "eventual"),
-        in("cluster.placement", "cluster.recovery"));
+        in("cluster.placement", "cluster.backup", "cluster.recovery"));
+  }
+
+  @Test
+  void backupsAndTheTwoKindsOfRecoveryAreIndependent() {
+    forbid(in("cluster.backup"), in("cluster.recovery"));
+    forbid(in("cluster.recovery.offline"), in("cluster.backup", "cluster.recovery.online"));
+    forbid(in("cluster.recovery.online"), in("cluster.backup", "cluster.recovery.offline"));
   }
 
   @Test

@@ -12,7 +12,7 @@ import io.capstan.ring.SliceRanges;
 import io.capstan.runtime.Clocks;
 import io.capstan.runtime.Randoms;
 import io.capstan.server.cluster.metadata.ClusterState;
-import io.capstan.server.cluster.recovery.NodeRecovery;
+import io.capstan.server.cluster.recovery.offline.NodeRecovery;
 import io.capstan.server.core.EntryCodec;
 import io.capstan.server.storage.StoreException;
 import io.capstan.server.storage.files.FileOps;

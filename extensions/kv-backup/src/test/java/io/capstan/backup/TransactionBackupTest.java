@@ -9,7 +9,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.runtime.Timers;
-import io.capstan.server.cluster.recovery.StoreCheckpoints;
+import io.capstan.server.cluster.backup.StoreCheckpoints;
 import io.capstan.server.node.Seams;
 import io.capstan.v1.ShardMark;
 import java.io.IOException;

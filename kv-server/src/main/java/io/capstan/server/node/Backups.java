@@ -2,10 +2,10 @@ package io.capstan.server.node;
 
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
-import io.capstan.server.cluster.recovery.BackupCuts;
-import io.capstan.server.cluster.recovery.ClusterPauses;
-import io.capstan.server.cluster.recovery.Release2Backups;
-import io.capstan.server.cluster.recovery.StoreCheckpoints;
+import io.capstan.server.cluster.backup.BackupCuts;
+import io.capstan.server.cluster.backup.ClusterPauses;
+import io.capstan.server.cluster.backup.Release2Backups;
+import io.capstan.server.cluster.backup.StoreCheckpoints;
 import io.capstan.server.eventual.ingest.DeferredRows;
 import io.capstan.server.storage.StoreClosedException;
 import io.capstan.server.storage.StoreException;

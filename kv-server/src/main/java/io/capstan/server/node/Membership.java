@@ -7,7 +7,7 @@ import io.capstan.server.cluster.metadata.AddressChanges;
 import io.capstan.server.cluster.metadata.MemberChanges;
 import io.capstan.server.cluster.metadata.MembershipView;
 import io.capstan.server.cluster.metadata.MetadataGroup;
-import io.capstan.server.cluster.recovery.Fence;
+import io.capstan.server.cluster.recovery.online.Fence;
 import io.capstan.server.cluster.upgrade.Upgrade;
 import io.capstan.server.node.config.ServerConfig;
 import io.capstan.server.observability.metrics.Metric;

@@ -5,7 +5,7 @@ import io.capstan.runtime.Futures;
 import io.capstan.server.cluster.metadata.ClusterState;
 import io.capstan.server.cluster.metadata.MetadataApplier;
 import io.capstan.server.cluster.metadata.MetadataFollower;
-import io.capstan.server.cluster.recovery.Fence;
+import io.capstan.server.cluster.recovery.online.Fence;
 import io.capstan.server.node.config.ServerConfig;
 import io.capstan.server.node.config.Timeouts;
 import io.capstan.server.strong.shard.StaleDiskCheck;

@@ -1,9 +1,9 @@
 package io.capstan.server.node;
 
-import io.capstan.server.cluster.recovery.RecoveryEnvironment;
-import io.capstan.server.cluster.recovery.RecoveryRequests;
-import io.capstan.server.cluster.recovery.SealedGroups;
-import io.capstan.server.cluster.recovery.Survivor;
+import io.capstan.server.cluster.recovery.online.RecoveryEnvironment;
+import io.capstan.server.cluster.recovery.online.RecoveryRequests;
+import io.capstan.server.cluster.recovery.online.SealedGroups;
+import io.capstan.server.cluster.recovery.online.Survivor;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutorService;

@@ -13,13 +13,13 @@ import java.util.Optional;
 import java.util.TreeMap;
 
 /** The part of a recovery that ends all splits and merges, after the logs have been applied. */
-final class MigrationRecovery {
+public final class MigrationRecovery {
   private final OfflineShards shards;
 
   /** The metadata with a layout that matches the stored shards, and the data that it lacks. */
-  record Result(ClusterState cluster, Recovery losses) {}
+  public record Result(ClusterState cluster, Recovery losses) {}
 
-  MigrationRecovery(RowStore store) {
+  public MigrationRecovery(RowStore store) {
     this.shards = new OfflineShards(store);
   }
 
@@ -29,7 +29,7 @@ final class MigrationRecovery {
    *
    * @param local the shards of which the node has a log
    */
-  Result plan(ClusterState before, Recovery losses, Collection<Integer> local) {
+  public Result plan(ClusterState before, Recovery losses, Collection<Integer> local) {
     Map<Integer, OwnershipRecord> replicas = new TreeMap<>();
     boolean changed = before.layout().hasChanged();
     for (int shard : local) {
@@ -53,7 +53,8 @@ final class MigrationRecovery {
   }
 
   /** Adds the pins that a replica knows and the lagging metadata does not. */
-  static ClusterState withMissedPins(ClusterState before, Map<Integer, OwnershipRecord> replicas) {
+  public static ClusterState withMissedPins(
+      ClusterState before, Map<Integer, OwnershipRecord> replicas) {
     ClusterMetadata.Builder after = before.metadata().toBuilder();
     for (OwnershipRecord replica : replicas.values()) {
       after.getKeyspacesBuilderList().stream()
@@ -64,7 +65,7 @@ final class MigrationRecovery {
   }
 
   /** Returns the position of a shard that has no log: that of its copied rows, if it has any. */
-  LogPosition positionOf(int shard) {
+  public LogPosition positionOf(int shard) {
     return shards
         .applied(shard)
         .map(applied -> new LogPosition(applied.getTerm(), applied.getIndex()))
@@ -75,7 +76,7 @@ final class MigrationRecovery {
    * Makes the stored shards, which must all have an applied record, match the recovered metadata.
    * Idempotent.
    */
-  void execute(ClusterMetadata recovered) {
+  public void execute(ClusterMetadata recovered) {
     var cluster = new ClusterState(recovered);
     if (cluster.layout().hasChanged()) {
       Recovery losses = recovered.getRecoveries(recovered.getRecoveriesCount() - 1);

@@ -3,6 +3,7 @@ package io.capstan.server.cluster.recovery;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.Empty;
 import io.capstan.log.v1.AppliedRecord;
+import io.capstan.log.v1.ClusterMetadata;
 import io.capstan.log.v1.OwnershipRecord;
 import io.capstan.ring.ShardLayout;
 import io.capstan.ring.SliceRanges;
@@ -28,16 +29,24 @@ import java.util.function.BiConsumer;
  * The stored rows of closed shards, which a recovery adapts to a {@link RecoveredLayout}. Every
  * change is idempotent, and the caller must flush the store. Not thread-safe.
  */
-final class OfflineShards {
+public final class OfflineShards {
   private static final RowStore.PageLimit PAGE = new RowStore.PageLimit(1000, 4 << 20);
 
   private final RowStore store;
 
-  OfflineShards(RowStore store) {
+  public OfflineShards(RowStore store) {
     this.store = store;
   }
 
-  Optional<AppliedRecord> applied(int shard) {
+  /** Returns the incarnations of the keyspaces with history. */
+  public static List<Integer> histories(ClusterMetadata metadata) {
+    return metadata.getKeyspacesList().stream()
+        .filter(Keyspace::hasHistory)
+        .map(Keyspace::getIncarnation)
+        .toList();
+  }
+
+  public Optional<AppliedRecord> applied(int shard) {
     try (RowStore.View view = store.snapshot()) {
       return AppliedRecords.read(view, new ShardKeys(shard));
     }
@@ -47,7 +56,7 @@ final class OfflineShards {
    * Fills a new shard with the rows of its slices, and with the source's idempotency keys, versions
    * and time.
    */
-  void copy(ClusterState cluster, int source, Shard target) {
+  public void copy(ClusterState cluster, int source, Shard target) {
     for (Keyspace keyspace : cluster.metadata().getKeyspacesList()) {
       // Even a pinned keyspace can have copies of idempotency records that follow the slices.
       List<Kind> kinds =
@@ -89,7 +98,7 @@ final class OfflineShards {
    *
    * @param migration the migration id below which the shard refuses all steps from now on
    */
-  void conform(ClusterState cluster, Shard shard, List<SliceRange> lost, long migration) {
+  public void conform(ClusterState cluster, Shard shard, List<SliceRange> lost, long migration) {
     AppliedRecord applied = applied(shard.getId()).orElseThrow();
     OwnershipRecord before = applied.getOwnership();
     if (!applied.hasOwnership()
@@ -109,7 +118,7 @@ final class OfflineShards {
     write(shard.getId(), applied.toBuilder().setOwnership(ownership).build());
   }
 
-  void endSessions(int shard) {
+  public void endSessions(int shard) {
     rewrite(new ShardKeys(shard).sessions(), (entry, batch) -> batch.delete(entry.key()));
   }
 

@@ -26,7 +26,7 @@ import java.util.TreeMap;
  * <p>A replica has a complete copy of the slices that it serves or has not begun to delete. The
  * newest such copy is kept. A slice without a complete copy is lost.
  */
-final class RecoveredLayout {
+public final class RecoveredLayout {
   private static final int LOST = -1;
 
   /** Added to the last migration id, which the lost nodes may have exceeded. */
@@ -47,7 +47,7 @@ final class RecoveredLayout {
   private int nextShard;
 
   /** Derives the layout from the record of each surviving replica, by shard id. */
-  RecoveredLayout(ClusterState before, Map<Integer, OwnershipRecord> replicas) {
+  public RecoveredLayout(ClusterState before, Map<Integer, OwnershipRecord> replicas) {
     this.before = before;
     this.nextShard =
         replicas.keySet().stream().mapToInt(id -> id + 1).reduce(before.nextShard(), Math::max);
@@ -102,14 +102,14 @@ final class RecoveredLayout {
   }
 
   /** Returns, for each new shard that needs rows, the shard from which to copy them. */
-  Map<Integer, Integer> copies() {
+  public Map<Integer, Integer> copies() {
     return copies;
   }
 
   /**
    * Adds the lost slices to the losses, and removes the later shards that another replica covers.
    */
-  Recovery correct(Recovery losses) {
+  public Recovery correct(Recovery losses) {
     List<Integer> shards =
         losses.getLostShardsList().stream()
             .filter(id -> before.layout().isInitial(id) || isLost(SliceRanges.of(before.shard(id))))
@@ -126,7 +126,7 @@ final class RecoveredLayout {
   }
 
   /** Returns the metadata with this layout and no migrations. The shards have no replicas yet. */
-  ClusterMetadata metadata() {
+  public ClusterMetadata metadata() {
     ClusterMetadata.Builder after =
         before.metadata().toBuilder()
             .setMetadataGroup(before.metadataGroup())

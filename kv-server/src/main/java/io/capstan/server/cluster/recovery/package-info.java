@@ -1,7 +1,4 @@
-/**
- * The node's side of disaster recovery: checkpoints for backups, and offline recovery after the
- * loss of a majority.
- */
+/** The repair of shard layouts and closed shards, which both kinds of recovery share. */
 @NullMarked
 package io.capstan.server.cluster.recovery;
 

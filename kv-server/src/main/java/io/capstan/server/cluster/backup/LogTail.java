@@ -1,0 +1,106 @@
+package io.capstan.server.cluster.backup;
+
+import com.google.protobuf.ByteString;
+import io.capstan.error.CapstanException;
+import io.capstan.error.Failure;
+import io.capstan.log.v1.AppliedRecord;
+import io.capstan.log.v1.CommitRecord;
+import io.capstan.log.v1.ShardEntry;
+import io.capstan.server.core.EntryCodec;
+import io.capstan.server.storage.RecordCodec;
+import io.capstan.server.storage.RowStore;
+import io.capstan.server.storage.ShardKeys;
+import io.capstan.server.strong.apply.AppliedRecords;
+import io.capstan.server.strong.apply.DigestMarks;
+import io.capstan.server.strong.apply.ShardApplier;
+import io.capstan.server.strong.apply.SideloadedFiles;
+import io.capstan.server.strong.log.LogPosition;
+import io.capstan.server.strong.raft.LogReplay;
+import io.capstan.server.strong.raft.RaftGroup;
+import io.capstan.v1.CutPosition;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+
+/**
+ * The part of a replica's log that follows a checkpoint.
+ *
+ * @param start an index that the replica had applied before the checkpoint was taken
+ */
+record LogTail(RaftGroup replica, long start) {
+  /** Blocks until the replica has applied its log up to the cut. */
+  void await(CutPosition cut, long deadlineNanos) {
+    if (cut.getLineage() != replica.lineage() || !replica.running()) {
+      throw CapstanException.of(
+          Failure.UNAVAILABLE,
+          "the replica of shard %d has been stopped, moved or recovered since the checkpoint; start a new backup"
+              .formatted(cut.getShard()));
+    }
+    var unused = replica.awaitApplied(cut.getIndex(), deadlineNanos).toCompletableFuture().join();
+  }
+
+  /** Brings the shard in an open checkpoint to its state at the cut. Must follow {@link #await}. */
+  void replay(RowStore checkpoint, CutPosition cut, SideloadedFiles files) throws IOException {
+    ShardKeys keys = new ShardKeys(cut.getShard());
+    // Consistency checks compare only the replicas, so no digest is computed.
+    var applier =
+        new ShardApplier(checkpoint, keys, new DigestMarks(checkpoint, keys, digest -> {}), files);
+    long recorded = applier.restore().index();
+    if (recorded > cut.getIndex()) {
+      throw CapstanException.of(
+          Failure.INVALID_ARGUMENT,
+          "the cut of shard %d precedes the checkpoint; take it after the checkpoint"
+              .formatted(cut.getShard()));
+    }
+    LogReplay.run(
+        replica,
+        Math.max(recorded, start) + 1,
+        cut.getIndex(),
+        (at, entry) -> applier.apply(at, requireFiles(entry, files)));
+    for (ByteString commit : cut.getCommitsList()) {
+      resolve(applier, cut.getShard(), CommitRecord.parseFrom(commit));
+    }
+    if (cut.getCommitsCount() > 0) {
+      recordIndex(checkpoint, keys, cut.getIndex());
+    }
+  }
+
+  private static ByteBuffer requireFiles(ByteBuffer entry, SideloadedFiles files) {
+    if (!EntryCodec.files(entry).stream().allMatch(files::has)) {
+      throw CapstanException.of(Failure.UNAVAILABLE, "a restore has ended since the checkpoint");
+    }
+    return entry;
+  }
+
+  /** Applies a committed intent with an entry of its own. A restore ignores all other intents. */
+  private static void resolve(ShardApplier applier, int shard, CommitRecord commit) {
+    ShardEntry.Builder entry = ShardEntry.newBuilder().setRepeatsExpiry(true);
+    commit.getIntentsList().stream()
+        .filter(intent -> intent.getShard() == shard)
+        .forEach(
+            intent ->
+                entry
+                    .addCommandsBuilder()
+                    .getTransactionBuilder()
+                    .setAttempt(commit.getAttempt())
+                    .setResolve(intent.getIndex())
+                    .setVersion(commit.getVersion())
+                    .setTimeMillis(commit.getTimeMillis()));
+    LogPosition last = applier.position();
+    var unused =
+        applier.apply(
+            new LogPosition(last.term(), last.index() + 1),
+            ByteBuffer.wrap(EntryCodec.encode(entry.build())));
+  }
+
+  /** Makes the applied record name the cut rather than an added entry, and keeps its version. */
+  private static void recordIndex(RowStore checkpoint, ShardKeys keys, long index) {
+    AppliedRecord applied;
+    try (RowStore.View view = checkpoint.snapshot()) {
+      applied = AppliedRecords.read(view, keys).orElseThrow();
+    }
+    long offset = applied.getVersionOffset() + applied.getIndex() - index;
+    byte[] key = keys.applied().toBytes();
+    AppliedRecord atCut = applied.toBuilder().setIndex(index).setVersionOffset(offset).build();
+    checkpoint.write(new RowStore.Batch().put(key, RecordCodec.encode(key, atCut)));
+  }
+}

@@ -1,0 +1,118 @@
+package io.capstan.server.cluster.recovery.online;
+
+import io.capstan.log.v1.ClusterMetadata;
+import io.capstan.log.v1.MetadataCommand;
+import io.capstan.log.v1.ReportVoters;
+import io.capstan.server.cluster.metadata.ClusterState;
+import io.capstan.server.cluster.metadata.MetadataTransition;
+import io.capstan.server.cluster.metadata.MovePlan;
+import io.capstan.server.cluster.metadata.SingleNodeRecovery;
+import io.capstan.server.cluster.metadata.SliceHolders;
+import io.capstan.server.strong.log.LogPosition;
+import io.capstan.server.strong.raft.storage.LoneVoter;
+import io.capstan.v1.ChangeNodesRequest.Change;
+import io.capstan.v1.Duty;
+import io.capstan.v1.Node;
+import io.capstan.v1.Recovery;
+import io.capstan.v1.Shard;
+import io.capstan.v1.Slice;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Set;
+import java.util.stream.Stream;
+
+/**
+ * The placement after a loss. Groups and slices without a majority shrink to their survivors at
+ * once. Ordinary moves do the rest, so the others keep their guarantees. Pure.
+ */
+final class RecoveredPlacement {
+  private RecoveredPlacement() {}
+
+  /** Gives a group one replica, and rejects the reports of its leaders from before the position. */
+  static Shard restart(ClusterMetadata.Builder state, Shard group, String node, LogPosition from) {
+    List<ReportVoters> others =
+        state.getReportsList().stream()
+            .filter(report -> report.getLineage() != group.getLineage())
+            .toList();
+    state
+        .clearReports()
+        .addAllReports(others)
+        .addReports(
+            ReportVoters.newBuilder()
+                .setLineage(group.getLineage())
+                .setTerm(from.term() + LoneVoter.TERM_GAP));
+    return SingleNodeRecovery.withOnlyReplica(group, node);
+  }
+
+  /**
+   * Gives every slice a majority of survivors in the next epoch, and counts those that had none.
+   */
+  static void shrinkSlices(
+      ClusterMetadata.Builder state, Set<String> alive, Recovery.Builder summary) {
+    for (int i = 0; i < state.getSlicesCount(); i++) {
+      var holders = new SliceHolders(state.getSlices(i));
+      if (holders.written().stream().allMatch(replicas -> Survey.isMajority(replicas, alive))) {
+        continue;
+      }
+      List<String> kept = holders.read();
+      if (!Survey.isMajority(kept, alive)) {
+        kept =
+            holders.all().stream()
+                .filter(node -> alive.contains(node) && !holders.awaitRowsAt(node))
+                .toList();
+        if (kept.isEmpty()) {
+          summary.setLostSlices(summary.getLostSlices() + 1);
+          kept =
+              Stream.concat(holders.all().stream(), alive.stream())
+                  .filter(alive::contains)
+                  .limit(1)
+                  .toList();
+        } else {
+          summary.setMinoritySlices(summary.getMinoritySlices() + 1);
+        }
+      }
+      state.setSlices(
+          i, Slice.newBuilder().addAllReplicas(kept).setChangedEpoch(state.getEpoch() + 1));
+    }
+  }
+
+  /** Returns the next epoch's state, with the moves that drain the lost members. */
+  static ClusterMetadata withMoves(
+      ClusterState before, ClusterMetadata shrunk, Survey survey, Set<String> lost) {
+    MetadataCommand moves =
+        MovePlan.afterLoss(new ClusterState(shrunk), duties(before, lost)).command();
+    ClusterMetadata.Builder after =
+        MetadataTransition.apply(shrunk, moves).getMetadata().toBuilder();
+    // A lost voter that the metadata has not heard of is removed only by a move.
+    Stream.concat(after.getShardsBuilderList().stream(), Stream.of(after.getMetadataGroupBuilder()))
+        .filter(group -> group.getPlannedReplicasCount() == 0 && survey.hasLostVoter(group.build()))
+        .forEach(group -> group.addAllPlannedReplicas(List.copyOf(group.getReplicasList())));
+    return after.build();
+  }
+
+  /**
+   * Uses spares as far as the replication factor requires, and a drained node only as a last
+   * resort.
+   */
+  private static List<Change> duties(ClusterState state, Set<String> lost) {
+    List<Change> changes = new ArrayList<>();
+    int holders = 0;
+    Comparator<Node> holdersFirst =
+        Comparator.comparing((Node node) -> !state.holdsShare(node))
+            .thenComparing(Node::getDutyValue);
+    for (Node node : state.nodes().stream().sorted(holdersFirst).toList()) {
+      int wanted =
+          node.getDuty() == Duty.DUTY_LEAVES && !state.holdsAnything(node.getId())
+              ? 1
+              : state.metadata().getReplication();
+      if (lost.contains(node.getId())) {
+        changes.add(Change.newBuilder().setId(node.getId()).setDuty(Duty.DUTY_LEAVES).build());
+      } else if (state.holdsShare(node) || holders < wanted) {
+        changes.add(Change.newBuilder().setId(node.getId()).setDuty(Duty.DUTY_HOLDS).build());
+        holders++;
+      }
+    }
+    return changes;
+  }
+}
