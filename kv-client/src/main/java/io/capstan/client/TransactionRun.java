@@ -153,7 +153,8 @@ final class TransactionRun<T> {
     then(
         awaitTurn(locks),
         turn -> {
-          if (turn.isPresent() && turn.get().stale()) {
+          if (turn.isPresent() && turn.get().stale() != null && hasTimeForBody()) {
+            contended = turn.get().stale();
             runBodyIn(turn.get());
           } else {
             leftAtStart = calls.leftNanos() + bodyNanos;
@@ -163,8 +164,11 @@ final class TransactionRun<T> {
   }
 
   private CompletableFuture<Optional<Turn>> awaitTurn(LockSet locks) {
-    return turns.await(
-        locks, bodyNanos, () -> spareNanos() > 0 && calls.leftNanos() > bodyNanos * 5 / 4);
+    return turns.await(locks, bodyNanos, () -> spareNanos() > 0 && hasTimeForBody());
+  }
+
+  private boolean hasTimeForBody() {
+    return calls.leftNanos() > bodyNanos * 5 / 4;
   }
 
   private void runBodyIn(Turn turn) {
@@ -238,13 +242,16 @@ final class TransactionRun<T> {
     if (attempt.hasWrites() && turns.areAvailable()) {
       then(
           awaitTurn(attempt.lockSet()),
-          turn -> turn.ifPresentOrElse(this::runBodyIn, () -> backOff(conflict, attemptNanos)));
+          turn ->
+              turn.filter(granted -> hasTimeForBody())
+                  .ifPresentOrElse(this::runBodyIn, () -> backOff(conflict, attemptNanos)));
     } else {
       backOff(conflict, attemptNanos);
     }
   }
 
   private void backOff(TransactionConflict conflict, long attemptNanos) {
+    turns.release();
     TransactionAttempt previous = attempt;
     long spare = spareNanos();
     if (spare <= 0) {
@@ -310,7 +317,7 @@ final class TransactionRun<T> {
     return CapstanException.of(
         Failure.TRANSACTION_CONFLICT,
         "the transaction conflicted in all %d attempts within %d ms, last on %s, and wrote nothing; read fewer contended keys, or allow a longer deadline"
-            .formatted(conflicts, calls.limit().toMillis(), last.describe()));
+            .formatted(Math.max(1, conflicts), calls.limit().toMillis(), last.describe()));
   }
 
   /** Returns false for an interrupt, outage or unknown outcome, which reads cannot cause. */

@@ -9,6 +9,7 @@ import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.protocol.Feature;
 import io.capstan.v1.GetResult;
+import io.capstan.v1.Transact;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -30,9 +31,9 @@ final class TransactionTurns {
    * The start of a turn.
    *
    * @param rows the latest rows, apart from large ones
-   * @param stale true if the earlier attempt's reads have probably changed
+   * @param stale a read of the earlier attempt that has probably changed, if any
    */
-  record Turn(Map<TransactionKey, GetResult> rows, boolean stale) {}
+  record Turn(Map<TransactionKey, GetResult> rows, @Nullable TransactionConflict stale) {}
 
   private final TransactionCalls calls;
   private final HotKeys hot;
@@ -105,20 +106,23 @@ final class TransactionTurns {
     calls.useReservation(reservation.id());
     reserved = locks.names();
     Map<TransactionKey, GetResult> rows = reservation.rows();
-    boolean stale = reservation.wasContended() && !locks.ranges().isEmpty();
+    Transact.Step stale =
+        reservation.wasContended() && !locks.ranges().isEmpty()
+            ? locks.ranges().get(0).check(List.of())
+            : null;
     for (var read : locks.rows().entrySet()) {
       GetResult latest = rows.get(read.getKey());
       if (latest == null) {
-        stale |= reservation.wasContended();
+        stale = reservation.wasContended() ? read.getKey().get() : stale;
       } else if (!latest.getVersion().equals(read.getValue().getVersion())) {
-        stale = true;
+        stale = read.getKey().get();
         hot.add(Name.of(read.getKey()));
       }
     }
-    if (!stale && !reservation.wasContended()) {
+    if (stale == null && !reservation.wasContended()) {
       reserved.forEach(hot::remove);
     }
-    return new Turn(rows, stale);
+    return new Turn(rows, stale == null ? null : new TransactionConflict(stale));
   }
 
   /** Records a commit, which has ended the reservation if it involved all of its shards. */

@@ -30,6 +30,7 @@ import java.util.concurrent.ForkJoinPool;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
+import java.util.function.IntSupplier;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -111,6 +112,55 @@ final class TransactionFailuresTest {
               ticker.advance(Duration.ofMillis(runs.get() == 2 ? 4900 : 0));
             });
     assertEquals(Failure.TRANSACTION_CONFLICT, failure.failure());
+  }
+
+  /** The first call queues after its conflict, and the others before their commits. */
+  @Test
+  void aLateTurnEndsInAConflict() {
+    cluster.formatIs(10);
+    AtomicInteger waitMillis = new AtomicInteger();
+    AtomicInteger commits = new AtomicInteger();
+    cluster.node(1).always(contendedLeader(waitMillis, commits));
+    try (CapstanClient client = ticker.open(cluster.client().deadline(Duration.ofSeconds(5)))) {
+      for (int call = 1; call <= 2; call++) {
+        waitMillis.set(700);
+        assertConflicts(client, () -> 2200);
+        assertEquals(call, runs.get(), "a second run would have exceeded the deadline");
+      }
+      commits.set(0);
+      assertConflicts(client, () -> runs.get() == 3 ? 4900 : 0);
+      assertEquals(0, commits.get(), "the response might have missed the deadline");
+    }
+  }
+
+  /** Grants each turn after a wait, and fails each commit. */
+  private Behaviour contendedLeader(AtomicInteger waitMillis, AtomicInteger commits) {
+    var granted = TransactResult.newBuilder().setApplied(true).setContended(true).build();
+    return (item, link) -> {
+      Transact request = item.getOperation().getTransact();
+      if (request.hasReserve()) {
+        ticker.advance(
+            Duration.ofMillis(request.getReserve().getCancel() ? 0 : waitMillis.getAndSet(0)));
+        Behaviour.answer(Outcome.newBuilder().setTransact(granted).build()).handle(item, link);
+      } else if (request.getStepsCount() > 0) {
+        commits.incrementAndGet();
+        commit(false).handle(item, link);
+      } else {
+        Behaviour.honest().handle(item, link);
+      }
+    };
+  }
+
+  private void assertConflicts(CapstanClient client, IntSupplier bodyMillis) {
+    Consumer<TransactionContext> body =
+        tx -> {
+          tx.get("bank", KEY);
+          ticker.advance(Duration.ofMillis(bodyMillis.getAsInt()));
+          write(tx);
+        };
+    assertEquals(
+        Failure.TRANSACTION_CONFLICT,
+        assertThrows(CapstanException.class, () -> client.transact(body)).failure());
   }
 
   @Test
