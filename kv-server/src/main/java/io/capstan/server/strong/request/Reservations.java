@@ -15,6 +15,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
@@ -61,8 +62,10 @@ public final class Reservations {
   private long expiries;
   private long meanTurnNanos;
 
-  /** The number of holders that block writes. Written under the lock. */
-  private volatile int blocking;
+  /**
+   * The number of holders that block writes, in the shards that have any. Written under the lock.
+   */
+  private final Map<LockQueue, Integer> blocking = new ConcurrentHashMap<>();
 
   private record Id(LockQueue shard, long number) {}
 
@@ -172,7 +175,7 @@ public final class Reservations {
 
   /** Returns a future for the end of a reservation that blocks a write, or null if none does. */
   @Nullable CompletableFuture<?> obstacle(LockQueue shard, Command write) {
-    if (blocking == 0 || write.hasMigration()) {
+    if (!blocking.containsKey(shard) || write.hasMigration()) {
       return null;
     }
     Claim claim = Claim.of(write);
@@ -199,7 +202,9 @@ public final class Reservations {
     holder.grantedNanos = ticker.nanos();
     waiting--;
     grants++;
-    blocking += holder.blocksWrites() ? 1 : 0;
+    if (holder.blocksWrites()) {
+      blocking.merge(holder.id.shard, 1, Integer::sum);
+    }
     holder.timer.cancel();
     long asked = TimeUnit.MILLISECONDS.toNanos(holder.terms.getLeaseMillis());
     long lease = Math.min(LEASE_MAX.toNanos(), Math.max(asked, TURNS_PER_LEASE * meanTurnNanos));
@@ -242,7 +247,10 @@ public final class Reservations {
     }
     bytes -= reservation.bytes;
     waiting -= reservation.held ? 0 : 1;
-    blocking -= reservation.blocksWrites() ? 1 : 0;
+    if (reservation.blocksWrites()) {
+      blocking.computeIfPresent(
+          reservation.id.shard, (shard, count) -> count == 1 ? null : count - 1);
+    }
     ReservationQueue<Reservation> queue = Objects.requireNonNull(queues.get(reservation.id.shard));
     List<Reservation> next = queue.remove(reservation);
     if (queue.isEmpty()) {
