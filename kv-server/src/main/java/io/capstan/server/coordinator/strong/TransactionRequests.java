@@ -135,6 +135,9 @@ public final class TransactionRequests {
           IdempotencyKeys.withCopies(
               identity.getIdempotency(), first, parts.values().stream().flatMap(List::stream)));
     }
+    if (!state.supports(Feature.LOCKING_READS)) {
+      identity.clearReservation(); // a participant of release 3 would log it
+    }
     return new Plan(primary.shard().getId(), identity.build(), parts);
   }
 
