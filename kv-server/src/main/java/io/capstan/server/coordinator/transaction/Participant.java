@@ -12,6 +12,7 @@ import io.capstan.runtime.Flushes;
 import io.capstan.runtime.Futures;
 import io.capstan.runtime.Timers;
 import io.capstan.server.coordinator.strong.ShardReplica;
+import io.capstan.server.coordinator.strong.StrongReads;
 import io.capstan.server.core.transaction.Claim;
 import io.capstan.server.core.transaction.Steps;
 import io.capstan.server.storage.files.DiskGuard;
@@ -28,7 +29,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.function.IntFunction;
-import java.util.function.Supplier;
+import java.util.function.LongFunction;
 import org.jspecify.annotations.Nullable;
 
 /** The execution of internal commands on this node's replicas. Thread-safe. */
@@ -103,12 +104,13 @@ public final class Participant implements ShardCalls {
         yield CompletableFuture.completedFuture(Steps.NONE_YET);
       }
       case READ ->
-          afterLeadershipCheck(replica, deadlineNanos, () -> read(replica, command, deadlineNanos));
+          afterLeadershipCheck(
+              replica, deadlineNanos, term -> read(replica, command, term, deadlineNanos));
       case PAUSE ->
           afterLeadershipCheck(
               replica,
               deadlineNanos,
-              () -> pauses.apply(replica, message.getPause(), deadlineNanos));
+              term -> pauses.apply(replica, message.getPause(), deadlineNanos));
       default ->
           replica
               .log()
@@ -142,15 +144,15 @@ public final class Participant implements ShardCalls {
   }
 
   private CompletionStage<WriteOutcome> afterLeadershipCheck(
-      ShardReplica replica, long deadlineNanos, Supplier<CompletionStage<WriteOutcome>> read) {
+      ShardReplica replica, long deadlineNanos, LongFunction<CompletionStage<WriteOutcome>> read) {
     return replica
         .log()
         .readPoint(Level.LEVEL_STRONG, 0, 0, deadlineNanos)
-        .thenComposeAsync(point -> read.get(), Flushes.hereOr(workers));
+        .thenComposeAsync(point -> read.apply(point.term()), Flushes.hereOr(workers));
   }
 
   private CompletionStage<WriteOutcome> read(
-      ShardReplica replica, Command command, long deadlineNanos) {
+      ShardReplica replica, Command command, long term, long deadlineNanos) {
     StepReads rows = new StepReads(replica.rows(), command.getTransaction().getStepsList());
     return waits
         .read(
@@ -158,7 +160,13 @@ public final class Participant implements ShardCalls {
             Claim.of(command),
             deadlineNanos,
             () -> rows.withoutLocks(clock.millis()))
-        .thenApply(outcome -> withFloors(replica, outcome));
+        .thenApply(
+            outcome -> {
+              if (replica.rows().transactions().pins().isPast(term)) {
+                throw StrongReads.leaderChanged(replica.shard().getId());
+              }
+              return withFloors(replica, outcome);
+            });
   }
 
   private CompletionStage<WriteOutcome> prepare(
