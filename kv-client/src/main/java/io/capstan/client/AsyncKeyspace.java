@@ -103,6 +103,15 @@ public final class AsyncKeyspace {
 
   /** Returns a view of this keyspace with the given request options. */
   public AsyncKeyspace with(RequestOptions options) {
+    return view(options, session);
+  }
+
+  /** Returns a view whose requests belong to {@code session} instead of the default session. */
+  public AsyncKeyspace in(Session session) {
+    return view(options, Optional.of(session.held()));
+  }
+
+  private AsyncKeyspace view(RequestOptions options, Optional<HeldToken> session) {
     return new AsyncKeyspace(
             requests,
             watchCalls,
@@ -112,20 +121,6 @@ public final class AsyncKeyspace {
             options,
             Duration.ofNanos(deadlineNanos),
             session)
-        .withReservation(header.getReservation());
-  }
-
-  /** Returns a view whose requests belong to {@code session} instead of the default session. */
-  public AsyncKeyspace in(Session session) {
-    return new AsyncKeyspace(
-            requests,
-            watchCalls,
-            expiries,
-            crdts,
-            name,
-            options,
-            Duration.ofNanos(deadlineNanos),
-            Optional.of(session.held()))
         .withReservation(header.getReservation());
   }
 

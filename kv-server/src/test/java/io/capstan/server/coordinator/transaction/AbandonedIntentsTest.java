@@ -34,8 +34,6 @@ import io.capstan.v1.ScanResult;
 import io.capstan.v1.Transact.Step;
 import io.grpc.CallOptions;
 import io.grpc.stub.ClientCalls;
-import java.io.IOException;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
@@ -46,44 +44,22 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.stream.Stream;
-import org.junit.jupiter.api.AfterAll;
-import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.function.Executable;
-import org.junit.jupiter.api.io.TempDir;
 
 /** Requests that meet the intents of a coordinator that has stopped. */
-class AbandonedIntentsTest {
-  @TempDir private static Path directory;
-  private static FaultyNode node;
+class AbandonedIntentsTest extends FaultyNodeFixture {
   private ByteString a;
   private ByteString b;
   private ByteString c;
-
-  @BeforeAll
-  static void start() throws IOException {
-    node = new FaultyNode(directory);
-  }
-
-  @AfterAll
-  static void stop() {
-    node.close();
-  }
 
   @BeforeEach
   void chooseKeys() {
     a = node.keyIn(0);
     b = node.keyIn(1);
     c = node.keyIn(2);
-  }
-
-  @AfterEach
-  void heal() {
-    node.dropped = command -> false;
-    node.calls = own -> own;
   }
 
   @Test

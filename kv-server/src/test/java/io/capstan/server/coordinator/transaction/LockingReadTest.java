@@ -21,43 +21,21 @@ import io.capstan.v1.Transact;
 import io.capstan.v1.Transact.Step;
 import io.capstan.v1.TransactRequest;
 import io.capstan.v1.TransactResult;
-import java.io.IOException;
-import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
-import org.junit.jupiter.api.AfterAll;
-import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.io.TempDir;
 
 /** Locking reads and early validation on a real node (protocols/transactions.md R26). */
-class LockingReadTest {
-  private static FaultyNode node;
+class LockingReadTest extends FaultyNodeFixture {
 
   private ByteString a;
   private ByteString b;
-
-  @BeforeAll
-  static void start(@TempDir Path directory) throws IOException {
-    node = new FaultyNode(directory);
-  }
-
-  @AfterAll
-  static void stop() {
-    node.close();
-  }
 
   @BeforeEach
   void chooseKeys() {
     a = node.keyIn(0);
     b = node.keyIn(1);
-  }
-
-  @AfterEach
-  void heal() {
-    node.dropped = command -> false;
   }
 
   @Test

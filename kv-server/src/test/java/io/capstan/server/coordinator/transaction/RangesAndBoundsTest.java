@@ -32,9 +32,6 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.IntPredicate;
 import java.util.stream.IntStream;
-import org.junit.jupiter.api.AfterAll;
-import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -42,25 +39,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Range checks and bounded increments over plain gRPC. */
-class RangesAndBoundsTest {
-  @TempDir private static Path directory;
-  private static FaultyNode node;
-
-  @BeforeAll
-  static void start() throws IOException {
-    node = new FaultyNode(directory);
-  }
-
-  @AfterAll
-  static void stop() {
-    node.close();
-  }
-
-  @AfterEach
-  void heal() {
-    node.dropped = command -> false;
-    node.calls = own -> own;
-  }
+class RangesAndBoundsTest extends FaultyNodeFixture {
 
   @Test
   void aPhantomInAnyShardFailsTheRange() {

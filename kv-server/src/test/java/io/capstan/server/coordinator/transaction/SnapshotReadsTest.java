@@ -32,8 +32,6 @@ import io.capstan.v1.Transact;
 import io.capstan.v1.Transact.Step;
 import io.capstan.v1.TransactRequest;
 import io.capstan.v1.TransactResult;
-import java.io.IOException;
-import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -46,18 +44,13 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.UnaryOperator;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
-import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.io.TempDir;
 
 /** Snapshot reads on three shards, with writes placed between their messages. */
-class SnapshotReadsTest {
+class SnapshotReadsTest extends FaultyNodeFixture {
   private static final AtomicInteger TESTS = new AtomicInteger();
-  @TempDir private static Path directory;
-  private static FaultyNode node;
 
   private final String prefix = "t" + TESTS.incrementAndGet() + "/";
   private final ExecutorService network = Executors.newSingleThreadExecutor();
@@ -67,16 +60,6 @@ class SnapshotReadsTest {
   private ByteString b;
   private ByteString c;
 
-  @BeforeAll
-  static void start() throws IOException {
-    node = new FaultyNode(directory);
-  }
-
-  @AfterAll
-  static void stop() {
-    node.close();
-  }
-
   @BeforeEach
   void chooseKeys() {
     a = node.keyIn(0, prefix + "a");
@@ -85,10 +68,7 @@ class SnapshotReadsTest {
   }
 
   @AfterEach
-  void heal() {
-    node.dropped = command -> false;
-    node.calls = own -> own;
-    node.readPoints = own -> own;
+  void stopNetwork() {
     network.shutdown();
   }
 
@@ -221,6 +201,7 @@ class SnapshotReadsTest {
     var once = header().setLevel(Level.LEVEL_STRONG).setNoForwarding(true);
     assertRefused(Failure.UNAVAILABLE, "has changed", () -> node.read(once, a));
     assertRefused(Failure.UNAVAILABLE, "has changed", () -> node.transact(once, get(a)));
+    assertEquals(List.of(), node.readWithoutSnapshots(a), "a refused read has no rows");
     assertTrue(node.read(once.setLevel(Level.LEVEL_SESSION), a).getResult().getFound());
   }
 

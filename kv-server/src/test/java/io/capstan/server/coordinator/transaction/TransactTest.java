@@ -19,8 +19,6 @@ import io.capstan.v1.CreateKeyspaceRequest;
 import io.capstan.v1.Mode;
 import io.capstan.v1.Transact.Step;
 import io.capstan.v1.TransactResult;
-import java.io.IOException;
-import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -33,42 +31,20 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
-import org.junit.jupiter.api.AfterAll;
-import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.io.TempDir;
 
 /** Transactions over plain gRPC. */
-class TransactTest {
-  @TempDir private static Path directory;
-  private static FaultyNode node;
+class TransactTest extends FaultyNodeFixture {
   private ByteString a;
   private ByteString b;
   private ByteString c;
-
-  @BeforeAll
-  static void start() throws IOException {
-    node = new FaultyNode(directory);
-  }
-
-  @AfterAll
-  static void stop() {
-    node.close();
-  }
 
   @BeforeEach
   void chooseKeys() {
     a = node.keyIn(0);
     b = node.keyIn(1);
     c = node.keyIn(2);
-  }
-
-  @AfterEach
-  void heal() {
-    node.dropped = command -> false;
-    node.calls = own -> own;
   }
 
   @Test

@@ -21,17 +21,12 @@ import io.capstan.server.core.transaction.Claim;
 import io.capstan.server.core.transaction.Plans;
 import io.capstan.server.core.transaction.Steps;
 import io.capstan.server.storage.MemoryRowStore;
-import io.capstan.server.strong.request.CommandResult;
 import io.capstan.server.strong.request.LockWaits;
-import io.capstan.server.strong.request.ReadPoint;
-import io.capstan.server.strong.request.ShardLog;
 import io.capstan.server.testing.FakeTimers;
-import io.capstan.v1.Level;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
-import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
 import java.util.function.UnaryOperator;
 import org.junit.jupiter.api.Test;
@@ -49,7 +44,7 @@ class IntentsTest {
   private final LockQueue locks = replica.applier.transactions().locks();
   private final FakeTimers time = new FakeTimers();
   private final LockWaits waits = new LockWaits(time, time, Runnable::run);
-  private final StalledLog log = new StalledLog();
+  private final ManualLog log = new ManualLog();
 
   @Test
   void aBlockedWriteIsNotRecordedAsItsOutcome() {
@@ -204,11 +199,11 @@ class IntentsTest {
     for (int i = 0; i < 3; i++) {
       var unused = waits.prepare(log, locks, command, () -> stale, DEADLINE);
     }
-    assertEquals(0, log.submitted);
+    assertEquals(0, log.commands.size());
 
     first.close();
 
-    assertEquals(expected, log.submitted);
+    assertEquals(expected, log.commands.size());
   }
 
   @ParameterizedTest
@@ -229,7 +224,7 @@ class IntentsTest {
     assertEquals(
         Failure.UNAVAILABLE,
         CapstanException.from(assertThrows(CompletionException.class, read::join)).failure());
-    assertEquals(0, log.submitted);
+    assertEquals(0, log.commands.size());
   }
 
   @Test
@@ -240,7 +235,7 @@ class IntentsTest {
 
     resolve(index);
 
-    assertEquals(1, log.submitted);
+    assertEquals(1, log.commands.size());
     assertEquals(0, time.pending());
   }
 
@@ -251,36 +246,9 @@ class IntentsTest {
     var unused = waits.resolve(log, locks, resolution, DEADLINE);
 
     time.advance(Duration.ofMillis(9));
-    assertEquals(0, log.submitted);
+    assertEquals(0, log.commands.size());
     time.advance(Duration.ofMillis(1));
-    assertEquals(1, log.submitted);
-  }
-
-  /** A log that never commits. */
-  private static final class StalledLog implements ShardLog {
-    int submitted;
-
-    @Override
-    public CompletionStage<CommandResult> write(Command command, long deadlineNanos) {
-      submitted++;
-      return new CompletableFuture<>();
-    }
-
-    @Override
-    public CompletionStage<ReadPoint> readPoint(
-        Level asked, long floorIndex, long boundMillis, long deadlineNanos) {
-      return new CompletableFuture<>();
-    }
-
-    @Override
-    public CompletionStage<ReadPoint> tick(long deadlineNanos) {
-      return new CompletableFuture<>();
-    }
-
-    @Override
-    public long visibleIndex() {
-      return 0;
-    }
+    assertEquals(1, log.commands.size());
   }
 
   private long prepare(String step) {

@@ -12,20 +12,14 @@ import io.capstan.log.v1.AttemptId;
 import io.capstan.log.v1.Command;
 import io.capstan.log.v1.Intent;
 import io.capstan.log.v1.TransactionCommand;
-import io.capstan.log.v1.WriteOutcome;
 import io.capstan.server.core.transaction.Claim;
 import io.capstan.server.core.transaction.Plans;
 import io.capstan.server.core.transaction.Steps;
-import io.capstan.server.strong.log.LogPosition;
 import io.capstan.server.strong.request.CommandResult;
 import io.capstan.server.strong.request.LockWaits;
-import io.capstan.server.strong.request.ReadPoint;
 import io.capstan.server.strong.request.Reservations.Grant;
-import io.capstan.server.strong.request.ShardLog;
 import io.capstan.server.testing.FakeTimers;
-import io.capstan.v1.Level;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -217,38 +211,5 @@ class LockWaitsTest {
 
   private static Command command(TransactionCommand.Builder message) {
     return Command.newBuilder().setTransaction(message).build();
-  }
-
-  /** A log whose commands the test completes. */
-  private static final class ManualLog implements ShardLog {
-    final List<Command> commands = new ArrayList<>();
-    final List<CompletableFuture<CommandResult>> results = new ArrayList<>();
-
-    void finish(int command, WriteOutcome outcome) {
-      results.get(command).complete(new CommandResult(outcome, LogPosition.NOTHING));
-    }
-
-    @Override
-    public CompletionStage<CommandResult> write(Command command, long deadlineNanos) {
-      commands.add(command);
-      results.add(new CompletableFuture<>());
-      return results.get(results.size() - 1);
-    }
-
-    @Override
-    public CompletionStage<ReadPoint> readPoint(
-        Level asked, long floor, long bound, long deadlineNanos) {
-      return new CompletableFuture<>();
-    }
-
-    @Override
-    public CompletionStage<ReadPoint> tick(long deadlineNanos) {
-      return new CompletableFuture<>();
-    }
-
-    @Override
-    public long visibleIndex() {
-      return 0;
-    }
   }
 }

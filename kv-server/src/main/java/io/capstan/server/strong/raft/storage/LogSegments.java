@@ -213,12 +213,8 @@ public final class LogSegments {
 
   private static void search(Segment segment, Consumer<ByteBuffer> commands) {
     try {
-      LogSegment.readSegmentFile(
-          segment.path().toFile(),
-          segment.file().getStartEnd(),
-          ENTRY_BYTES_MAX,
-          CorruptionPolicy.EXCEPTION,
-          null,
+      parse(
+          segment,
           entry -> {
             if (entry.hasStateMachineLogEntry()) {
               commands.accept(entry.getStateMachineLogEntry().getLogData().asReadOnlyByteBuffer());
@@ -240,19 +236,23 @@ public final class LogSegments {
       if (segment.isOpen()) {
         SegmentTail.finish(segment.path());
       }
-      LogSegment.readSegmentFile(
-          segment.path().toFile(),
-          segment.file().getStartEnd(),
-          ENTRY_BYTES_MAX,
-          CorruptionPolicy.EXCEPTION,
-          null,
-          entries);
+      parse(segment, entries);
     } catch (IOException | RuntimeException e) {
       throw new IOException(
           corrupt("its segment " + segment.name() + " cannot be read: " + e.getMessage())
               .getMessage(),
           e);
     }
+  }
+
+  private static void parse(Segment segment, Consumer<LogEntryProto> entries) throws IOException {
+    LogSegment.readSegmentFile(
+        segment.path().toFile(),
+        segment.file().getStartEnd(),
+        ENTRY_BYTES_MAX,
+        CorruptionPolicy.EXCEPTION,
+        null,
+        entries);
   }
 
   private IOException corrupt(String how) {
