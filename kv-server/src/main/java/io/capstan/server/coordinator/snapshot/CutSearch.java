@@ -112,7 +112,10 @@ final class CutSearch<T> {
     pauses++;
     long limitNanos = Math.max(PAUSE_LIMIT_MIN.toNanos(), 2 * tookNanos) * pauses;
     return paused
-        .next(failed.leaders(), Duration.ofNanos(Math.min(limitNanos, Pins.PAUSE_MAX.toNanos())))
+        .next(
+            failed.leaders(),
+            Duration.ofNanos(Math.min(limitNanos, Pins.PAUSE_MAX.toNanos())),
+            deadlineNanos)
         .thenCompose(
             cut ->
                 cut.isEmpty()

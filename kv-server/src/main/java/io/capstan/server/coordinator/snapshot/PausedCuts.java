@@ -24,7 +24,10 @@ final class PausedCuts {
   private boolean running;
 
   private record Reader(
-      Map<Integer, Cut.Leader> leaders, Duration limit, CompletableFuture<Optional<Cut>> result) {}
+      Map<Integer, Cut.Leader> leaders,
+      Duration limit,
+      long deadlineNanos,
+      CompletableFuture<Optional<Cut>> result) {}
 
   PausedCuts(PinCalls calls) {
     this.calls = calls;
@@ -32,10 +35,11 @@ final class PausedCuts {
 
   /**
    * Returns a later cut of at least the given shards, which the caller must close. Empty if a shard
-   * failed, which may be one that only another reader needs.
+   * failed, which may be one that only another reader needs, or if no reader has time left.
    */
-  CompletionStage<Optional<Cut>> next(Map<Integer, Cut.Leader> leaders, Duration limit) {
-    Reader reader = new Reader(leaders, limit, new CompletableFuture<>());
+  CompletionStage<Optional<Cut>> next(
+      Map<Integer, Cut.Leader> leaders, Duration limit, long deadlineNanos) {
+    Reader reader = new Reader(leaders, limit, deadlineNanos, new CompletableFuture<>());
     boolean starts;
     synchronized (this) {
       waiting.add(reader);
@@ -58,6 +62,12 @@ final class PausedCuts {
   private void takeCut() {
     List<Reader> readers = takeWaiting();
     if (readers.isEmpty()) {
+      return;
+    }
+    long now = calls.ticker().nanos();
+    if (readers.stream().allMatch(reader -> reader.deadlineNanos - now <= 0)) {
+      readers.forEach(reader -> reader.result.complete(Optional.empty()));
+      takeCut();
       return;
     }
     Map<Integer, Cut.Leader> leaders = new TreeMap<>();
