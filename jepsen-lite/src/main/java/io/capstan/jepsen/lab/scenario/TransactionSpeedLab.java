@@ -30,6 +30,7 @@ import java.util.function.IntConsumer;
 public final class TransactionSpeedLab implements Lab {
   private static final double RATIO_MAX = 3;
   private static final String LATENCY = "latency";
+  private static final String DELAY = "KV_TRANSACTION_DELAY_MS";
   private static final int NODES = 3;
   private static final int COLD_ACCOUNTS = 999;
   private static final int WARM_UP_THREADS = 4;
@@ -72,7 +73,8 @@ public final class TransactionSpeedLab implements Lab {
             : ServerJvm.ofThisProcess().withHeap(C2_HEAP_MEBIBYTES);
     Map<String, String> settings =
         Map.of("strong-shards", Integer.toString(TransferAccounts.SHARDS));
-    Duration delay = Duration.ofMillis(report.setting("KV_TRANSACTION_DELAY_MS", 0));
+    Duration delay =
+        Duration.ofMillis(report.setting(DELAY, "0").equals("0") ? 0 : report.setting(DELAY, 20));
     try (Network network =
             delay.isZero()
                 ? new LoopbackNetwork()
