@@ -16,7 +16,9 @@ import io.capstan.log.v1.HistoryHead;
 import io.capstan.log.v1.Intent;
 import io.capstan.log.v1.MigrationStep;
 import io.capstan.log.v1.ShardEntry;
+import io.capstan.log.v1.SnapshotCommand;
 import io.capstan.peer.v1.RaftFrame;
+import io.capstan.peer.v1.RecoveryFence;
 import io.capstan.peer.v1.TermCheckRequest;
 import io.capstan.v1.BeginCheckpointRequest;
 import io.capstan.v1.CrdtUpdate;
@@ -59,6 +61,8 @@ final class SchemaTest {
           CrdtUpdate.getDescriptor().getFile(),
           CrdtState.getDescriptor().getFile(),
           RaftFrame.getDescriptor().getFile(),
+          RecoveryFence.getDescriptor().getFile(),
+          SnapshotCommand.getDescriptor().getFile(),
           MigrationStep.getDescriptor().getFile(),
           Intent.getDescriptor().getFile(),
           TunnelFrame.getDescriptor().getFile());
