@@ -16,7 +16,7 @@ public record ShardPolicyConfig(long splitBytes, int splitRate, Duration window)
           "shard-split-size",
           ValueTypes.bytes("1MiB", "16384GiB"),
           "8GiB",
-          "the policy splits a shard with more unpinned data; a merged shard has under a quarter of it",
+          "the policy splits a shard with more unpinned data, and uses spare nodes from an eighth of it; a merged shard has under a quarter of it",
           "a replica of this size can be copied in minutes");
 
   static final Setting<Integer> SPLIT_RATE =
@@ -25,7 +25,7 @@ public record ShardPolicyConfig(long splitBytes, int splitRate, Duration window)
           ValueTypes.integer(100, 100_000_000),
           "20000",
           "the policy splits a shard with more requests per second, not counting its busiest slice"
-              + " or pinned keyspaces; a merged shard has under a quarter of them",
+              + " or pinned keyspaces, and uses spare nodes from an eighth of them; a merged shard has under a quarter of them",
           "depends on the hardware; choose about half of what kv bench measures for one shard");
 
   static final Setting<Duration> WINDOW =
