@@ -139,8 +139,8 @@ final class TransactionReads {
               if (isTooLarge(failure)) {
                 return failedFuture(failure);
               }
-              release(); // the snapshot or one of its nodes is gone, but other replicas have the
-                         // rows
+              // The snapshot or one of its nodes is gone, but other replicas have the rows.
+              release();
               return read(request);
             });
   }

@@ -39,7 +39,13 @@ class PackingRulesTest {
   @Test
   void unlistedHeaderFieldsTakeTheSinglePath() {
     assertEquals(
-        Set.of("request_id", "traceparent", "stamp_is_later", "seen_version", "idempotency_key"),
+        Set.of(
+            "request_id",
+            "traceparent",
+            "stamp_is_later",
+            "reservation",
+            "seen_version",
+            "idempotency_key"),
         deferredFields(HEADER, header -> packs(PLAIN, (OperationHeader) header)));
   }
 

@@ -236,6 +236,8 @@ class MetricsTest {
             Metric.TRANSACTION_COMMITS,
             Metric.TRANSACTION_CONFLICTS,
             Metric.TRANSACTION_ABORTS,
+            Metric.TRANSACTION_RESERVATIONS,
+            Metric.TRANSACTION_EXPIRED_RESERVATIONS,
             Metric.SNAPSHOT_READ_PAUSES,
             Metric.TRANSACTION_LOCK_WAITS,
             Metric.TRANSACTION_RECOVERIES)
