@@ -134,20 +134,6 @@ public enum Failure {
       FINAL,
       Exit.REFUSED,
       "A put tried to keep the value or the lease of a row that does not exist."),
-  SNAPSHOT_EXPIRED(
-      ErrorCode.ERROR_CODE_SNAPSHOT_EXPIRED,
-      Status.Code.OUT_OF_RANGE,
-      NEVER_HAPPENS,
-      FINAL,
-      Exit.REFUSED,
-      "A held snapshot has exceeded its time or space, or its node has restarted; start the read again."),
-  OUT_OF_BOUNDS(
-      ErrorCode.ERROR_CODE_OUT_OF_BOUNDS,
-      Status.Code.OUT_OF_RANGE,
-      NEVER_HAPPENS,
-      FINAL,
-      Exit.REFUSED,
-      "An increment in a transaction would violate its bounds, so nothing was written."),
   NOT_LEADER(
       ErrorCode.ERROR_CODE_NOT_LEADER,
       Status.Code.UNAVAILABLE,
@@ -367,7 +353,21 @@ public enum Failure {
       FINAL,
       Exit.REFUSED,
       "The write's timestamp is too far in the past, and a retry cannot change that; this attempt"
-          + " wrote nothing.");
+          + " wrote nothing."),
+  SNAPSHOT_EXPIRED(
+      ErrorCode.ERROR_CODE_SNAPSHOT_EXPIRED,
+      Status.Code.OUT_OF_RANGE,
+      NEVER_HAPPENS,
+      FINAL,
+      Exit.REFUSED,
+      "A held snapshot has exceeded its time or space, or its node has restarted; start the read again."),
+  OUT_OF_BOUNDS(
+      ErrorCode.ERROR_CODE_OUT_OF_BOUNDS,
+      Status.Code.OUT_OF_RANGE,
+      NEVER_HAPPENS,
+      FINAL,
+      Exit.REFUSED,
+      "An increment in a transaction would violate its bounds, so nothing was written.");
 
   private final ErrorCode proto;
   private final Status.Code grpcCode;
