@@ -434,7 +434,7 @@ public final class Admin {
   }
 
   /**
-   * Gives up on lost members, and recovers the shards and metadata that have no majority without
+   * Removes the lost members, and recovers the shards and metadata that have no majority without
    * them. Acknowledged writes may be lost. After any failure, repeat the call to complete the
    * recovery.
    *

@@ -15,7 +15,7 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * What an attempt has read and written, from which the next attempt's reservation follows.
+ * The reads and writes of an attempt, from which the next attempt's reservation is derived.
  *
  * <p>Only reads can conflict, so normally only they are reserved. One exception is a write into a
  * range that was read: ranges are shared, and this key is what makes two such transactions take

@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
  * Expiries are in shard time. Reads fail like those of {@link ShardRows}. Thread-safe.
  */
 public final class Pin implements AutoCloseable {
-  /** How a pin treats later entries. */
+  /** The treatment of later entries. */
   public enum Mode {
     /** Ignores them. */
     PIVOT,

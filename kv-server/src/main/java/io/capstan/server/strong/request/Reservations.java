@@ -35,7 +35,7 @@ public final class Reservations {
     NOT_YET
   }
 
-  /** The one extension of a lease whose commit has arrived. */
+  /** The time added to a lease, once, when its commit arrives. */
   private static final Duration COMMIT_LEASE = Duration.ofSeconds(1);
 
   /** The longest lease, apart from the extension for its commit. */

@@ -65,7 +65,7 @@ public final class Network {
     congested = node;
   }
 
-  /** Gives every message the same delay, for measurements of throughput. */
+  /** Delays all messages equally, for measurements of throughput. */
   public void steady(Duration delay) {
     steadyNanos = delay.toNanos();
   }

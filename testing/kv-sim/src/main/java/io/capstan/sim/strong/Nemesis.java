@@ -15,7 +15,7 @@ import java.util.TreeSet;
 import java.util.random.RandomGenerator;
 import java.util.stream.IntStream;
 
-/** The injection of faults, each of which ends by itself, and of an operator's changes. */
+/** The injection of faults, each of which ends automatically, and of an operator's changes. */
 final class Nemesis {
   static final int FAULT_MILLIS_MAX = 4_000;
   private static final int CHURN_ELECTIONS = 6;

@@ -29,7 +29,9 @@ import java.util.stream.Stream;
 final class RecoveredPlacement {
   private RecoveredPlacement() {}
 
-  /** Gives a group one replica, and rejects the reports of its leaders from before the position. */
+  /**
+   * Reduces a group to one replica, and rejects reports of its leaders from before the position.
+   */
   static Shard restart(ClusterMetadata.Builder state, Shard group, String node, LogPosition from) {
     List<ReportVoters> others =
         state.getReportsList().stream()
@@ -46,7 +48,7 @@ final class RecoveredPlacement {
   }
 
   /**
-   * Gives every slice a majority of survivors in the next epoch, and counts those that had none.
+   * Assigns each slice a majority of survivors in the next epoch, and counts those that had none.
    */
   static void shrinkSlices(
       ClusterMetadata.Builder state, Set<String> alive, Recovery.Builder summary) {
@@ -84,7 +86,7 @@ final class RecoveredPlacement {
         MovePlan.afterLoss(new ClusterState(shrunk), duties(before, lost)).command();
     ClusterMetadata.Builder after =
         MetadataTransition.apply(shrunk, moves).getMetadata().toBuilder();
-    // A lost voter that the metadata has not heard of is removed only by a move.
+    // A lost voter that the metadata does not list is removed only by a move.
     Stream.concat(after.getShardsBuilderList().stream(), Stream.of(after.getMetadataGroupBuilder()))
         .filter(group -> group.getPlannedReplicasCount() == 0 && survey.hasLostVoter(group.build()))
         .forEach(group -> group.addAllPlannedReplicas(List.copyOf(group.getReplicasList())));

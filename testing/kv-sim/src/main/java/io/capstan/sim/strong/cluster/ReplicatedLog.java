@@ -61,7 +61,7 @@ public final class ReplicatedLog {
     return voter.term < latestTerm;
   }
 
-  /** Elects another leader at once. The old one goes on serving, and learns nothing for a while. */
+  /** Elects another leader at once. The old one keeps serving, and is not notified for a while. */
   public void depose(Duration unaware) {
     currentLeader()
         .ifPresent(
@@ -76,7 +76,7 @@ public final class ReplicatedLog {
             });
   }
 
-  /** Withholds the log from a follower, which goes on serving reads. */
+  /** Withholds the log from a follower, which keeps serving reads. */
   public void starveFollower(Duration time) {
     List<Voter> followers = voters.stream().filter(voter -> !voter.isLeader()).toList();
     if (!followers.isEmpty()) {
