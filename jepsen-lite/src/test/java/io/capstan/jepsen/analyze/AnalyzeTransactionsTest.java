@@ -192,7 +192,8 @@ class AnalyzeTransactionsTest {
         models.add(model);
       }
     }
-    assertEquals(Set.copyOf(TransactionFlags.MODELS), models);
+    // The orders model is Capstan's own, so it has no public histories.
+    assertEquals(Set.of("bank", "list-append", "multi-register", "rw-register"), models);
   }
 
   private static String serial(Stream<String> operations) {
