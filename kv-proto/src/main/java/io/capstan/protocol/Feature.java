@@ -101,6 +101,7 @@ public enum Feature {
       10,
       "a snapshot read",
       "Held snapshots are refused, and a STRONG scan page reads each shard separately. A STRONG multi-get of changing rows locks them."),
+  CHANGE_FEEDS(10, "a change feed"),
   RANGE_LOCKS(10, "a range read in a transaction"),
   BOUNDED_INCREMENTS(10, "a bounded increment"),
   /** Needs no check of its own: {@link #REPEATED_EXPIRY} puts every entry in log format 3. */

@@ -23,6 +23,7 @@ import io.capstan.peer.v1.TermCheckRequest;
 import io.capstan.v1.BeginCheckpointRequest;
 import io.capstan.v1.CrdtUpdate;
 import io.capstan.v1.Error;
+import io.capstan.v1.FeedRead;
 import io.capstan.v1.GetClusterRequest;
 import io.capstan.v1.HistoryWrite;
 import io.capstan.v1.RequestFrame;
@@ -57,6 +58,7 @@ final class SchemaTest {
           BeginCheckpointRequest.getDescriptor().getFile(),
           BackupManifest.getDescriptor().getFile(),
           HistoryWrite.getDescriptor().getFile(),
+          FeedRead.getDescriptor().getFile(),
           HistoryHead.getDescriptor().getFile(),
           CrdtUpdate.getDescriptor().getFile(),
           CrdtState.getDescriptor().getFile(),
