@@ -7,6 +7,7 @@ import io.capstan.client.transport.BackupCalls;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.protocol.Feature;
+import io.capstan.protocol.FeedOptions;
 import io.capstan.protocol.KeyspaceDefinition;
 import io.capstan.ring.ShardLayout;
 import io.capstan.runtime.Futures;
@@ -141,7 +142,9 @@ public final class Admin {
    * @return the keyspace, which may lack some if a node of an earlier release handled the request
    */
   public CompletionStage<Keyspace> createKeyspace(CreateKeyspaceRequest request) {
-    return create(request).thenApply(made -> request.getPinned() ? requirePinned(made) : made);
+    return create(request)
+        .thenApply(made -> request.getPinned() ? requirePinned(made) : made)
+        .thenApply(made -> requireFeed(FeedOptions.of(request), made));
   }
 
   private CompletionStage<Keyspace> create(CreateKeyspaceRequest request) {
@@ -241,7 +244,18 @@ public final class Admin {
   public CompletionStage<Keyspace> alterKeyspace(AlterKeyspaceRequest request) {
     return retries
         .change((address, limit) -> calls.alterKeyspace(address, request, limit))
-        .thenApply(changed -> request.getPin() ? requirePinned(changed) : changed);
+        .thenApply(changed -> request.getPin() ? requirePinned(changed) : changed)
+        .thenApply(changed -> requireFeed(request, changed));
+  }
+
+  private static Keyspace requireFeed(AlterKeyspaceRequest request, Keyspace keyspace) {
+    if (!FeedOptions.areApplied(request, keyspace)) {
+      throw CapstanException.of(
+          Failure.VERSION_UNSUPPORTED,
+          "keyspace '%s' exists, but a node of an earlier release ignored its change feed; upgrade all nodes, run kv admin upgrade --finish, then kv keyspace alter --feed"
+              .formatted(keyspace.getName()));
+    }
+    return keyspace;
   }
 
   private static Keyspace requirePinned(Keyspace keyspace) {

@@ -68,7 +68,15 @@ public final class KeyspaceComparison {
           alterable("min-write", o -> o.hasMinWrite(), o -> Math.max(1, o.getMinWrite())),
           alterable(
               "sync-interval", o -> o.hasSyncIntervalMillis(), o -> o.getSyncIntervalMillis()),
-          alterable("conflict-journal", o -> o.hasConflictJournal(), o -> o.getConflictJournal()));
+          alterable("conflict-journal", o -> o.hasConflictJournal(), o -> o.getConflictJournal()),
+          alterable(
+              "feed",
+              o -> o.hasFeedRetentionMillis(),
+              o -> FeedOptions.retentionText(o.getFeedRetentionMillis())),
+          alterable(
+              "feed-bytes",
+              o -> o.hasFeedMaxBytes(),
+              o -> FeedOptions.bytesText(o.getFeedMaxBytes())));
 
   private KeyspaceComparison() {}
 

@@ -14,7 +14,9 @@ import io.capstan.v1.KeyspaceOptions;
  */
 public record KeyspaceDefinition(CreateKeyspaceRequest permanent, AlterKeyspaceRequest options) {
   public KeyspaceDefinition {
-    if (permanent.hasOptions() || options.getPin()) {
+    if (permanent.hasOptions()
+        || FeedOptions.areIn(FeedOptions.of(permanent))
+        || options.getPin()) {
       throw new IllegalArgumentException(
           "set alterable options only in 'options', and pinning only in 'permanent'");
     }
@@ -42,6 +44,12 @@ public record KeyspaceDefinition(CreateKeyspaceRequest permanent, AlterKeyspaceR
             (field, value) ->
                 options.setField(
                     options.getDescriptorForType().findFieldByName(field.getName()), value));
+    if (FeedOptions.isOn(keyspace)) {
+      options.setFeedRetentionMillis(keyspace.getFeed().getRetentionMillis());
+      if (keyspace.getFeed().getMaxBytes() != FeedOptions.BYTES_DEFAULT) {
+        options.setFeedMaxBytes(keyspace.getFeed().getMaxBytes());
+      }
+    }
     return new KeyspaceDefinition(permanent.build(), options.build());
   }
 
@@ -54,6 +62,8 @@ public record KeyspaceDefinition(CreateKeyspaceRequest permanent, AlterKeyspaceR
     return permanent.toBuilder()
         // History implies pinning, also in releases that would refuse the flag.
         .setPinned(permanent.getPinned() && !permanent.hasHistory())
+        .setFeedRetentionMillis(options.getFeedRetentionMillis())
+        .setFeedMaxBytes(options.getFeedMaxBytes())
         .setOptions(
             KeyspaceOptions.newBuilder()
                 .setDefaultLevel(options.getDefaultLevel())

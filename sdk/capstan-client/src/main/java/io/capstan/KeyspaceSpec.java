@@ -1,6 +1,7 @@
 package io.capstan;
 
 import io.capstan.limits.Limits;
+import io.capstan.protocol.FeedOptions;
 import io.capstan.protocol.KeyspaceComparison;
 import io.capstan.protocol.KeyspaceDefinition;
 import io.capstan.v1.AlterKeyspaceRequest;
@@ -28,6 +29,8 @@ import java.time.Duration;
  * mode.
  */
 public final class KeyspaceSpec {
+  private static final String FEED_OR_HISTORY = "feed and history are mutually exclusive";
+
   private final KeyspaceDefinition definition;
 
   KeyspaceSpec(KeyspaceDefinition definition) {
@@ -102,6 +105,37 @@ public final class KeyspaceSpec {
   }
 
   /**
+   * Keeps a change feed, which enables watches, consumers, the near cache and point-in-time
+   * restore. STRONG without {@link #history} only.
+   *
+   * @param retention from one second to 3,650 days
+   */
+  public KeyspaceSpec feed(Duration retention) {
+    requireFeedSupport();
+    require(
+        retention.compareTo(Duration.ofMillis(FeedOptions.RETENTION_MILLIS_MIN)) >= 0,
+        "feed is " + retention + "; it must be at least 1 second");
+    return with(
+        options()
+            .setFeedRetentionMillis(millis("feed", retention, FeedOptions.RETENTION_MILLIS_MAX)));
+  }
+
+  /**
+   * Sets the size beyond which a shard discards the oldest changes of its {@link #feed}: from 1 KiB
+   * to 1 TiB, and 1 GiB by default.
+   */
+  public KeyspaceSpec feedBytes(long bytes) {
+    requireFeedSupport();
+    requireRange("feedBytes", bytes, FeedOptions.BYTES_MIN, FeedOptions.BYTES_MAX);
+    return with(options().setFeedMaxBytes(bytes));
+  }
+
+  private void requireFeedSupport() {
+    requireStrong("feed");
+    require(!definition.permanent().hasHistory(), FEED_OR_HISTORY);
+  }
+
+  /**
    * Retains changes for a duration, which enables watches, leases, locks and queues. Such a
    * keyspace supports neither {@link Capstan#transact} nor TTLs, and is {@link #pinned}. STRONG
    * only.
@@ -124,6 +158,7 @@ public final class KeyspaceSpec {
 
   private KeyspaceSpec withHistory(Retention.Builder retention) {
     requireStrong("history");
+    require(!FeedOptions.areIn(definition.options()), FEED_OR_HISTORY);
     return with(permanent().setHistory(retention));
   }
 

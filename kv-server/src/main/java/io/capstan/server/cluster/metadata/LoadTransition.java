@@ -21,7 +21,7 @@ public final class LoadTransition {
       Keyspace after =
           change.hasBegin()
               ? begin(state, before, change.getBegin())
-              : end(before, change.getEnd());
+              : end(before, change.getEnd(), state.getEpoch() + 1);
       ClusterMetadata next =
           after.equals(before)
               ? state
@@ -72,8 +72,10 @@ public final class LoadTransition {
     return keyspace.toBuilder().setLoad(load.toBuilder().setStartMillis(startMillis)).build();
   }
 
-  private static Keyspace end(Keyspace keyspace, long id) {
-    return keyspace.getLoad().getId() == id ? keyspace.toBuilder().clearLoad().build() : keyspace;
+  private static Keyspace end(Keyspace keyspace, long id, long epoch) {
+    return keyspace.hasLoad() && keyspace.getLoad().getId() == id
+        ? FeedTransition.restart(keyspace.toBuilder().clearLoad(), epoch).build()
+        : keyspace;
   }
 
   private static boolean migrates(Keyspace keyspace) {

@@ -3,6 +3,7 @@ package io.capstan.server.cluster.metadata;
 import io.capstan.log.v1.MetadataCommand;
 import io.capstan.log.v1.UserChange;
 import io.capstan.protocol.Feature;
+import io.capstan.protocol.FeedOptions;
 import io.capstan.v1.AlterKeyspaceRequest;
 import io.capstan.v1.CreateKeyspaceRequest;
 import io.capstan.v1.Mode;
@@ -21,11 +22,15 @@ final class MetadataFormats {
     return (byte) Math.max(entered, feature == null ? MetadataApplier.FORMAT : feature.format());
   }
 
-  /** Returns the feature of a command that changes how rows are placed, or else null. */
-  static @Nullable Feature placement(MetadataCommand command) {
+  /** Returns the feature of a command that needs the cluster-wide format, or else null. */
+  static @Nullable Feature clusterWide(MetadataCommand command) {
     CreateKeyspaceRequest created = command.getCreateKeyspace();
     if (created.getHashTags() && created.getMode() == Mode.MODE_EVENTUAL) {
       return Feature.EVENTUAL_HASH_TAGS;
+    }
+    if (FeedOptions.areIn(FeedOptions.of(created))
+        || FeedOptions.areIn(command.getAlterKeyspace())) {
+      return Feature.CHANGE_FEEDS;
     }
     if (command.hasChangeShards()) {
       return Feature.RESHARDING;
@@ -38,9 +43,9 @@ final class MetadataFormats {
 
   /** Returns the newest feature that a command uses, or null if release 1 can apply it. */
   static @Nullable Feature featureOf(MetadataCommand command) {
-    Feature placement = placement(command);
-    if (placement != null) {
-      return placement;
+    Feature clusterWide = clusterWide(command);
+    if (clusterWide != null) {
+      return clusterWide;
     }
     return switch (command.getKindCase()) {
       case PLAN_REPLICAS, REPORT_VOTERS, REMOVE_NODE, ADVANCE_SLICES -> Feature.REPLICA_MOVES;
@@ -116,6 +121,9 @@ final class MetadataFormats {
     if (!Feature.PINS.isIn(format)) {
       request.clearPinned();
     }
+    if (!Feature.CHANGE_FEEDS.isIn(format)) {
+      request.clearFeedRetentionMillis().clearFeedMaxBytes();
+    }
   }
 
   private static void removeNewerOptions(byte format, AlterKeyspaceRequest.Builder request) {
@@ -124,6 +132,9 @@ final class MetadataFormats {
     }
     if (!Feature.PINS.isIn(format)) {
       request.clearPin();
+    }
+    if (!Feature.CHANGE_FEEDS.isIn(format)) {
+      request.clearFeedRetentionMillis().clearFeedMaxBytes();
     }
   }
 }

@@ -158,9 +158,9 @@ public final class MetadataGroup {
    * that lacks the change, or if all members must support the change and one does not.
    */
   public CompletionStage<MetadataResult> proposeHere(MetadataCommand command) {
-    Feature placement = MetadataFormats.placement(command);
-    if (placement != null && !view.get().supports(placement)) {
-      return CompletableFuture.failedFuture(placement.refusal());
+    Feature feature = MetadataFormats.clusterWide(command);
+    if (feature != null && !view.get().supports(feature)) {
+      return CompletableFuture.failedFuture(feature.refusal());
     }
     // Every node that handles the change checks, because the originating node may predate the
     // check. A cluster-wide format proves the support of all members, even of those that are down.

@@ -8,6 +8,7 @@ import io.capstan.log.v1.MetadataCommand;
 import io.capstan.log.v1.MetadataResult;
 import io.capstan.protocol.EventualTags;
 import io.capstan.protocol.Feature;
+import io.capstan.protocol.FeedOptions;
 import io.capstan.ring.KeyspaceIncarnations;
 import io.capstan.ring.Member;
 import io.capstan.ring.Placement;
@@ -230,6 +231,11 @@ public final class MetadataTransition {
     if (request.hasHistory()) {
       created.setHistory(request.getHistory());
     }
+    problem = FeedTransition.validationError(created, FeedOptions.of(request));
+    if (problem.isPresent()) {
+      return refused(state, Failure.INVALID_ARGUMENT, problem.get());
+    }
+    FeedTransition.apply(created, FeedOptions.of(request), state.getEpoch() + 1);
     ClusterMetadata after =
         nextEpoch(state).setNextIncarnation(incarnation + 1).addKeyspaces(created).build();
     return MetadataResult.newBuilder().setMetadata(after).setKeyspace(created).build();
@@ -252,7 +258,8 @@ public final class MetadataTransition {
     boolean registers = state.getKeyspaces(index).getLinearizableRegister();
     Optional<String> problem =
         RegisterOptions.validationError(
-            registers, mode, options.build(), others -> validationError(state, mode, others));
+                registers, mode, options.build(), others -> validationError(state, mode, others))
+            .or(() -> FeedTransition.validationError(state.getKeyspaces(index), request));
     if (problem.isEmpty() && request.getPin()) {
       problem = ShardTransition.pinProblem(state, state.getKeyspaces(index));
     }
@@ -261,6 +268,7 @@ public final class MetadataTransition {
     }
     Keyspace.Builder altered = state.getKeyspaces(index).toBuilder().setOptions(options);
     altered.setPinned(altered.getPinned() || request.getPin());
+    FeedTransition.apply(altered, request, state.getEpoch() + 1);
     ClusterMetadata after = nextEpoch(state).setKeyspaces(index, altered).build();
     return MetadataResult.newBuilder().setMetadata(after).setKeyspace(altered).build();
   }

@@ -20,6 +20,7 @@ import picocli.CommandLine.Parameters;
     footer = {
       "%nExamples:",
       "  kv keyspace alter orders --default-level strong",
+      "  kv keyspace alter orders --feed 24h",
       "  kv keyspace alter ledger --pin"
     })
 final class KeyspaceAlterCommand implements Callable<Integer> {

@@ -25,9 +25,10 @@ import picocli.CommandLine.Parameters;
     footer = {
       "%nExamples:",
       "  kv keyspace create orders",
+      "  kv keyspace create payments --feed 24h",
       "  kv keyspace create logins --default-level strong --if-not-exists",
       "  kv keyspace create carts --hash-tags",
-      "  kv keyspace create feed --mode eventual --hash-tags",
+      "  kv keyspace create posts --mode eventual --hash-tags",
       "  kv keyspace create ledger --pinned",
       "  kv keyspace create config --history 10m",
       "  kv keyspace create hits --mode eventual --write-quorum one --default-level eventual",
@@ -86,7 +87,7 @@ final class KeyspaceCreateCommand implements Callable<Integer> {
       description =
           "STRONG, permanent: retains changes for a duration, for N revisions, or forever. Enables"
               + " watches, leases, locks and queues. Rules out TTLs, splits, and transactions"
-              + " with begin or client.transact.")
+              + " with begin or client.transact. For watches alone, use --feed.")
   private @Nullable Retention history;
 
   @Option(

@@ -6,13 +6,19 @@ import io.capstan.client.shell.data.LevelConverter;
 import io.capstan.client.shell.data.LevelNames;
 import io.capstan.client.shell.data.QuorumName;
 import io.capstan.client.shell.output.Amounts;
+import io.capstan.client.shell.output.Durations;
 import io.capstan.limits.Limits;
+import io.capstan.protocol.FeedOptions;
+import io.capstan.util.Quantities;
 import io.capstan.v1.AlterKeyspaceRequest;
 import io.capstan.v1.Keyspace;
 import io.capstan.v1.Quorum;
+import java.time.Duration;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.ITypeConverter;
 import picocli.CommandLine.Option;
+import picocli.CommandLine.TypeConversionException;
 
 /** The keyspace options shared by {@code create} and {@code alter}. Omitted options are null. */
 final class KeyspaceFlags {
@@ -66,6 +72,44 @@ final class KeyspaceFlags {
               + " disables the journal.")
   private @Nullable Integer conflictJournal;
 
+  @Option(
+      names = "--feed",
+      paramLabel = "TIME|off",
+      converter = FeedRetention.class,
+      description =
+          "STRONG without history: keeps a change feed for 1s to 3650d, which enables watches and"
+              + " point-in-time restore; off (default) discards it.")
+  private @Nullable Duration feed;
+
+  @Option(
+      names = "--feed-bytes",
+      paramLabel = "N",
+      converter = FeedSize.class,
+      description =
+          "Size beyond which a shard discards its oldest changes: 1KiB to 1024GiB; default: 1GiB.")
+  private @Nullable Long feedBytes;
+
+  static final class FeedRetention implements ITypeConverter<Duration> {
+    @Override
+    public Duration convert(String text) {
+      return text.equals("off")
+          ? Duration.ZERO
+          : Durations.parse(text, Duration.ofMillis(FeedOptions.RETENTION_MILLIS_MAX));
+    }
+  }
+
+  static final class FeedSize implements ITypeConverter<Long> {
+    @Override
+    public Long convert(String text) {
+      try {
+        return text.matches("[0-9]{1,18}") ? Long.parseLong(text) : Quantities.bytes(text);
+      } catch (IllegalArgumentException e) {
+        throw new TypeConversionException(
+            "'%s' is not a number of bytes: %s".formatted(text, e.getMessage()));
+      }
+    }
+  }
+
   /**
    * Returns the request that enables the conflict journal of a new keyspace, if one was requested.
    * It is sent separately because earlier releases would store the unknown option at creation
@@ -106,6 +150,8 @@ final class KeyspaceFlags {
     count("--min-write", minWrite).ifPresent(change::setMinWrite);
     count("--sync-interval", syncIntervalMillis).ifPresent(change::setSyncIntervalMillis);
     count("--conflict-journal", conflictJournal).ifPresent(change::setConflictJournal);
+    Optional.ofNullable(feed).map(Duration::toMillis).ifPresent(change::setFeedRetentionMillis);
+    Optional.ofNullable(feedBytes).ifPresent(change::setFeedMaxBytes);
     return change.build();
   }
 

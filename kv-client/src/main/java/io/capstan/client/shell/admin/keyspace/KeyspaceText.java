@@ -7,10 +7,12 @@ import io.capstan.client.shell.output.ClosedKeyspaces;
 import io.capstan.client.shell.output.Table;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
+import io.capstan.protocol.FeedOptions;
 import io.capstan.protocol.KeyspaceComparison;
 import io.capstan.ring.ShardLayout;
 import io.capstan.util.JsonWriter;
 import io.capstan.util.Spelling;
+import io.capstan.v1.FeedSettings;
 import io.capstan.v1.Keyspace;
 import io.capstan.v1.KeyspaceSpace;
 import io.capstan.v1.Level;
@@ -70,6 +72,7 @@ final class KeyspaceText {
             + (keyspace.hasHistory()
                 ? ", history " + KeyspaceComparison.text(keyspace.getHistory())
                 : "")
+            + feed(keyspace)
             + journal(keyspace.getOptions().getConflictJournal()),
         level(keyspace.getOptions().getDefaultLevel()),
         maxValueBytes(keyspace),
@@ -90,6 +93,16 @@ final class KeyspaceText {
               return CapstanException.of(
                   Failure.KEYSPACE_UNKNOWN, "there is no keyspace \"" + name + "\"" + suggestion);
             });
+  }
+
+  private static String feed(Keyspace keyspace) {
+    FeedSettings feed = keyspace.getFeed();
+    return FeedOptions.isOn(keyspace)
+        ? ", feed %s up to %s"
+            .formatted(
+                FeedOptions.retentionText(feed.getRetentionMillis()),
+                FeedOptions.bytesText(feed.getMaxBytes()))
+        : "";
   }
 
   private static String journal(int conflicts) {
@@ -120,6 +133,10 @@ final class KeyspaceText {
           }
           if (keyspace.hasHistory()) {
             json.field("history", KeyspaceComparison.text(keyspace.getHistory()));
+          }
+          if (FeedOptions.isOn(keyspace)) {
+            json.field("feed_millis", keyspace.getFeed().getRetentionMillis())
+                .field("feed_max_bytes", keyspace.getFeed().getMaxBytes());
           }
           if (keyspace.hasLoad()) {
             json.field("restoring_from", keyspace.getLoad().getSource());

@@ -1,6 +1,7 @@
 package io.capstan.server.frontend.rest.keyspaces;
 
 import io.capstan.limits.Limits;
+import io.capstan.protocol.FeedOptions;
 import io.capstan.ring.ShardLayout;
 import io.capstan.server.frontend.rest.call.Json;
 import io.capstan.util.JsonWriter;
@@ -34,7 +35,10 @@ public final class KeyspaceJson {
     } else {
       json.field("pinned", ShardLayout.isPinned(keyspace))
           .fieldIf(history.getMillis() > 0, "history_millis", history.getMillis())
-          .fieldIf(history.getRevisions() > 0, "history_revisions", history.getRevisions());
+          .fieldIf(history.getRevisions() > 0, "history_revisions", history.getRevisions())
+          .fieldIf(
+              FeedOptions.isOn(keyspace), "feed_millis", keyspace.getFeed().getRetentionMillis())
+          .fieldIf(FeedOptions.isOn(keyspace), "feed_max_bytes", keyspace.getFeed().getMaxBytes());
     }
   }
 

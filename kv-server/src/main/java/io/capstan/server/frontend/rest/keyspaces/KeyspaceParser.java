@@ -4,6 +4,7 @@ import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonToken;
 import com.google.protobuf.ByteString;
 import io.capstan.limits.Limits;
+import io.capstan.protocol.FeedOptions;
 import io.capstan.protocol.KeyspaceDefinition;
 import io.capstan.server.frontend.rest.call.Errors;
 import io.capstan.server.frontend.rest.call.Scalars;
@@ -29,6 +30,8 @@ public final class KeyspaceParser {
           "history",
           "history_millis",
           "history_revisions",
+          "feed_millis",
+          "feed_max_bytes",
           "hash_tags",
           "pinned",
           "siblings",
@@ -98,6 +101,9 @@ public final class KeyspaceParser {
       case "history" -> history = flag();
       case "history_millis" -> retention.setMillis(integer(1, Limits.TTL_MILLIS_MAX));
       case "history_revisions" -> retention.setRevisions(integer(1, Long.MAX_VALUE));
+      case "feed_millis" ->
+          options.setFeedRetentionMillis(integer(0, FeedOptions.RETENTION_MILLIS_MAX));
+      case "feed_max_bytes" -> options.setFeedMaxBytes(integer(0, FeedOptions.BYTES_MAX));
       case "hash_tags" -> permanent.setHashTags(flag());
       case "pinned" -> permanent.setPinned(flag());
       case "siblings" -> permanent.setSiblings(flag());
