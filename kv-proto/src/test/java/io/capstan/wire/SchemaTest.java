@@ -12,6 +12,7 @@ import com.google.protobuf.Descriptors.MethodDescriptor;
 import com.google.protobuf.Descriptors.OneofDescriptor;
 import io.capstan.backup.v1.BackupManifest;
 import io.capstan.log.v1.CrdtState;
+import io.capstan.log.v1.FeedHead;
 import io.capstan.log.v1.HistoryHead;
 import io.capstan.log.v1.Intent;
 import io.capstan.log.v1.MigrationStep;
@@ -59,6 +60,7 @@ final class SchemaTest {
           BackupManifest.getDescriptor().getFile(),
           HistoryWrite.getDescriptor().getFile(),
           FeedRead.getDescriptor().getFile(),
+          FeedHead.getDescriptor().getFile(),
           HistoryHead.getDescriptor().getFile(),
           CrdtUpdate.getDescriptor().getFile(),
           CrdtState.getDescriptor().getFile(),

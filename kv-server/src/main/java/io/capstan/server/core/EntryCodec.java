@@ -5,6 +5,7 @@ import com.google.protobuf.InvalidProtocolBufferException;
 import io.capstan.log.v1.Batch;
 import io.capstan.log.v1.Command;
 import io.capstan.log.v1.LoadStep;
+import io.capstan.log.v1.MigrationStep;
 import io.capstan.log.v1.ShardEntry;
 import io.capstan.log.v1.TransactionCommand;
 import io.capstan.log.v1.Write;
@@ -26,7 +27,7 @@ public final class EntryCodec {
 
   /**
    * The format that adds kept and repeated expiries, loads, commit times, range locks, bounded
-   * increments, and copies of idempotency records. It stops release 3.
+   * increments, change feeds, and copies of idempotency records. It stops release 3.
    */
   public static final int FORMAT_MAX = 3;
 
@@ -64,7 +65,10 @@ public final class EntryCodec {
     return switch (command.getKindCase()) {
       case WRITE -> command.getWrite().getKeepExpiry();
       case MIGRATION ->
-          command.getMigration().getResume() || command.getMigration().getChunk().hasBookmark();
+          command.getMigration().getResume()
+              || command.getMigration().getChunk().hasBookmark()
+              || command.getMigration().getChunk().getItemsList().stream()
+                  .anyMatch(MigrationStep.Item::hasFeed);
       case BATCH -> keepsExpiry(command.getBatch());
       case HISTORY ->
           command.getHistory().hasBatch()
@@ -72,8 +76,9 @@ public final class EntryCodec {
               : command.getHistory().getWrite().getKeepExpiry();
       case TRANSACTION ->
           command.getIdempotency().getCopyKeyspacesCount() > 0
+              || command.hasSummary()
               || needsFormat3(command.getTransaction());
-      case LOAD -> true;
+      case LOAD, CONFIGURE_FEED -> true;
       default -> false;
     };
   }

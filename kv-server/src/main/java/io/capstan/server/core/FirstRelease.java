@@ -22,6 +22,7 @@ public final class FirstRelease {
           ADOPT_SESSION,
           TRANSACTION,
           LOAD,
+          CONFIGURE_FEED,
           KIND_NOT_SET ->
           false;
     };

@@ -21,6 +21,7 @@ record MigratedRows(
     MutableRows rows,
     ShardSessions sessions,
     IdempotencyTable idempotency,
+    ShardFeeds feeds,
     Set<Integer> dropped,
     ShardTime time) {
   /** The number of rows that one sweep examines, so that its entry applies quickly. */
@@ -53,6 +54,10 @@ record MigratedRows(
               parse(item.getSession().getRecord(), SessionRecord.parser()),
               slices,
               time.millis());
+      case FEED -> {
+        feeds.reconfigure(keyspace, time, rows, feed -> feed.merge(item.getFeed(), slices));
+        feeds.raiseClock(item.getFeed().getCommitClockMillis(), time);
+      }
       case KIND_NOT_SET -> throw new UnknownCommandException("unknown kind of migrated item");
     }
   }
@@ -87,7 +92,8 @@ record MigratedRows(
                     range,
                     SliceRanges.keyFilter(slices, keyspace.getHashTags()),
                     time.millis(),
-                    SWEEP_ROWS_MAX)
+                    SWEEP_ROWS_MAX,
+                    (key, row) -> {})
                 .next();
         return RowCursor.newBuilder()
             .setKeyspaceIncarnation(next.isEmpty() ? incarnation + 1 : incarnation)

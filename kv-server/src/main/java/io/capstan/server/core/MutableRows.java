@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 import io.capstan.log.v1.DeleteRange;
 import io.capstan.server.core.history.Records;
 import io.capstan.v1.KeyRange;
+import java.util.function.BiConsumer;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
@@ -11,6 +12,9 @@ import org.jspecify.annotations.Nullable;
 public interface MutableRows {
   /** Returns the row, or null if there is none. */
   @Nullable Row get(int keyspaceIncarnation, ByteString key);
+
+  /** Returns a row's expiry, or 0 if it has none or is absent. Cheaper than {@link #get}. */
+  long expiryMillis(int keyspaceIncarnation, ByteString key);
 
   /** Visits a range's rows in ascending key order, including expired ones. */
   void scan(int keyspaceIncarnation, KeyRange range, Visitor visitor);
@@ -32,7 +36,15 @@ public interface MutableRows {
    * Removes up to {@code rowsMax} rows that have expired by the given shard time, keyspace by
    * keyspace and in expiry order within each. Called before the entry's commands are applied.
    */
-  void expire(long shardTimeMillis, int rowsMax);
+  void expire(long shardTimeMillis, int rowsMax, Expiries observer);
+
+  /** The observer of {@link #expire}. */
+  interface Expiries {
+    /** Returns true if an expired row must remain until a later entry. */
+    boolean postpones(int keyspaceIncarnation, ByteString key);
+
+    void removed(int keyspaceIncarnation, ByteString key, long expiryMillis);
+  }
 
   /**
    * Examines a range's first {@code rowsMax} (at least 1) rows, and removes those whose keys pass
@@ -43,7 +55,8 @@ public interface MutableRows {
       DeleteRange range,
       Predicate<ByteString> filter,
       long shardTimeMillis,
-      int rowsMax);
+      int rowsMax,
+      BiConsumer<ByteString, Row> removed);
 
   /** The number of unexpired rows removed, and where the range continues (empty if exhausted). */
   record Removed(long rows, ByteString next) {}
@@ -53,6 +66,9 @@ public interface MutableRows {
 
   /** Returns the records of a keyspace's idempotency keys, also updated with the rows. */
   Records.Writable idempotency(int keyspaceIncarnation);
+
+  /** Returns the records of a keyspace's change feed, also updated with the rows. */
+  Records.Writable feed(int keyspaceIncarnation);
 
   /** Removes all rows and records of a keyspace incarnation. */
   void drop(int keyspaceIncarnation);

@@ -29,8 +29,9 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The replicated state machine of a STRONG shard. It holds the shard time, the client sessions, the
- * served slices, the unfinished transactions and the set of dropped keyspaces, and is the only
- * place where log entries change this state and the rows. Confined to the apply thread.
+ * served slices, the unfinished transactions, the change feeds and the set of dropped keyspaces,
+ * and is the only place where log entries change this state and the rows. Confined to the apply
+ * thread.
  *
  * <p>Commands are applied sequentially, as if each were a separate entry. Writes, batches and range
  * deletes are deduplicated. The session lookup precedes the keyspace check, so a retry of a write
@@ -66,7 +67,9 @@ public final class ShardState {
   private final IdempotencyTable idempotency = new IdempotencyTable();
   private final TransactionTable transactions = new TransactionTable();
   private final ShardLoads loads = new ShardLoads();
+  private final ShardFeeds feeds = new ShardFeeds();
   private Map<Integer, History.Added> added = Map.of();
+  private Map<Integer, History.Added> addedToFeeds = Map.of();
   private final TreeSet<Integer> droppedKeyspaces = new TreeSet<>(Integer::compareUnsigned);
 
   public ShardState() {}
@@ -77,6 +80,7 @@ public final class ShardState {
     state.time = ShardTime.of(row);
     state.transactions.restore(row);
     state.loads.restore(row);
+    state.feeds.setClock(row.getCommitClockMillis());
     state.versionOffset = row.getVersionOffset();
     state.ownership = row.hasOwnership() ? row.getOwnership() : null;
     state.droppedKeyspaces.addAll(row.getDroppedKeyspacesList());
@@ -100,13 +104,24 @@ public final class ShardState {
     return added;
   }
 
+  /** Returns the positions that the last entry added to each feed whose head it changed. */
+  public Map<Integer, History.Added> addedToFeeds() {
+    return addedToFeeds;
+  }
+
+  public ShardFeeds feeds() {
+    return feeds;
+  }
+
   /**
-   * Returns the wall time at which histories or idempotency keys next need an entry, or {@link
-   * Long#MAX_VALUE}.
+   * Returns the wall time at which histories, idempotency keys or feeds next need an entry, or
+   * {@link Long#MAX_VALUE}.
    */
   public long dueMillis() {
     long due =
-        Math.min(time.leaseToWall(histories.dueMillis()), time.toWall(idempotency.dueMillis()));
+        Math.min(
+            time.leaseToWall(histories.dueMillis()),
+            time.toWall(Math.min(idempotency.dueMillis(), feeds.dueMillis())));
     return histories.hasLeases()
         ? Math.min(due, time.toWall(time.millis()) + LEASE_TICK_MILLIS)
         : due;
@@ -125,6 +140,7 @@ public final class ShardState {
       long lastIndex, long nextIndex, Collection<Integer> historyKeyspaces, long wallMillis) {
     long highest = Math.max(lastIndex + versionOffset, histories.highestRevision());
     versionOffset -= nextIndex - lastIndex - 1;
+    feeds.bypass(feeds.heads().keySet());
     // The recovering machine's clock is unchecked, so it must not advance shard time.
     ShardEntry.Builder entry = ShardEntry.newBuilder();
     entry
@@ -170,6 +186,11 @@ public final class ShardState {
             .addAllDroppedKeyspaces(droppedKeyspaces);
     transactions.save(row);
     loads.save(row);
+    if (feeds.anyRuns()) {
+      long clock = feeds.clockMillis(time);
+      row.setCommitClockMillis(clock)
+          .setCompleteMillis(Math.min(clock, transactions.oldestIntentMillis()));
+    }
     return (ownership == null ? row : row.setOwnership(ownership)).build();
   }
 
@@ -198,7 +219,9 @@ public final class ShardState {
             : time.advance(entry, hasLeases);
     sessions.expire(time.millis());
     int expiredMax = expiredRowsMax(entry);
-    rows.expire(time.millis(), expiredMax);
+    feeds.begin(time, rows);
+    rows.expire(
+        time.millis(), expiredMax, new FeedExpiries(capture(rows), ownership, transactions));
     idempotency.expire(time.millis(), expiredMax, rows);
     histories.begin(time.leaseMillis(), index + versionOffset, rows);
     rangeRowsMax = rangeRowsMax(entry);
@@ -212,6 +235,7 @@ public final class ShardState {
       outcomes.add(apply(entry.getCommands(position), at, entry, rows));
     }
     added = histories.finish();
+    addedToFeeds = feeds.finish(time, rows);
     return outcomes;
   }
 
@@ -242,10 +266,12 @@ public final class ShardState {
       case DROP_KEYSPACE -> dropKeyspace(command.getKeyspaceIncarnation(), rows);
       case RESET_TIME -> {
         time = time.reset(entry.getTimeMillis());
+        feeds.setClock(0);
         yield Outcomes.DONE;
       }
       case RAISE_VERSIONS -> raiseVersions(command.getRaiseVersions(), at, rows);
       case LOAD -> load(command, at);
+      case CONFIGURE_FEED -> configureFeed(command, rows);
       case MARK -> Outcomes.DONE;
       case FIND_OUTCOME -> sessions.once(command, time.millis(), () -> Outcomes.FENCED);
       case TRANSACTION ->
@@ -261,6 +287,18 @@ public final class ShardState {
     };
   }
 
+  private WriteOutcome configureFeed(Command command, MutableRows rows) {
+    int keyspace = command.getKeyspaceIncarnation();
+    if (!droppedKeyspaces.contains(keyspace)) {
+      feeds.reconfigure(keyspace, time, rows, feed -> feed.configure(command.getConfigureFeed()));
+    }
+    return Outcomes.DONE;
+  }
+
+  private ChangeCapture capture(MutableRows rows) {
+    return new ChangeCapture(feeds, time, rows);
+  }
+
   private TransactionTable.At context(LogVersion at, MutableRows rows) {
     return new TransactionTable.At(
         entryIndex,
@@ -268,6 +306,7 @@ public final class ShardState {
         time,
         format3,
         rows,
+        feeds,
         droppedKeyspaces,
         decided -> versionOffset = decided.index() + 1 - entryIndex);
   }
@@ -281,7 +320,11 @@ public final class ShardState {
       blockedFiles.add(command);
       return false;
     }
-    return loads.accept(command.getLoad());
+    boolean accepted = loads.accept(command.getLoad());
+    if (accepted) {
+      feeds.bypass(List.of(command.getKeyspaceIncarnation()));
+    }
+    return accepted;
   }
 
   private WriteOutcome load(Command command, LogVersion at) {
@@ -309,7 +352,8 @@ public final class ShardState {
     if (after == null) {
       return WriteOutcome.getDefaultInstance();
     }
-    MigratedRows data = new MigratedRows(rows, sessions, idempotency, droppedKeyspaces, time);
+    MigratedRows data =
+        new MigratedRows(rows, sessions, idempotency, feeds, droppedKeyspaces, time);
     if (after.getChunks() > before.getChunks()) {
       data.store(step.getChunk(), after.getMigrating());
     } else if (after.getAcquired() > before.getAcquired()) {
@@ -319,6 +363,9 @@ public final class ShardState {
       after =
           Ownership.swept(
               after, data.sweep(step.getSweep(), after.getMigrating(), after.getCursor()));
+    }
+    if (!after.getServed().equals(before.getServed())) {
+      feeds.interruptReaders(time, rows);
     }
     ownership = after;
     return Outcomes.DONE.toBuilder().setOwnership(after).build();
@@ -348,6 +395,7 @@ public final class ShardState {
       histories.drop(incarnation);
       idempotency.drop(incarnation);
       loads.drop(incarnation);
+      feeds.drop(incarnation);
     }
     return WriteOutcome.newBuilder().setApplied(true).setExisted(existed).build();
   }
@@ -372,13 +420,13 @@ public final class ShardState {
       return Steps.CONFLICT;
     }
     if (command.hasTransaction()) {
-      return transactions.decide(command.getTransaction(), context(at, rows));
+      return transactions.decide(command, context(at, rows));
     }
     if (command.hasHistory()) {
       return histories.apply(command.getHistory(), keyspace, at, rangeRowsMax, rows);
     }
     if (command.hasDeleteRange()) {
-      return deleteRange(command, rows);
+      return deleteRange(command, at, rows);
     }
     return command.hasBatch()
         ? writeBatch(command, at, rows)
@@ -388,11 +436,14 @@ public final class ShardState {
   private WriteOutcome writeOne(Write write, int keyspace, LogVersion at, MutableRows rows) {
     Row current = Transition.readsCurrent(write) ? rows.get(keyspace, write.getKey()) : null;
     AppliedWrite applied = Transition.apply(write, current, at, time.millis());
+    if (feeds.anyRuns()) {
+      capture(rows).write(keyspace, write, applied.effect(), at);
+    }
     rows.change(keyspace, write.getKey(), applied.effect());
     return applied.outcome();
   }
 
-  private WriteOutcome deleteRange(Command command, MutableRows rows) {
+  private WriteOutcome deleteRange(Command command, LogVersion at, MutableRows rows) {
     SliceRange slices = command.hasSlices() ? command.getSlices() : SliceRanges.ALL;
     MutableRows.Removed removed =
         rows.removeRange(
@@ -400,7 +451,8 @@ public final class ShardState {
             command.getDeleteRange(),
             SliceRanges.keyFilter(slices, command.getHashTags()),
             time.millis(),
-            rangeRowsMax);
+            rangeRowsMax,
+            (key, row) -> capture(rows).removed(command.getKeyspaceIncarnation(), key, row, at));
     WriteOutcome.Builder outcome =
         Outcomes.DONE.toBuilder().setNumber(removed.rows()).setNext(removed.next());
     return (format2 && command.hasSlices() ? outcome.setSlices(slices) : outcome).build();
@@ -412,6 +464,7 @@ public final class ShardState {
     BatchApplied applied =
         Transition.applyBatch(
             command.getBatch(), key -> rows.get(keyspace, key), at, time.millis());
+    capture(rows).batch(keyspace, command.getBatch(), applied.effects(), at);
     applied.effects().forEach((key, effect) -> rows.change(keyspace, key, effect));
     return applied.outcome();
   }

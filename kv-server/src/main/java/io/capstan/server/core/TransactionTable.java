@@ -9,9 +9,11 @@ import io.capstan.log.v1.Intent;
 import io.capstan.log.v1.TransactionCommand;
 import io.capstan.log.v1.TransactionStep;
 import io.capstan.log.v1.WriteOutcome;
+import io.capstan.server.core.ChangeCapture.Commit;
 import io.capstan.server.core.transaction.Claim;
 import io.capstan.server.core.transaction.ClaimIndex;
 import io.capstan.server.core.transaction.Steps;
+import io.capstan.v1.FeedTransaction;
 import io.capstan.version.LogVersion;
 import io.capstan.version.Version;
 import java.util.HashMap;
@@ -54,13 +56,18 @@ public final class TransactionTable {
       ShardTime time,
       boolean format3,
       MutableRows rows,
+      ShardFeeds feeds,
       Set<Integer> dropped,
       Consumer<LogVersion> raiseVersions) {
     /** Adds the lowest version and commit time that this shard allows. */
     WriteOutcome.Builder withProposal(WriteOutcome outcome) {
       return outcome.toBuilder()
           .setVersion(ByteString.copyFrom(version.toBytes()))
-          .setTimeMillis(format3 ? time.toWall(time.millis()) : 0);
+          .setTimeMillis(clockMillis());
+    }
+
+    long clockMillis() {
+      return format3 ? feeds.clockMillis(time) : 0;
     }
   }
 
@@ -120,7 +127,20 @@ public final class TransactionTable {
 
   /** Returns true if an intent conflicts with the command. */
   boolean blocks(Command command) {
-    return !intents.isEmpty() && !locks.conflicts(Claim.of(command)).isEmpty();
+    return !intents.isEmpty() && blocks(Claim.of(command));
+  }
+
+  boolean blocks(Claim claim) {
+    return !locks.conflicts(claim).isEmpty();
+  }
+
+  /** Returns the lowest commit time that an intent can get, or {@link Long#MAX_VALUE}. */
+  long oldestIntentMillis() {
+    long oldest = Long.MAX_VALUE;
+    for (Intent intent : intents.values()) {
+      oldest = Math.min(oldest, intent.getTimeMillis());
+    }
+    return oldest;
   }
 
   boolean hasCommitRecords() {
@@ -143,7 +163,7 @@ public final class TransactionTable {
       case PREPARE ->
           blocks(command) || intents.containsKey(attempt)
               ? conflict(message)
-              : prepare(message, at);
+              : prepare(command, at);
       case DECIDE -> withCommit(decideOnce.get(), attempt);
       case INQUIRE -> inquire(attempt, at);
       case RESOLVE -> resolve(message, at);
@@ -167,12 +187,20 @@ public final class TransactionTable {
     return expires ? Steps.ESCALATE : Steps.CONFLICT;
   }
 
-  private WriteOutcome prepare(TransactionCommand message, At at) {
+  private WriteOutcome prepare(Command command, At at) {
+    TransactionCommand message = command.getTransaction();
     Evaluation steps = evaluate(message, at);
     if (!steps.outcome().getApplied()) {
       return steps.outcome();
     }
-    Intent.Builder intent = Intent.newBuilder().setAttempt(message.getAttempt()).setIndex(at.index);
+    Intent.Builder intent =
+        Intent.newBuilder()
+            .setAttempt(message.getAttempt())
+            .setIndex(at.index)
+            .setTimeMillis(at.clockMillis());
+    if (command.hasSummary()) {
+      intent.setSummary(command.getSummary());
+    }
     for (TransactionStep step : message.getStepsList()) {
       if (step.hasRange()) {
         intent
@@ -189,7 +217,8 @@ public final class TransactionTable {
   }
 
   /** Decides an attempt of a request that has no outcome yet, and whose keys are not locked. */
-  WriteOutcome decide(TransactionCommand message, At at) {
+  WriteOutcome decide(Command command, At at) {
+    TransactionCommand message = command.getTransaction();
     TransactionCommand.Decide decide = message.getDecide();
     if (!decide.getPrepared().getApplied()) {
       return decide.getPrepared();
@@ -204,7 +233,14 @@ public final class TransactionTable {
     WriteOutcome outcome =
         Steps.merge(
             decide.getPrepared(), message.getStepsList(), at.withProposal(steps.outcome()).build());
-    write(steps.locks(), outcome.getVersion(), outcome.getTimeMillis(), at);
+    write(
+        steps.locks(),
+        new Commit(
+            message.getAttempt(),
+            command.getSummary(),
+            version(outcome.getVersion()),
+            outcome.getTimeMillis()),
+        at);
     if (decide.getIntentsCount() > 0) {
       lastIntent = lastIntent == 0 ? at.index : lastIntent;
       add(
@@ -239,7 +275,14 @@ public final class TransactionTable {
       escrow.remove(intent);
       changes.intents.put(attempt, Optional.empty());
       if (intent.getIndex() == message.getResolve()) {
-        write(intent.getLocksList(), message.getVersion(), message.getTimeMillis(), at);
+        write(
+            intent.getLocksList(),
+            new Commit(
+                attempt,
+                intent.getSummary(),
+                version(message.getVersion()),
+                message.getTimeMillis()),
+            at);
       }
     }
     return Outcomes.DONE;
@@ -256,7 +299,7 @@ public final class TransactionTable {
                         .setAddition(lock.getAddition().toBuilder().clearDelta())
                         .build())
             .toList();
-    write(zeros, ByteString.copyFrom(at.version.toBytes()), 0, at);
+    write(zeros, new Commit(attempt, FeedTransaction.getDefaultInstance(), at.version, 0), at);
   }
 
   private void forget(AttemptId attempt) {
@@ -284,10 +327,15 @@ public final class TransactionTable {
         : keys;
   }
 
+  private static LogVersion version(ByteString decided) {
+    return (LogVersion) Version.parse(decided.toByteArray());
+  }
+
   /** Applies committed locks. The commit time never moves shard time, which would expire rows. */
-  private void write(List<Intent.Lock> committed, ByteString decided, long commitMillis, At at) {
-    LogVersion version = (LogVersion) Version.parse(decided.toByteArray());
-    LogVersion highest = version;
+  private void write(List<Intent.Lock> committed, Commit commit, At at) {
+    ChangeCapture capture = new ChangeCapture(at.feeds, at.time, at.rows);
+    at.feeds.raiseClock(commit.timeMillis(), at.time);
+    LogVersion highest = commit.version();
     for (Intent.Lock lock : committed) {
       int keyspace = lock.getKeyspaceIncarnation();
       if (at.dropped.contains(keyspace)) {
@@ -296,7 +344,8 @@ public final class TransactionTable {
       Effect effect =
           lock.hasAddition()
               ? escrow.commit(lock, at.rows.get(keyspace, lock.getKey()), at.version)
-              : IntentEffects.replacement(lock, version, commitMillis);
+              : IntentEffects.replacement(lock, commit.version(), commit.timeMillis());
+      capture.commit(commit, committed.get(0), lock, effect);
       at.rows.change(keyspace, lock.getKey(), effect);
       if (effect instanceof Effect.Store store
           && store.row().version() instanceof LogVersion own

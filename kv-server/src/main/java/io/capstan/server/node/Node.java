@@ -195,7 +195,7 @@ public final class Node implements AutoCloseable {
     parts.loads.cleanup().start();
     parts.strong.check().run(parts.view.get());
     parts.readiness.recheck();
-    parts.strong.housekeeping().replicateDrops(parts.view.get());
+    parts.strong.housekeeping().replicateKeyspaces(parts.view.get());
     parts.strong.housekeeping().tick();
   }
 

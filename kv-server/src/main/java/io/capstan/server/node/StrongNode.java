@@ -207,7 +207,7 @@ public final class StrongNode {
   /** Runs the tasks that a node runs every second. */
   public void runPeriodicTasks() {
     followMetadata();
-    housekeeping.replicateDrops(view.get());
+    housekeeping.replicateKeyspaces(view.get());
     housekeeping.tick();
     transactions.sweep();
   }

@@ -15,8 +15,8 @@ import java.util.Arrays;
  * range.
  *
  * @param keyspaceIncarnation an unsigned number; 0 for all kinds except {@link Kind#ROW}, {@link
- *     Kind#EXPIRY}, {@link Kind#HISTORY}, {@link Kind#IDEMPOTENCY}, {@link Kind#VERSION} and the
- *     indexes
+ *     Kind#EXPIRY}, {@link Kind#HISTORY}, {@link Kind#IDEMPOTENCY}, {@link Kind#FEED}, {@link
+ *     Kind#VERSION} and the indexes
  * @param shard from 0 to {@value #SHARD_MAX}
  * @param rest the kind-specific suffix
  */
@@ -76,6 +76,8 @@ public record RowKey(Kind kind, int keyspaceIncarnation, int shard, ByteString r
     KEY_INDEX(15),
     /** The stamp and hash of a large EVENTUAL row, defined by {@code StampIndex}. */
     STAMP_INDEX(16),
+    /** A record of a STRONG keyspace's change feed. The suffix is defined by {@code FeedKeys}. */
+    FEED(17),
     /** An EVENTUAL write that awaits its slice. The suffix is defined by {@code DeferredRows}. */
     DEFERRED(20),
     /**
@@ -118,6 +120,7 @@ public record RowKey(Kind kind, int keyspaceIncarnation, int shard, ByteString r
           || this == EXPIRY
           || this == HISTORY
           || this == IDEMPOTENCY
+          || this == FEED
           || (number >= INDEX_COVERAGE.number && number <= STAMP_INDEX.number)
           || this == DEFERRED
           || this == VERSION;

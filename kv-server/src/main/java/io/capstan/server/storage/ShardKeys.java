@@ -57,6 +57,11 @@ public final class ShardKeys {
     return new RowKey(Kind.IDEMPOTENCY, keyspaceIncarnation, shard, ByteString.EMPTY);
   }
 
+  /** Returns the prefix of the records of the keyspace's change feed. */
+  public RowKey feed(int keyspaceIncarnation) {
+    return new RowKey(Kind.FEED, keyspaceIncarnation, shard, ByteString.EMPTY);
+  }
+
   /** Returns the key of a session's deduplication state. */
   public RowKey session(long session) {
     byte[] id = ByteBuffer.allocate(Long.BYTES).putLong(session).array();

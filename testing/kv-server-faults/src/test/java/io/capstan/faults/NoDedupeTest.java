@@ -19,6 +19,7 @@ import io.capstan.v1.KeyRange;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.BiConsumer;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
@@ -81,7 +82,17 @@ class NoDedupeTest {
     }
 
     @Override
-    public void expire(long shardTimeMillis, int rowsMax) {}
+    public void expire(long shardTimeMillis, int rowsMax, Expiries observer) {}
+
+    @Override
+    public long expiryMillis(int keyspaceIncarnation, ByteString key) {
+      return 0;
+    }
+
+    @Override
+    public Records.Writable feed(int keyspaceIncarnation) {
+      throw new AssertionError("no keyspace of this test has a feed");
+    }
 
     @Override
     public Removed removeRange(
@@ -89,7 +100,8 @@ class NoDedupeTest {
         DeleteRange range,
         Predicate<ByteString> filter,
         long shardTimeMillis,
-        int rowsMax) {
+        int rowsMax,
+        BiConsumer<ByteString, Row> removed) {
       throw new AssertionError("no test deletes a range");
     }
 

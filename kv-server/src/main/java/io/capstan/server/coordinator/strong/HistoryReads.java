@@ -75,10 +75,7 @@ record HistoryReads(
   CompletionStage<ChangesResult> changes(
       ReadChanges request, long deadlineNanos, Ticker ticker, Timers timers) {
     ChangesResult page = page(request);
-    long nanos =
-        Math.min(
-            TimeUnit.MILLISECONDS.toNanos(Integer.toUnsignedLong(request.getWaitMillis())),
-            (deadlineNanos - ticker.nanos()) / 2);
+    long nanos = waitNanos(request, deadlineNanos, ticker);
     long next = page.getNext().getRevision();
     if (page.getChangesCount() > 0
         || next <= page.getRevision()
@@ -99,6 +96,12 @@ record HistoryReads(
                                 : Position.newBuilder().setRevision(from).build())
                         .build()),
             readers);
+  }
+
+  static long waitNanos(ReadChanges request, long deadlineNanos, Ticker ticker) {
+    return Math.min(
+        TimeUnit.MILLISECONDS.toNanos(Integer.toUnsignedLong(request.getWaitMillis())),
+        (deadlineNanos - ticker.nanos()) / 2);
   }
 
   private ChangesResult page(ReadChanges request) {
@@ -161,13 +164,15 @@ record HistoryReads(
             });
   }
 
+  static boolean exceedsMaxBytes(ReadChanges read, ChangesResult page) {
+    return read.getMaxBytes() > 0
+        && page.getChangesCount() > 0
+        && page.getSerializedSize() > read.getMaxBytes();
+  }
+
   /** Withholds the changes of a page that exceeds the request's size limit. */
   static ChangesResult withinMaxBytes(ReadChanges read, ChangesResult page) {
-    boolean tooLarge =
-        read.getMaxBytes() > 0
-            && page.getChangesCount() > 0
-            && page.getSerializedSize() > read.getMaxBytes();
-    return tooLarge
+    return exceedsMaxBytes(read, page)
         ? page.toBuilder().clearChanges().setNext(read.getFrom()).setWithheld(true).build()
         : page;
   }

@@ -21,12 +21,16 @@ public final class HistoryWrites {
   private HistoryWrites() {}
 
   /**
-   * Rejects an operation that requires history if the keyspace has none, or limits that the cluster
-   * lacks.
+   * Rejects an operation that requires history or a change feed if the keyspace has none, or limits
+   * that the cluster lacks.
    */
   public static void requireHistory(ClusterState state, Keyspace keyspace, Operation operation) {
     if (operation.getHistoryWrite().getLarge()) {
       state.require(Feature.LARGE_HISTORY_WRITES);
+    }
+    if (operation.getReadChanges().hasFeed()) {
+      FeedPoll.check(keyspace, operation.getReadChanges().getFeed());
+      return;
     }
     boolean needed =
         operation.hasHistoryWrite() || operation.hasHistoryRead() || operation.hasReadChanges();

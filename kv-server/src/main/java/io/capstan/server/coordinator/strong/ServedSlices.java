@@ -3,6 +3,7 @@ package io.capstan.server.coordinator.strong;
 import com.google.protobuf.ByteString;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
+import io.capstan.log.v1.AppliedRecord;
 import io.capstan.log.v1.OwnershipRecord;
 import io.capstan.ring.ShardLayout;
 import io.capstan.ring.ShardLayout.Part;
@@ -33,7 +34,18 @@ record ServedSlices(ShardLayout layout, Keyspace keyspace, Part routed, RowReade
         return result;
       }
     }
-    throw CapstanException.of(
+    throw migrating();
+  }
+
+  /** Throws UNAVAILABLE unless a snapshot with this record serves all routed slices. */
+  void requireAll(AppliedRecord applied) {
+    if (!servesAll(applied.hasOwnership() ? applied.getOwnership() : null)) {
+      throw migrating();
+    }
+  }
+
+  private CapstanException migrating() {
+    return CapstanException.of(
         Failure.UNAVAILABLE,
         "the rows are migrating to or from shard %d; try again".formatted(routed.shard().getId()));
   }

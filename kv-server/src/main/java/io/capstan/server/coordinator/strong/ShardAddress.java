@@ -14,6 +14,7 @@ import io.capstan.server.coordinator.request.OperationRequest;
 import io.capstan.server.coordinator.request.Routing;
 import io.capstan.server.coordinator.request.Scans;
 import io.capstan.v1.DeleteRange;
+import io.capstan.v1.FeedRead;
 import io.capstan.v1.KeyRange;
 import io.capstan.v1.Keyspace;
 import io.capstan.v1.Mode;
@@ -21,6 +22,7 @@ import io.capstan.v1.Operation;
 import io.capstan.v1.OperationHeader;
 import io.capstan.v1.Shard;
 import io.capstan.v1.SliceRange;
+import io.capstan.watch.FeedBookmarks;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -53,7 +55,9 @@ public record ShardAddress(int named, List<Part> parts) {
       case HISTORY_READ ->
           ofHistory(state, keyspace, request, operation.getHistoryRead().getShard());
       case READ_CHANGES ->
-          ofHistory(state, keyspace, request, operation.getReadChanges().getShard());
+          operation.getReadChanges().hasFeed()
+              ? ofFeed(state, keyspace, header, operation.getReadChanges().getFeed())
+              : ofHistory(state, keyspace, request, operation.getReadChanges().getShard());
       default -> ofKeys(state, keyspace, request);
     };
   }
@@ -172,6 +176,15 @@ public record ShardAddress(int named, List<Part> parts) {
     List<Part> parts = new ArrayList<>(unpinned.parts);
     parts.addAll(ofShard(state, inOperation).parts);
     return new ShardAddress(inOperation, parts);
+  }
+
+  /** A feed read is never divided. Its response tells the reader which slices remain. */
+  private static ShardAddress ofFeed(
+      ClusterState state, Keyspace keyspace, OperationHeader header, FeedRead read) {
+    FeedBookmarks.check(read.getFrom());
+    Part first = state.layout().parts(keyspace, FeedBookmarks.span(read.getFrom())).get(0);
+    return new ShardAddress(
+        header.hasShard() ? header.getShard() : first.shard().getId(), List.of(first));
   }
 
   private static ShardAddress ofHistory(

@@ -32,6 +32,7 @@ import io.capstan.server.strong.request.LockWaits;
 import io.capstan.server.strong.request.ReadPoint;
 import io.capstan.session.SessionToken;
 import io.capstan.v1.BatchGetResult;
+import io.capstan.v1.ChangesResult;
 import io.capstan.v1.CompareAndSet;
 import io.capstan.v1.CompareAndSetResult;
 import io.capstan.v1.GetResult;
@@ -409,11 +410,20 @@ public final class StrongReads {
 
     CompletionStage<OperationResponse> changes(ReadPoint point, Ticker ticker) {
       ReadChanges read = request.operation().getReadChanges();
-      return history(replica, incarnation)
-          .changes(read, request.deadlineNanos(), ticker, timers)
-          .thenApply(page -> HistoryReads.withinMaxBytes(read, page))
-          .thenApply(
-              page -> response(point, ByteString.EMPTY, Outcome.newBuilder().setReadChanges(page)));
+      CompletionStage<ChangesResult> changes =
+          read.hasFeed()
+              ? new FeedPoll(
+                      new FeedPoll.Environment(waits, ticker, timers, readers),
+                      replica,
+                      served,
+                      request,
+                      given)
+                  .run()
+              : history(replica, incarnation)
+                  .changes(read, request.deadlineNanos(), ticker, timers)
+                  .thenApply(page -> HistoryReads.withinMaxBytes(read, page));
+      return changes.thenApply(
+          page -> response(point, ByteString.EMPTY, Outcome.newBuilder().setReadChanges(page)));
     }
 
     private OperationResponse read(ReadPoint point) {

@@ -22,6 +22,7 @@ import io.capstan.server.core.transaction.Steps;
 import io.capstan.v1.BoundedIncrement;
 import io.capstan.v1.Check;
 import io.capstan.v1.CompareAndSet;
+import io.capstan.v1.FeedTransaction;
 import io.capstan.v1.Keyspace;
 import io.capstan.v1.Mode;
 import io.capstan.v1.Operation;
@@ -29,10 +30,13 @@ import io.capstan.v1.OperationHeader;
 import io.capstan.v1.RequestId;
 import io.capstan.v1.Transact;
 import io.capstan.v1.TransactResult;
+import io.capstan.watch.FeedBookmarks;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.List;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.function.BiConsumer;
 
 /**
@@ -138,7 +142,29 @@ public final class TransactionRequests {
     if (!state.supports(Feature.LOCKING_READS)) {
       identity.clearReservation(); // a participant of release 3 would log it
     }
+    if (usesFeed(state, first, request)) {
+      identity.setSummary(summary(parts.values()));
+    }
     return new Plan(primary.shard().getId(), identity.build(), parts);
+  }
+
+  private static boolean usesFeed(ClusterState state, Keyspace first, OperationRequest request) {
+    return FeedBookmarks.hasFeed(first)
+        || request.operation().getTransact().getStepsList().stream()
+            .anyMatch(step -> FeedBookmarks.hasFeed(resolve(state, request.header(), step)));
+  }
+
+  private static FeedTransaction summary(Collection<List<TransactionStep>> parts) {
+    List<Integer> keyspaces =
+        parts.stream()
+            .flatMap(List::stream)
+            .filter(Steps::writes)
+            .map(TransactionStep::getKeyspaceIncarnation)
+            .toList();
+    return FeedTransaction.newBuilder()
+        .setWrites(keyspaces.size())
+        .addAllKeyspaceIncarnations(new TreeSet<>(keyspaces))
+        .build();
   }
 
   private static void placeSteps(

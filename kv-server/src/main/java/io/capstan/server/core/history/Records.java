@@ -7,7 +7,7 @@ import java.util.Iterator;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** The records of one keyspace's history in one shard, sorted by key. */
+/** The records of one kind, keyspace and shard, sorted by key. */
 public interface Records {
   /** Returns the record, or null if there is none. */
   <M extends MessageLite> @Nullable M get(ByteString key, Parser<M> parser);
@@ -51,5 +51,11 @@ public interface Records {
      * atomic write. Reads through this view never see them.
      */
     void defer(Deferred changes);
+
+    /** Deletes a record whose size is known, which saves the store a lookup. */
+    void delete(ByteString key, int bytes);
+
+    /** Deletes all records with a prefix. They must not be accessed again in this entry. */
+    void deletePrefix(ByteString prefix);
   }
 }

@@ -238,14 +238,12 @@ public record CommitRun(
     // An aborted attempt keeps its reservation, because another one may follow.
     long reservation = outcome.getApplied() ? plan.identity().getReservation() : 0;
     Map<Integer, Command> commands = new TreeMap<>();
+    Command.Builder command = Command.newBuilder().setReservation(reservation);
+    if (stage == Stage.PREPARE && plan.identity().hasSummary()) {
+      command.setSummary(plan.identity().getSummary());
+    }
     shards.forEach(
-        shard ->
-            commands.put(
-                shard,
-                Command.newBuilder()
-                    .setReservation(reservation)
-                    .setTransaction(message.apply(shard))
-                    .build()));
+        shard -> commands.put(shard, command.setTransaction(message.apply(shard)).build()));
     return commands;
   }
 }

@@ -11,6 +11,7 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
@@ -20,7 +21,8 @@ import java.util.stream.Stream;
 
 /**
  * The watch requests waiting for a change in one shard replica. Changes are not buffered: a woken
- * watcher reads the history, so a slow watcher costs no memory.
+ * watcher reads the history or the feed, so a slow watcher costs no memory. In a feed, positions
+ * take the place of revisions.
  *
  * <p>Each entry costs one lookup per changed key and one per watched range, regardless of the
  * number of waiters. Thread-safe.
@@ -114,7 +116,7 @@ public final class ChangeWaiters {
         state.byKey.clear();
         state.byRange.clear();
       }
-      for (ByteString key : added.keys()) {
+      for (ByteString key : state.byKey.isEmpty() ? List.<ByteString>of() : added.keys()) {
         Set<Waiter> waiting = state.byKey.remove(key);
         woken.addAll(waiting == null ? Set.of() : waiting);
       }
@@ -128,6 +130,10 @@ public final class ChangeWaiters {
 
   private static void takeRangeWaiters(
       OfKeyspace state, List<ByteString> keys, List<Waiter> woken) {
+    if (!keys.isEmpty() && state.byRange.size() == 1 && state.byRange.containsKey(KeyRanges.ALL)) {
+      woken.addAll(Objects.requireNonNull(state.byRange.remove(KeyRanges.ALL))); // saves the sort
+      return;
+    }
     TreeSet<ByteString> changed = new TreeSet<>(KeyRanges.ORDER);
     changed.addAll(keys);
     state

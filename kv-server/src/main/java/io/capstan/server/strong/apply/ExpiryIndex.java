@@ -12,6 +12,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
+import java.util.function.Consumer;
+import java.util.function.Predicate;
 
 /**
  * The index of a shard's expiring rows. The store holds one index entry per expiring row, ordered
@@ -85,17 +87,26 @@ final class ExpiryIndex {
 
   /**
    * Returns up to {@code max} due index entries, ordered by keyspace and then by expiry. The caller
-   * must delete them from the store before the next call.
+   * must delete them from the store before the next call. Postponed entries stay due, and count
+   * only against the limit of their own keyspace.
    */
-  List<RowKey> takeDue(RowStore store, long shardTimeMillis, int max) {
+  List<RowKey> takeDue(RowStore store, long shardTimeMillis, int max, Predicate<RowKey> postponed) {
     if (earliestMillis() > shardTimeMillis) {
       return List.of();
     }
     List<RowKey> due = new ArrayList<>();
+    Consumer<RowKey> take =
+        entry -> {
+          if (postponed.test(entry)) {
+            earliest.merge(entry.keyspaceIncarnation(), ShardKeys.expiryMillisOf(entry), Math::min);
+          } else {
+            due.add(entry);
+          }
+        };
     try (RowStore.View view = store.snapshot()) {
       for (Map.Entry<Integer, Long> keyspace : List.copyOf(earliest.entrySet())) {
         if (keyspace.getValue() <= shardTimeMillis && due.size() < max) {
-          due.addAll(takeDue(view, keyspace.getKey(), shardTimeMillis, max - due.size()));
+          takeDue(view, keyspace.getKey(), shardTimeMillis, max - due.size()).forEach(take);
         }
       }
     }

@@ -3,7 +3,7 @@ package io.capstan.server.strong.apply;
 import io.capstan.server.core.history.HistoryView;
 import java.util.function.Function;
 
-/** Read access to the keyspace histories of a local shard replica. Thread-safe. */
+/** Read access to the keyspace histories and change feeds of a local shard replica. Thread-safe. */
 public interface HistoryReader {
   /**
    * Applies a function to a consistent snapshot of a keyspace's history. Exceptions from the
@@ -17,6 +17,9 @@ public interface HistoryReader {
    * Performs {@link #read} through the row cache, for a few lookups. The function may run twice.
    */
   <T> T lookUp(int keyspaceIncarnation, Function<HistoryView, T> reading);
+
+  /** Applies a function to a consistent snapshot of a keyspace's feed. Fails like {@link #read}. */
+  <T> T readFeed(int keyspaceIncarnation, Function<FeedSnapshot, T> reading);
 
   /** Converts a wall-clock time to the shard's lease time. */
   long leaseTime(long wallMillis);

@@ -34,6 +34,8 @@ final class PendingRecords implements Records.Writable {
       new TreeMap<>(Arrays::compareUnsigned);
 
   private final List<Deferred> deferred = new ArrayList<>();
+  private final List<ByteString> deletedPrefixes = new ArrayList<>();
+  private final Map<byte[], Integer> deletedBytes = new TreeMap<>(Arrays::compareUnsigned);
 
   PendingRecords(StoredRecords stored) {
     this.stored = stored;
@@ -67,6 +69,18 @@ final class PendingRecords implements Records.Writable {
     changes.put(key.toByteArray(), Optional.empty());
   }
 
+  @Override
+  public void delete(ByteString key, int bytes) {
+    delete(key);
+    deletedBytes.put(key.toByteArray(), bytes);
+  }
+
+  @Override
+  public void deletePrefix(ByteString prefix) {
+    changes.subMap(prefix.toByteArray(), KeyRanges.prefixEnd(prefix).toByteArray()).clear();
+    deletedPrefixes.add(prefix);
+  }
+
   void forEachChanged(Consumer<RowKey> action) {
     changes
         .keySet()
@@ -74,13 +88,16 @@ final class PendingRecords implements Records.Writable {
   }
 
   void addTo(RowStore.Batch batch) {
+    for (ByteString prefix : deletedPrefixes) {
+      batch.deleteRange(stored.diskKey(prefix), stored.diskKey(KeyRanges.prefixEnd(prefix)));
+    }
     changes.forEach(
         (key, value) -> {
           byte[] diskKey = stored.diskKey(UnsafeByteOperations.unsafeWrap(key));
           if (value.isPresent()) {
             batch.put(diskKey, RecordCodec.encode(diskKey, value.get()));
           } else {
-            batch.delete(diskKey);
+            batch.delete(diskKey, deletedBytes.getOrDefault(key, -1));
           }
         });
   }

@@ -23,6 +23,7 @@ import java.util.Map;
 import java.util.NavigableMap;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
@@ -53,7 +54,7 @@ final class PendingRows implements MutableRows {
   // The rows read so far.
   private final Map<RowKey, StoredRow> storedRows = new HashMap<>();
   private final List<RowKey> droppedPrefixes = new ArrayList<>();
-  // Histories and idempotency keys, by key prefix.
+  // Histories, idempotency keys and feeds, by key prefix.
   private final Map<RowKey, PendingRecords> records = new HashMap<>();
 
   /** The expiry of a stored row, or 0 if it has none, and its encoded size. */
@@ -73,6 +74,16 @@ final class PendingRows implements MutableRows {
     RowKey rowKey = keys.row(keyspaceIncarnation, key);
     Effect effect = effects.get(rowKey);
     return effect == null ? read(rowKey) : rowOf(effect);
+  }
+
+  @Override
+  public long expiryMillis(int keyspaceIncarnation, ByteString key) {
+    RowKey rowKey = keys.row(keyspaceIncarnation, key);
+    Effect effect = effects.get(rowKey);
+    if (effect == null) {
+      return index.has(keyspaceIncarnation) ? storedExpiry(rowKey) : 0;
+    }
+    return effect instanceof Effect.Store stored ? stored.row().expiryMillis() : 0;
   }
 
   private @Nullable Row read(RowKey rowKey) {
@@ -149,8 +160,10 @@ final class PendingRows implements MutableRows {
   }
 
   @Override
-  public void expire(long shardTimeMillis, int rowsMax) {
-    for (RowKey indexKey : index.takeDue(store, shardTimeMillis, rowsMax)) {
+  public void expire(long shardTimeMillis, int rowsMax, Expiries observer) {
+    Predicate<RowKey> postponed =
+        due -> observer.postpones(due.keyspaceIncarnation(), ShardKeys.userKeyOf(due));
+    for (RowKey indexKey : index.takeDue(store, shardTimeMillis, rowsMax, postponed)) {
       RowKey rowKey = keys.row(indexKey.keyspaceIncarnation(), ShardKeys.userKeyOf(indexKey));
       long expiryMillis = ShardKeys.expiryMillisOf(indexKey);
       if (storedExpiry(rowKey) != expiryMillis) {
@@ -162,6 +175,7 @@ final class PendingRows implements MutableRows {
                 + ", but the row does not match");
       }
       effects.put(rowKey, Effect.REMOVE);
+      observer.removed(rowKey.keyspaceIncarnation(), rowKey.rest(), expiryMillis);
     }
   }
 
@@ -171,7 +185,8 @@ final class PendingRows implements MutableRows {
       DeleteRange range,
       Predicate<ByteString> filter,
       long shardTimeMillis,
-      int rowsMax) {
+      int rowsMax,
+      BiConsumer<ByteString, Row> removed) {
     ScanRange keysWanted =
         new ScanRange(keyspaceIncarnation, range.getPrefix(), range.getStart(), range.getEnd());
     byte[] from = ShardRows.firstKey(keys, keysWanted);
@@ -181,10 +196,10 @@ final class PendingRows implements MutableRows {
     long live = 0;
     for (Map.Entry<RowKey, Effect> effect : effects.entrySet()) {
       if (isWithin(effect.getKey().toBytes(), from, to) && filter.test(effect.getKey().rest())) {
-        boolean isRow =
-            effect.getValue() instanceof Effect.Store stored
-                && stored.row().isLiveAt(shardTimeMillis);
-        live += isRow ? 1 : 0;
+        if (effect.getValue() instanceof Effect.Store stored) {
+          live += stored.row().isLiveAt(shardTimeMillis) ? 1 : 0;
+          removed.accept(effect.getKey().rest(), stored.row());
+        }
         effect.setValue(Effect.REMOVE);
       }
     }
@@ -233,6 +248,11 @@ final class PendingRows implements MutableRows {
     return records(keys.idempotency(keyspaceIncarnation));
   }
 
+  @Override
+  public Records.Writable feed(int keyspaceIncarnation) {
+    return records(keys.feed(keyspaceIncarnation));
+  }
+
   private PendingRecords records(RowKey prefix) {
     return records.computeIfAbsent(
         prefix, unused -> new PendingRecords(new StoredRecords(new LiveView(store), prefix)));
@@ -245,6 +265,7 @@ final class PendingRows implements MutableRows {
     droppedPrefixes.add(keys.row(keyspaceIncarnation, ByteString.EMPTY));
     dropRecords(keys.history(keyspaceIncarnation, ByteString.EMPTY));
     dropRecords(keys.idempotency(keyspaceIncarnation));
+    dropRecords(keys.feed(keyspaceIncarnation));
     if (index.has(keyspaceIncarnation)) {
       droppedPrefixes.add(keys.expiries(keyspaceIncarnation));
       index.drop(keyspaceIncarnation);

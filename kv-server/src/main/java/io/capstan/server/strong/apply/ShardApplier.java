@@ -2,6 +2,7 @@ package io.capstan.server.strong.apply;
 
 import io.capstan.log.v1.AppliedRecord;
 import io.capstan.log.v1.Command;
+import io.capstan.log.v1.FeedHead;
 import io.capstan.log.v1.LoadStep;
 import io.capstan.log.v1.OwnershipRecord;
 import io.capstan.log.v1.SessionRecord;
@@ -12,6 +13,8 @@ import io.capstan.server.core.SessionKey;
 import io.capstan.server.core.ShardState;
 import io.capstan.server.core.ShardTime;
 import io.capstan.server.core.TransactionTable;
+import io.capstan.server.core.feed.FeedView;
+import io.capstan.server.core.history.History;
 import io.capstan.server.core.history.HistoryView;
 import io.capstan.server.storage.RecordCodec;
 import io.capstan.server.storage.RowKey;
@@ -27,11 +30,13 @@ import io.capstan.server.strong.log.LogPosition;
 import io.capstan.v1.LoadFile;
 import java.nio.ByteBuffer;
 import java.util.Collection;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
@@ -62,6 +67,7 @@ public final class ShardApplier implements LogApplier {
   private final SideloadedFiles files;
   private final ChangeWaiters waiters = new ChangeWaiters();
   private final PendingTransactions transactions = new PendingTransactions();
+  private final Map<Integer, FeedHead> feeds = new ConcurrentSkipListMap<>();
   private ShardState state = new ShardState();
   private ExpiryIndex expiries;
   private Health health = Health.NOT_RESTORED;
@@ -124,6 +130,8 @@ public final class ShardApplier implements LogApplier {
     ownership = state.ownership();
     transactions.restored(state.transactions(), recorded.index());
     publishEndedLoads();
+    feeds.clear();
+    feeds.putAll(state.feeds().heads());
     position = recorded;
     sessions = state.sessionCount();
     dropped = state.droppedKeyspaces();
@@ -173,6 +181,7 @@ public final class ShardApplier implements LogApplier {
     publishCommands(commands, at);
     state.added().values().forEach(added -> expiredLeases.add(added.expiredLeases()));
     state.added().forEach(waiters::changed);
+    state.addedToFeeds().forEach(this::publishFeed);
     return new ShardApplied(outcomes, at);
   }
 
@@ -334,6 +343,16 @@ public final class ShardApplier implements LogApplier {
     return transactions;
   }
 
+  /** Returns the current heads of the change feeds, by keyspace. Thread-safe. */
+  public Map<Integer, FeedHead> feeds() {
+    return Collections.unmodifiableMap(feeds);
+  }
+
+  private void publishFeed(int keyspace, History.Added added) {
+    feeds.put(keyspace, Objects.requireNonNull(state.feeds().heads().get(keyspace)));
+    waiters.changed(keyspace, added);
+  }
+
   public ChangeWaiters waiters() {
     return waiters;
   }
@@ -432,6 +451,7 @@ public final class ShardApplier implements LogApplier {
         marks.passed(command.getMark(), at);
       } else if (command.hasLoad() || command.hasDropKeyspace()) {
         publishEndedLoads();
+        feeds.keySet().removeIf(dropped::contains);
       }
     }
   }
@@ -443,6 +463,12 @@ public final class ShardApplier implements LogApplier {
     }
     for (int keyspace : StoredKeyspaces.of(view, RowKey.Kind.IDEMPOTENCY)) {
       state.restoreIdempotency(keyspace, new StoredRecords(view, keys.idempotency(keyspace)));
+    }
+    for (int keyspace : StoredKeyspaces.of(view, RowKey.Kind.FEED)) {
+      FeedHead head = FeedView.of(new StoredRecords(view, keys.feed(keyspace))).head();
+      if (head.hasConfig()) {
+        state.feeds().restore(keyspace, head);
+      }
     }
   }
 

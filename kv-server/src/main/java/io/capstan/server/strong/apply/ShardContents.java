@@ -15,7 +15,7 @@ public final class ShardContents {
 
   /**
    * Returns the prefixes of all of a shard's keys, in key order: rows, client sessions, the applied
-   * record, the expiry index, histories, idempotency keys and transactions.
+   * record, the expiry index, histories, idempotency keys, transactions and feeds.
    */
   public static List<RowKey> prefixes(RowStore.View view, ShardKeys keys) {
     return prefixes(kind -> StoredKeyspaces.of(view, kind), keys);
@@ -38,6 +38,9 @@ public final class ShardContents {
       prefixes.add(keys.idempotency(keyspace));
     }
     prefixes.add(keys.transaction(ByteString.EMPTY));
+    for (int keyspace : keyspaces.apply(Kind.FEED)) {
+      prefixes.add(keys.feed(keyspace));
+    }
     return prefixes;
   }
 

@@ -39,6 +39,7 @@ final class ShardHash {
     addAllKeyspaces(RowKey.Kind.EXPIRY);
     addAllKeyspaces(RowKey.Kind.HISTORY);
     addAllKeyspaces(RowKey.Kind.IDEMPOTENCY);
+    addAllKeyspaces(RowKey.Kind.FEED);
     addAllUnder(keys.transaction(ByteString.EMPTY));
     addAllUnder(keys.sessions());
     addAllUnder(keys.applied());

@@ -8,6 +8,7 @@ import io.capstan.log.v1.AppliedRecord;
 import io.capstan.log.v1.OwnershipRecord;
 import io.capstan.server.core.Row;
 import io.capstan.server.core.ShardTime;
+import io.capstan.server.core.feed.FeedView;
 import io.capstan.server.core.history.HistoryView;
 import io.capstan.server.storage.RowCodec;
 import io.capstan.server.storage.RowKey;
@@ -209,6 +210,19 @@ public final class ShardRows implements RowReader, HistoryReader {
       // A concurrent entry has removed a value. If it is really missing, the snapshot reports that.
     }
     return read(keyspaceIncarnation, reading);
+  }
+
+  @Override
+  public <T> T readFeed(int keyspaceIncarnation, Function<FeedSnapshot, T> reading) {
+    try (RowStore.View view = store.snapshot()) {
+      requireReadable(keyspaceIncarnation);
+      AppliedRecord applied = applied(view::get);
+      return reading.apply(
+          new FeedSnapshot(
+              FeedView.of(new StoredRecords(view, keys.feed(keyspaceIncarnation))),
+              applied,
+              (range, limit) -> page(view, range, limit, ShardTime.of(applied))));
+    }
   }
 
   @Override

@@ -142,6 +142,7 @@ final class MigrationDriver {
       export.exportChanges();
       environment.pace();
     }
+    export.exportFeeds(environment::pace);
   }
 
   /** Freezes the slices, or returns to copying if the source still has intents. */
@@ -158,6 +159,7 @@ final class MigrationDriver {
     var unused = environment.latest(); // do not freeze unless the routing can be switched
     for (int round = 0; round < CATCH_UP_ROUNDS_MAX; round++) {
       long before = run.chunks();
+      export.exportFeeds(() -> {});
       export.exportChanges();
       flush();
       if (run.chunks() - before == 1) {

@@ -42,6 +42,7 @@ final class SliceExport implements AutoCloseable {
   private final MigratedItems items;
   private final Consumer<Item> out;
   private final RecentChanges recent;
+  private final FeedExport feeds;
   private final ChangedKeys changed = new ChangedKeys();
 
   /** The key at which the scan continues, or null at its end. No later key has been exported. */
@@ -65,6 +66,7 @@ final class SliceExport implements AutoCloseable {
     try (RowStore.View view = source.snapshot()) {
       this.items = new MigratedItems(migration, keyspaces, ShardTime.of(applied(view)));
     }
+    this.feeds = new FeedExport(source, items, out);
     recent.subscribe(changed);
   }
 
@@ -75,6 +77,7 @@ final class SliceExport implements AutoCloseable {
     cursor =
         bookmark.getCursor().isEmpty() ? null : RowKey.parse(bookmark.getCursor().toByteArray());
     exportedIndex = bookmark.getIndex();
+    feeds.resume(bookmark.getFeedsList());
     return bookmark.getTimeOffsetMillis() == items.time().offsetMillis()
         && recent.replay(exportedIndex, changed);
   }
@@ -86,6 +89,7 @@ final class SliceExport implements AutoCloseable {
     return CopyBookmark.newBuilder()
         .setCursor(cursor == null ? ByteString.EMPTY : ByteString.copyFrom(cursor.toBytes()))
         .setIndex(exportedIndex)
+        .addAllFeeds(feeds.bookmarks())
         .setTimeOffsetMillis(items.time().offsetMillis())
         .build();
   }
@@ -96,6 +100,7 @@ final class SliceExport implements AutoCloseable {
   }
 
   void exportNextPage() {
+    feeds.announce(this::exportExpiringRowsAgain);
     for (Entry entry : nextPage(Objects.requireNonNull(cursor))) {
       cursor = RowKey.parse(RowKey.successor(entry.key()));
       items.of(RowKey.parse(entry.key()), key -> entry.value()).ifPresent(out);
@@ -138,10 +143,9 @@ final class SliceExport implements AutoCloseable {
     long upTo = source.recorded().index(); // An entry's changes are reported before it is recorded.
     Set<RowKey> taken = changed.take();
     recent.requireOpen();
-    byte[] unscanned = cursor == null ? null : cursor.toBytes();
     try (RowStore.View view = source.snapshot()) {
       for (RowKey key : taken) {
-        if (unscanned == null || Arrays.compareUnsigned(key.toBytes(), unscanned) < 0) {
+        if (isScanned(key)) {
           items.of(key, view::get).ifPresent(out);
         }
       }
@@ -149,14 +153,45 @@ final class SliceExport implements AutoCloseable {
     exportedIndex = upTo;
   }
 
+  private boolean isScanned(RowKey key) {
+    return cursor == null || Arrays.compareUnsigned(key.toBytes(), cursor.toBytes()) < 0;
+  }
+
+  /** Exports the feeds' changes so far. Rows that keep changing are exported between the pages. */
+  void exportFeeds(Runnable betweenPages) {
+    feeds.announce(this::exportExpiringRowsAgain);
+    feeds.exportBacklog(
+        () -> {
+          exportChanges();
+          betweenPages.run();
+        });
+  }
+
+  /** Until the target knew of the feed, it may have deleted rows whose expiry it must report. */
+  private void exportExpiringRowsAgain(int keyspace) {
+    if (!isScanned(keys.row(keyspace, ByteString.EMPTY))) {
+      return;
+    }
+    try (RowStore.View view = source.snapshot()) {
+      for (Entry entry : view.entries(keys.expiries(keyspace), PAGE)) {
+        RowKey row = keys.row(keyspace, ShardKeys.userKeyOf(RowKey.parse(entry.key())));
+        if (isScanned(row)) {
+          items.of(row, view::get).ifPresent(out);
+        }
+      }
+    }
+  }
+
   /** Exports the rest once this replica has applied the freeze, and returns its applied record. */
   AppliedRecord exportRest() {
+    exportFeeds(() -> {});
     exportChanges();
     try (RowStore.View view = source.snapshot()) {
       AppliedRecord applied = applied(view);
       if (applied.getTimeOffsetMillis() != items.time().offsetMillis()) {
         throw CapstanException.of(Failure.UNAVAILABLE, "shard time was reset during the copy");
       }
+      feeds.exportFloors(view, applied);
       out.accept(Item.newBuilder().setSessionsFollow(true).build());
       view.entries(keys.sessions(), PAGE).forEach(session -> items.ofSession(session).forEach(out));
       return applied;

@@ -11,7 +11,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 /**
  * An open replica of a STRONG shard and its state machine.
  *
- * @param dropping the keyspaces whose drop command is in flight
+ * @param updating the keyspaces whose drop or feed settings are in flight
  * @param ticking whether a tick is in flight
  */
 public record LocalShard(
@@ -19,7 +19,7 @@ public record LocalShard(
     StrongShard log,
     ShardApplier applier,
     DigestMarks marks,
-    Set<Integer> dropping,
+    Set<Integer> updating,
     AtomicBoolean ticking) {
   GroupStatus status() {
     return log.status();

@@ -1,27 +1,29 @@
 package io.capstan.server.strong.shard;
 
+import io.capstan.log.v1.ClusterMetadata;
 import io.capstan.log.v1.Command;
 import io.capstan.log.v1.DropKeyspace;
 import io.capstan.runtime.Futures;
 import io.capstan.server.cluster.metadata.ClusterState;
+import io.capstan.server.core.feed.FeedCommands;
 import io.capstan.server.strong.apply.ShardApplier;
 import io.capstan.server.strong.log.ReplicaRuntime;
 import java.time.Duration;
-import java.util.List;
 import java.util.Map;
+import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The log entries that a shard's leader writes without a client request: keyspace drops and ticks.
- * Called by one thread at a time.
+ * The log entries that a shard's leader writes without a client request: keyspace drops, the
+ * settings of change feeds, and ticks. Called by one thread at a time.
  */
 public final class ShardHousekeeping {
   private static final Logger LOG = LoggerFactory.getLogger(ShardHousekeeping.class);
   private static final Duration WRITE_TIMEOUT = Duration.ofSeconds(10);
 
-  /** Maximum number of keyspace drops in flight for one shard. */
-  private static final int DROPS_MAX = 16;
+  /** The maximum number of commands in flight for one shard. */
+  private static final int COMMANDS_MAX = 16;
 
   private final Map<Integer, LocalShard> shards;
   private final ReplicaRuntime runtime;
@@ -32,46 +34,51 @@ public final class ShardHousekeeping {
   }
 
   /**
-   * Writes any missing keyspace drops to the log of every shard that this node leads
-   * (state-machine.md R8). Called periodically, so skipped or failed drops are retried.
+   * Writes any missing keyspace drops (state-machine.md R8) and feed settings to the log of every
+   * shard that this node leads. Called periodically, so skipped or failed commands are retried.
    */
-  public void replicateDrops(ClusterState state) {
+  public void replicateKeyspaces(ClusterState state) {
     shards.forEach(
         (id, local) -> {
           if (local.log().group().leads()) {
-            replicateDrops(id, local, state.metadata().getDroppedList());
+            missing(local.applier(), state.metadata())
+                .filter(command -> !local.updating().contains(command.getKeyspaceIncarnation()))
+                .limit(Math.max(0, COMMANDS_MAX - local.updating().size()))
+                .forEach(command -> write(id, local, command));
           }
         });
   }
 
-  private void replicateDrops(int shard, LocalShard local, List<Integer> incarnations) {
-    ShardApplier applier = local.applier();
-    int room = DROPS_MAX - local.dropping().size();
-    for (int incarnation : incarnations) {
-      if (room <= 0) {
-        return;
-      }
-      if (!applier.hasDropped(incarnation) && local.dropping().add(incarnation)) {
-        drop(shard, local, incarnation);
-        room--;
-      }
-    }
+  private static Stream<Command> missing(ShardApplier applier, ClusterMetadata metadata) {
+    return Stream.concat(
+        metadata.getDroppedList().stream()
+            .filter(incarnation -> !applier.hasDropped(incarnation))
+            .map(
+                incarnation ->
+                    Command.newBuilder()
+                        .setKeyspaceIncarnation(incarnation)
+                        .setDropKeyspace(DropKeyspace.getDefaultInstance())
+                        .build()),
+        metadata.getKeyspacesList().stream()
+            .filter(
+                each ->
+                    FeedCommands.isOutdated(applier.feeds().get(each.getIncarnation()), each)
+                        && !applier.hasDropped(each.getIncarnation()))
+            .map(FeedCommands::configure));
   }
 
-  private void drop(int shard, LocalShard local, int incarnation) {
-    Command drop =
-        Command.newBuilder()
-            .setKeyspaceIncarnation(incarnation)
-            .setDropKeyspace(DropKeyspace.getDefaultInstance())
-            .build();
+  private void write(int shard, LocalShard local, Command command) {
+    int incarnation = command.getKeyspaceIncarnation();
+    local.updating().add(incarnation);
     Futures.onCompletion(
-        local.log().write(drop, deadline()),
+        local.log().write(command, deadline()),
         (written, failure) -> {
-          local.dropping().remove(incarnation);
+          local.updating().remove(incarnation);
           if (failure != null) {
             LOG.info(
-                "Shard {} has not dropped keyspace {} yet; will retry",
+                "Shard {} has not applied {} to keyspace {} yet; will retry",
                 shard,
+                command.getKindCase(),
                 incarnation,
                 failure);
           }

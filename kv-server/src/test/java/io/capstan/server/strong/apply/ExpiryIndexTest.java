@@ -74,8 +74,8 @@ class ExpiryIndexTest {
     RowStore store = new MemoryRowStore();
     add(store, 1, 5, "imported again");
     add(store, 1, 9, "later");
-    assertEquals(1, index.takeDue(store, 5, 10).size());
-    assertEquals(2, index.takeDue(store, 9, 10).size());
+    assertEquals(1, index.takeDue(store, 5, 10, key -> false).size());
+    assertEquals(2, index.takeDue(store, 9, 10, key -> false).size());
   }
 
   @Test
@@ -135,7 +135,7 @@ class ExpiryIndexTest {
   }
 
   private List<RowKey> expire(RowStore store, long now, int max) {
-    List<RowKey> taken = index.takeDue(store, now, max);
+    List<RowKey> taken = index.takeDue(store, now, max, key -> false);
     taken.forEach(key -> store.write(new RowStore.Batch().delete(key.toBytes())));
     return taken;
   }

@@ -191,7 +191,7 @@ class LocalShardsTest {
     assertTrue(write(KEYSPACE).getApplied());
     assertTrue(write(KEYSPACE + 1).getApplied());
     assertEquals(2, rowCount());
-    housekeeping.replicateDrops(dropped(KEYSPACE));
+    housekeeping.replicateKeyspaces(dropped(KEYSPACE));
     Await.until("the drop is applied", () -> hasDropped(KEYSPACE));
     assertEquals(ErrorCode.ERROR_CODE_KEYSPACE_GONE, write(KEYSPACE).getError());
     assertEquals(1, rowCount());
@@ -203,7 +203,7 @@ class LocalShardsTest {
     stop();
     start();
     assertEquals(1, rowCount());
-    housekeeping.replicateDrops(dropped(KEYSPACE));
+    housekeeping.replicateKeyspaces(dropped(KEYSPACE));
     Await.until("the drop is applied", () -> hasDropped(KEYSPACE));
     assertEquals(0, rowCount());
   }
@@ -221,13 +221,13 @@ class LocalShardsTest {
 
   @Test
   void aLaterLeaderDoesNotRepeatAnAppliedDrop() throws IOException {
-    housekeeping.replicateDrops(dropped(KEYSPACE));
+    housekeeping.replicateKeyspaces(dropped(KEYSPACE));
     Await.until("the drop is applied", () -> hasDropped(KEYSPACE));
     stop();
     start();
     Await.until("the log is replayed", () -> hasDropped(KEYSPACE));
     int before = commands.get();
-    housekeeping.replicateDrops(dropped(KEYSPACE));
+    housekeeping.replicateKeyspaces(dropped(KEYSPACE));
     assertTrue(write(KEYSPACE + 1).getApplied());
     assertEquals(before + 1, commands.get());
   }
@@ -236,14 +236,14 @@ class LocalShardsTest {
   void manyDropsReachTheLogAFewAtATimeAndOnceEach() {
     int many = 40;
     int[] all = IntStream.range(KEYSPACE, KEYSPACE + many).toArray();
-    housekeeping.replicateDrops(dropped(all));
+    housekeeping.replicateKeyspaces(dropped(all));
     assertTrue(write(KEYSPACE + many).getApplied());
     int first = commands.get() - 1;
     assertTrue(first >= 1 && first <= 16, () -> first + " drops at once");
     Await.until(
         "all drops are applied",
         () -> {
-          housekeeping.replicateDrops(dropped(all));
+          housekeeping.replicateKeyspaces(dropped(all));
           return IntStream.of(all).allMatch(this::hasDropped);
         });
     assertTrue(write(KEYSPACE + many).getApplied());
