@@ -19,6 +19,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -439,6 +440,11 @@ public final class AsyncKeyspace {
     return new Watches(this);
   }
 
+  /** Returns this keyspace's change feed. Its requests fail unless the feed is on. */
+  public Feed feed() {
+    return new Feed(this, 0);
+  }
+
   ShardHistory history(ClusterView view, ByteString key) {
     int slice = view.keyspace(name).map(keyspace -> KeySlices.of(keyspace, key)).orElse(0);
     int shard = view.isEventual(name) ? 0 : view.layout().initialShardOf(slice).getId();
@@ -447,6 +453,11 @@ public final class AsyncKeyspace {
 
   CompletionStage<ClusterView> view() {
     return requests.viewWith(name, deadlineNanos);
+  }
+
+  /** Returns the latest view. Requires that {@link #view} has completed once. */
+  ClusterView cachedView() {
+    return Objects.requireNonNull(requests.cachedView());
   }
 
   Optional<HeldToken> session() {

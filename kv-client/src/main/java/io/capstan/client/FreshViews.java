@@ -27,6 +27,10 @@ final class FreshViews {
     this.timeouts = timeouts;
   }
 
+  Ticker ticker() {
+    return ticker;
+  }
+
   Timers timeouts() {
     return timeouts;
   }

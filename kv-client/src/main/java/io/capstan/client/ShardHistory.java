@@ -144,7 +144,8 @@ public final class ShardHistory implements HistoryOperations {
    * @param signals the executor that calls subscribers
    */
   public Flow.Publisher<ChangesResult> watch(ReadChanges first, Executor signals) {
-    return Watch.publisher(() -> source(first, page -> page), signals);
+    return Watch.publisher(
+        () -> source(first, page -> page), signals, keyspace.watchCalls().timers());
   }
 
   <T> Watch.Source<T> source(ReadChanges request, Function<ChangesResult, T> toPage) {

@@ -37,6 +37,7 @@ final class Watch<T> implements Flow.Subscription {
 
   private final Flow.Subscriber<? super T> subscriber;
   private final Executor signals;
+  private final Timers timers;
 
   // Guarded by this.
   private final Queue<Source<T>> unread = new ArrayDeque<>();
@@ -62,19 +63,22 @@ final class Watch<T> implements Flow.Subscription {
      * Builds the page just before delivery. An exception fails the watch.
      *
      * @param next receives the sources to read after this page
+     * @return null if there is nothing to deliver
      */
-    T page(Consumer<Source<T>> next);
+    @Nullable T page(Consumer<Source<T>> next);
   }
 
-  private Watch(Flow.Subscriber<? super T> subscriber, Executor signals) {
+  private Watch(Flow.Subscriber<? super T> subscriber, Executor signals, Timers timers) {
     this.subscriber = subscriber;
     this.signals = signals;
+    this.timers = timers;
   }
 
   /** Returns a publisher that gives each subscriber its own watch, run on {@code signals}. */
-  static <T> Flow.Publisher<T> publisher(Supplier<Source<T>> first, Executor signals) {
+  static <T> Flow.Publisher<T> publisher(
+      Supplier<Source<T>> first, Executor signals, Timers timers) {
     return subscriber -> {
-      Watch<T> watch = new Watch<>(subscriber, signals);
+      Watch<T> watch = new Watch<>(subscriber, signals, timers);
       watch.add(first.get());
       subscriber.onSubscribe(watch);
       watch.runOnSignals();
@@ -140,9 +144,8 @@ final class Watch<T> implements Flow.Subscription {
       return () -> subscriber.onError(cause);
     }
     if (!ended && demand > 0 && !arrived.isEmpty()) {
-      demand--;
       Arrival<T> arrival = arrived.remove();
-      return () -> guarded(() -> subscriber.onNext(arrival.page(this::add)));
+      return () -> guarded(() -> deliver(arrival));
     }
     if (!ended && demand > 0 && !unread.isEmpty()) {
       Source<T> source = unread.remove();
@@ -150,6 +153,16 @@ final class Watch<T> implements Flow.Subscription {
     }
     running = false;
     return null;
+  }
+
+  private void deliver(Arrival<T> arrival) {
+    T page = arrival.page(this::add);
+    if (page != null) {
+      synchronized (this) {
+        demand--;
+      }
+      subscriber.onNext(page);
+    }
   }
 
   private void guarded(Runnable step) {
@@ -182,7 +195,7 @@ final class Watch<T> implements Flow.Subscription {
       fail(cause);
       return;
     }
-    PAUSES.schedule(
+    timers.schedule(
         PAUSE,
         () -> {
           add(source);

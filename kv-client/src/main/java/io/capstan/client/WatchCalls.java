@@ -5,6 +5,8 @@ import io.capstan.client.transport.AdminCalls;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.history.SharedPolls;
+import io.capstan.runtime.Ticker;
+import io.capstan.runtime.Timers;
 import io.capstan.v1.Node;
 import io.capstan.v1.ReadMergesRequest;
 import io.capstan.v1.ReadMergesResponse;
@@ -40,6 +42,15 @@ final class WatchCalls {
 
   CompletionStage<ClusterView> freshView(Duration limit) {
     return fresh.within(limit);
+  }
+
+  /** Returns timers that outlive the client, so that a paused watch notices that it was closed. */
+  Timers timers() {
+    return fresh.timeouts();
+  }
+
+  Ticker ticker() {
+    return fresh.ticker();
   }
 
   SharedPolls polls() {

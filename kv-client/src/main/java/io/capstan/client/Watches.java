@@ -120,7 +120,7 @@ public final class Watches {
             return false;
           }
         };
-    return Watch.publisher(() -> start, signals);
+    return Watch.publisher(() -> start, signals, keyspace.watchCalls().timers());
   }
 
   private List<Watch.Source<Page>> sources(ClusterView view, KeyRange keys, WatchPosition from) {

@@ -4,7 +4,6 @@ import io.capstan.client.Watches;
 import io.capstan.v1.KeyRange;
 import io.capstan.v1.WatchPosition;
 import java.util.Objects;
-import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Flow;
@@ -158,17 +157,6 @@ public final class Watch<K, V> implements Flow.Publisher<Changes<K, V>> {
   }
 
   private Change<K, V> decoded(io.capstan.v1.Change change) {
-    K key = keyspace.decodedKey(change.getKey().toByteArray());
-    Optional<V> value =
-        change.hasAfter()
-            ? Optional.of(keyspace.value(key, change.getAfter().getValue().toByteArray()))
-            : Optional.empty();
-    return new Change<>(
-        key,
-        value,
-        change.getRevision(),
-        Optional.of(change.getVersion())
-            .filter(bytes -> !bytes.isEmpty())
-            .map(bytes -> new Version(bytes.toByteArray())));
+    return ChangeEvent.decode(keyspace, change);
   }
 }

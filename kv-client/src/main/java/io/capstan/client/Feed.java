@@ -1,0 +1,205 @@
+package io.capstan.client;
+
+import io.capstan.client.routing.ClusterView;
+import io.capstan.client.routing.Target;
+import io.capstan.error.CapstanException;
+import io.capstan.error.Failure;
+import io.capstan.ring.ShardLayout;
+import io.capstan.ring.SliceRanges;
+import io.capstan.v1.Change;
+import io.capstan.v1.ChangesResult;
+import io.capstan.v1.FeedBookmark;
+import io.capstan.v1.FeedRead;
+import io.capstan.v1.KeyRange;
+import io.capstan.v1.Operation;
+import io.capstan.v1.Outcome;
+import io.capstan.v1.ReadChanges;
+import io.capstan.v1.Shard;
+import io.capstan.v1.SliceRange;
+import io.capstan.watch.FeedBookmarks;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.Executor;
+import java.util.concurrent.Flow;
+
+/**
+ * The change feed of a STRONG keyspace, at the level of the protocol. Applications usually want
+ * {@link Watches} instead. Immutable.
+ *
+ * <p>Stages complete like those of {@link AsyncKeyspace}. Unless that view sets a level, reads are
+ * STRONG, because a partitioned replica would report no changes.
+ */
+public final class Feed {
+  private final AsyncKeyspace keyspace;
+
+  /** The keyspace's incarnation, or 0 for whichever has the name. */
+  private final int incarnation;
+
+  /**
+   * One shard's response to a reader that follows the feed.
+   *
+   * @param from the bookmark from which the page was read, for only the slices that it covers
+   * @param next the bookmark after this page and all earlier ones, for all followed slices
+   * @param sentNanos the time on the client's ticker before the request was sent
+   */
+  public record Page(FeedBookmark from, ChangesResult result, FeedBookmark next, long sentNanos) {
+    public List<Change> changes() {
+      return result.getChangesList();
+    }
+
+    /** Returns the slices that this page covers. */
+    public SliceRange slices() {
+      return FeedBookmarks.span(from);
+    }
+
+    /** Returns the bookmark just after one of this page's changes, for all followed slices. */
+    public FeedBookmark after(Change change) {
+      return FeedBookmarks.update(next, FeedBookmarks.after(from, change));
+    }
+  }
+
+  Feed(AsyncKeyspace keyspace, int incarnation) {
+    RequestOptions options = keyspace.options();
+    this.keyspace =
+        options.level().equals(Level.KEYSPACE_DEFAULT)
+            ? keyspace.with(options.withLevel(Level.STRONG))
+            : keyspace;
+    this.incarnation = incarnation;
+  }
+
+  /** Returns a feed whose requests fail once that incarnation is dropped or replaced. */
+  public Feed boundTo(int keyspaceIncarnation) {
+    return new Feed(keyspace, keyspaceIncarnation);
+  }
+
+  Feed boundIn(ClusterView view) {
+    return incarnation == 0 ? boundTo(keyspace.incarnation(view)) : this;
+  }
+
+  /** Returns the bookmark after all changes so far, for the slices that can hold the keys. */
+  public CompletionStage<FeedBookmark> now(KeyRange keys) {
+    return keyspace
+        .view()
+        .thenCompose(view -> ends(view, keys, ShardLayout.slicesOf(described(view), keys)));
+  }
+
+  private CompletionStage<FeedBookmark> ends(ClusterView view, KeyRange keys, SliceRange slices) {
+    return ShardedReads.allOf(
+            divide(view, FeedBookmarks.oldest(0, slices)).stream()
+                .map(part -> end(keys, FeedBookmarks.span(part)).toCompletableFuture())
+                .toList())
+        .thenApply(parts -> parts.stream().reduce(this::join).orElseThrow());
+  }
+
+  /** Reads the end of one shard's slices, which takes further requests if it has been split. */
+  private CompletionStage<FeedBookmark> end(KeyRange keys, SliceRange slices) {
+    FeedRead.Builder now =
+        FeedRead.newBuilder().setNow(true).setFrom(FeedBookmarks.oldest(0, slices));
+    return read(ReadChanges.newBuilder().setKeys(keys).setFeed(now).build())
+        .thenCompose(
+            page -> {
+              FeedBookmark first = page.getFeed().getNext();
+              SliceRange rest = SliceRanges.remove(slices, FeedBookmarks.span(first));
+              return rest.getCount() == 0
+                  ? CompletableFuture.completedFuture(first)
+                  : end(keys, rest).thenApply(others -> join(first, others));
+            });
+  }
+
+  private FeedBookmark join(FeedBookmark first, FeedBookmark second) {
+    if (first.getId() != second.getId()) {
+      throw CapstanException.of(
+          Failure.UNAVAILABLE,
+          "the change feed of keyspace '%s' is restarting; try again".formatted(keyspace.name()));
+    }
+    return FeedBookmarks.update(first, second);
+  }
+
+  /** Divides a bookmark among the shards that the client knows, in slice order. */
+  public CompletionStage<List<FeedBookmark>> divide(FeedBookmark bookmark) {
+    return keyspace.view().thenApply(view -> divide(view, bookmark));
+  }
+
+  List<FeedBookmark> divide(ClusterView view, FeedBookmark bookmark) {
+    FeedBookmarks.check(bookmark);
+    return view.layout().parts(described(view), FeedBookmarks.span(bookmark)).stream()
+        .map(part -> FeedBookmarks.within(bookmark, part.slices()))
+        .filter(part -> part.getCursorsCount() > 0)
+        .toList();
+  }
+
+  /**
+   * Reads one page from the shard that has the first slice of the request's bookmark. The page
+   * covers only the slices of its own bookmark. The deadline is extended by the request's wait.
+   */
+  public CompletionStage<ChangesResult> read(ReadChanges request) {
+    FeedBookmark from = request.getFeed().getFrom();
+    try {
+      FeedBookmarks.check(from);
+    } catch (CapstanException e) {
+      return CompletableFuture.failedFuture(e);
+    }
+    return keyspace
+        .confinedTo(incarnation, keyspace.deadline().plusMillis(request.getWaitMillis()))
+        .submitTo(
+            incarnation,
+            Operation.newBuilder().setReadChanges(request).build(),
+            view -> target(view, from.getCursors(0).getFirstSlice()))
+        .thenApply(this::pageOf);
+  }
+
+  private Target target(ClusterView view, int slice) {
+    if (incarnation == 0 && view.isEventual(keyspace.name())) {
+      throw unsupported();
+    }
+    io.capstan.v1.Keyspace described = described(view);
+    Shard shard = view.layout().shardOf(described, slice);
+    return ShardLayout.isPinned(described)
+        ? view.pinnedTarget(shard.getId())
+        : view.targetOf(shard);
+  }
+
+  /** Refuses the page of history that a node of an earlier release returns instead. */
+  private ChangesResult pageOf(Outcome outcome) {
+    if (!outcome.getReadChanges().hasFeed()) {
+      throw unsupported();
+    }
+    return outcome.getReadChanges();
+  }
+
+  private CapstanException unsupported() {
+    return CapstanException.of(
+        Failure.OPERATION_UNSUPPORTED,
+        "keyspace '%s' has no change feed; use a STRONG keyspace with --feed"
+            .formatted(keyspace.name()));
+  }
+
+  /** Returns the defaults for an unknown keyspace, so that a node reports the error. */
+  private io.capstan.v1.Keyspace described(ClusterView view) {
+    return view.keyspace(keyspace.name()).orElse(io.capstan.v1.Keyspace.getDefaultInstance());
+  }
+
+  /**
+   * Returns a publisher that follows a bookmark over all its shards, through splits and merges.
+   * Each change is delivered once, in order per key. Every response is a page, even if it is empty.
+   *
+   * <p>Pages are read on demand, and at most one per shard is buffered. Transient failures are
+   * retried until the subscription is canceled. A subscription stays with the incarnation of the
+   * keyspace in which it started.
+   *
+   * @param template the start bookmark, and the keys, wait and flags of every request. {@code
+   *     max_bytes} and {@code now} are ignored
+   * @param signals the executor that calls subscribers
+   */
+  public Flow.Publisher<Page> follow(ReadChanges template, Executor signals) {
+    Watch.Source<Page> start =
+        () ->
+            keyspace
+                .view()
+                .thenApply(
+                    view ->
+                        new FeedWatch<>(keyspace, boundIn(view), template, page -> page).plan());
+    return Watch.publisher(() -> start, signals, keyspace.watchCalls().timers());
+  }
+}

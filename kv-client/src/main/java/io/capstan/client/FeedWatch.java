@@ -1,0 +1,109 @@
+package io.capstan.client;
+
+import io.capstan.client.routing.ClusterView;
+import io.capstan.ring.SliceRanges;
+import io.capstan.v1.ChangesResult;
+import io.capstan.v1.FeedBookmark;
+import io.capstan.v1.ReadChanges;
+import io.capstan.v1.SliceRange;
+import io.capstan.watch.FeedBookmarks;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * One subscriber's progress through a change feed. Each slice belongs to exactly one reader, and
+ * there is normally one reader per shard. After a split or merge, the affected readers are
+ * replaced, and their undelivered pages are discarded.
+ *
+ * <p>Confined to the steps of its {@link Watch}.
+ */
+final class FeedWatch<T> {
+  private final AsyncKeyspace keyspace;
+  private final Feed feed;
+  private final ReadChanges template;
+  private final Function<Feed.Page, T> toPage;
+  private final List<Reader> readers = new ArrayList<>();
+  private FeedBookmark reached;
+  private long plannedEpoch;
+
+  FeedWatch(
+      AsyncKeyspace keyspace, Feed feed, ReadChanges template, Function<Feed.Page, T> toPage) {
+    this.keyspace = keyspace;
+    this.feed = feed;
+    this.template = template;
+    this.toPage = toPage;
+    this.reached = template.getFeed().getFrom();
+  }
+
+  /** Returns the step that assigns readers to the current shards. */
+  Watch.Arrival<T> plan() {
+    return next -> {
+      assignReaders(next);
+      return null;
+    };
+  }
+
+  private void assignReaders(Consumer<Watch.Source<T>> next) {
+    ClusterView view = keyspace.cachedView();
+    plannedEpoch = view.epoch();
+    List<SliceRange> parts = feed.divide(view, reached).stream().map(FeedBookmarks::span).toList();
+    readers.removeIf(reader -> !parts.contains(reader.slices));
+    for (SliceRange part : parts) {
+      if (readers.stream().noneMatch(reader -> reader.slices.equals(part))) {
+        startReader(part, next);
+      }
+    }
+  }
+
+  private void startReader(SliceRange slices, Consumer<Watch.Source<T>> next) {
+    Reader reader = new Reader(FeedBookmarks.span(FeedBookmarks.within(reached, slices)));
+    readers.add(reader);
+    next.accept(reader);
+  }
+
+  private final class Reader implements Watch.Source<T> {
+    private SliceRange slices;
+
+    Reader(SliceRange slices) {
+      this.slices = slices;
+    }
+
+    @Override
+    public CompletionStage<Watch.Arrival<T>> read() {
+      if (!readers.contains(this)) {
+        return CompletableFuture.completedFuture(next -> null);
+      }
+      if (keyspace.cachedView().epoch() != plannedEpoch) {
+        return CompletableFuture.completedFuture(
+            next -> {
+              next.accept(this);
+              return plan().page(next);
+            });
+      }
+      ReadChanges.Builder request = template.toBuilder().clearMaxBytes();
+      request.getFeedBuilder().clearNow().setFrom(FeedBookmarks.within(reached, slices));
+      long sentNanos = keyspace.watchCalls().ticker().nanos();
+      return feed.read(request.build()).thenApply(page -> next -> accept(page, sentNanos, next));
+    }
+
+    private @Nullable T accept(ChangesResult page, long sentNanos, Consumer<Watch.Source<T>> next) {
+      if (!readers.contains(this)) {
+        return null;
+      }
+      SliceRange covered = FeedBookmarks.span(page.getFeed().getNext());
+      FeedBookmark from = FeedBookmarks.within(reached, covered);
+      reached = FeedBookmarks.update(reached, page.getFeed().getNext());
+      if (!covered.equals(slices)) { // a split that the client has yet to learn of
+        startReader(SliceRanges.remove(slices, covered), next);
+        slices = covered;
+      }
+      next.accept(this);
+      return toPage.apply(new Feed.Page(from, page, reached, sentNanos));
+    }
+  }
+}

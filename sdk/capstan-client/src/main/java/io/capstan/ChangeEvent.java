@@ -1,0 +1,128 @@
+package io.capstan;
+
+import io.capstan.v1.FeedEvent;
+import io.capstan.v1.WatchPosition;
+import java.time.Instant;
+import java.util.HexFormat;
+import java.util.Optional;
+import java.util.function.Supplier;
+
+/**
+ * A {@link Change} with its cause, commit time, transaction and bookmark. Only a change feed
+ * records the details: elsewhere, the cause is a put or a delete, and the others are empty.
+ * Immutable.
+ *
+ * @param <K> the type of keys
+ * @param <V> the type of values
+ */
+public final class ChangeEvent<K, V> {
+  private final Change<K, V> change;
+  private final FeedEvent details;
+  private final Supplier<WatchPosition> after;
+
+  /** The reason for an event. */
+  public enum Cause {
+    /** Any write of a value, including an increment or a compare-and-set. */
+    PUT,
+    DELETE,
+    /** The removal of a row whose TTL has passed. */
+    EXPIRY,
+    /** A change of only the TTL. */
+    TOUCH,
+    /** A row of the initial scan, rather than a change. */
+    EXISTING
+  }
+
+  /**
+   * The transaction or batch that made a change. Its events arrive separately from each shard.
+   *
+   * @param id equal for all its events
+   * @param writes the number of keys that it wrote in all keyspaces, or 0 if unknown. This includes
+   *     deletes of absent rows, which have no event
+   */
+  public record TransactionInfo(String id, int writes) {}
+
+  ChangeEvent(
+      AsyncKeyspace<K, V> keyspace, io.capstan.v1.Change encoded, Supplier<WatchPosition> after) {
+    this.change = decode(keyspace, encoded);
+    this.details = encoded.getEvent();
+    this.after = after;
+  }
+
+  static <K, V> Change<K, V> decode(AsyncKeyspace<K, V> keyspace, io.capstan.v1.Change change) {
+    K key = keyspace.decodedKey(change.getKey().toByteArray());
+    Optional<V> value =
+        change.hasAfter()
+            ? Optional.of(keyspace.value(key, change.getAfter().getValue().toByteArray()))
+            : Optional.empty();
+    return new Change<>(
+        key,
+        value,
+        change.getRevision(),
+        Optional.of(change.getVersion())
+            .filter(bytes -> !bytes.isEmpty())
+            .map(bytes -> new Version(bytes.toByteArray())));
+  }
+
+  /** Returns the row's key. */
+  public K key() {
+    return change.key();
+  }
+
+  /** Returns the row's value after the change, or empty if it was deleted or has expired. */
+  public Optional<V> value() {
+    return change.value();
+  }
+
+  /** Returns the change, which also has the version or revision. */
+  public Change<K, V> change() {
+    return change;
+  }
+
+  /** Returns the reason for this event. */
+  public Cause cause() {
+    return switch (details.getCause()) {
+      case CAUSE_EXPIRY -> Cause.EXPIRY;
+      case CAUSE_TOUCH -> Cause.TOUCH;
+      case CAUSE_EXISTING -> Cause.EXISTING;
+      default -> value().isPresent() ? Cause.PUT : Cause.DELETE;
+    };
+  }
+
+  /** Returns the commit time, which all events of a transaction share. A scanned row has none. */
+  public Optional<Instant> time() {
+    return instant(details.getTimeMillis());
+  }
+
+  /** Returns when the row expires, or empty if it has no TTL. */
+  public Optional<Instant> expiresAt() {
+    return instant(details.getExpiresAtMillis());
+  }
+
+  /** Returns the transaction or batch, or empty for a single write. */
+  public Optional<TransactionInfo> transaction() {
+    return details.hasTransaction()
+        ? Optional.of(
+            new TransactionInfo(
+                HexFormat.of().formatHex(details.getTransaction().getId().toByteArray()),
+                details.getTransaction().getWrites()))
+        : Optional.empty();
+  }
+
+  /**
+   * Returns the bookmark from which to resume after this event. In a change feed it is exact.
+   * Elsewhere it advances by pages, so a watch that resumes from it may repeat some changes.
+   */
+  public Bookmark bookmark() {
+    return new Bookmark(after.get());
+  }
+
+  private static Optional<Instant> instant(long millis) {
+    return millis == 0 ? Optional.empty() : Optional.of(Instant.ofEpochMilli(millis));
+  }
+
+  @Override
+  public String toString() {
+    return cause() + " " + key() + value().map(value -> " = " + value).orElse("");
+  }
+}
