@@ -11,11 +11,13 @@ import io.capstan.log.v1.MetadataResult;
 import io.capstan.log.v1.MigrationStep;
 import io.capstan.log.v1.ShardChange;
 import io.capstan.log.v1.WriteOutcome;
+import io.capstan.protocol.Feature;
 import io.capstan.server.cluster.metadata.ClusterState;
 import io.capstan.server.cluster.metadata.MetadataTransition;
 import io.capstan.server.core.Commands;
 import io.capstan.server.core.EntryCodec;
 import io.capstan.server.core.Row;
+import io.capstan.server.core.feed.FeedView;
 import io.capstan.server.storage.MemoryRowStore;
 import io.capstan.server.storage.RowStore;
 import io.capstan.server.storage.ShardKeys;
@@ -33,6 +35,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /** Real shard and metadata state machines without Raft, as the environment of a driver. */
@@ -114,6 +117,7 @@ final class MemoryCluster implements MigrationDriver.Environment {
     var entry =
         Commands.entry(clocks.getOrDefault(shard, 0L), command).toBuilder()
             .setLeaderAgeMillis(0)
+            .setRepeatsExpiry(latest.supports(Feature.REPEATED_EXPIRY))
             .build();
     LogPosition next = new LogPosition(1, Math.max(1, applier.position().index() + 1));
     return applier.apply(next, ByteBuffer.wrap(EntryCodec.encode(entry))).outcomes().get(0);
@@ -126,6 +130,11 @@ final class MemoryCluster implements MigrationDriver.Environment {
   @Nullable Row stored(int shard, int keyspace, String key) {
     return new ShardRows(store, new ShardKeys(shard), shard(shard))
         .get(keyspace, Commands.text(key));
+  }
+
+  <T> T readFeed(int shard, Function<FeedView, T> reading) {
+    return new ShardRows(store, new ShardKeys(shard), shard(shard))
+        .readFeed(KEYSPACE, snapshot -> reading.apply(snapshot.feed()));
   }
 
   private ShardApplier shard(int id) {

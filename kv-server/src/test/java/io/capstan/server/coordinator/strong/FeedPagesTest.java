@@ -1,0 +1,274 @@
+package io.capstan.server.coordinator.strong;
+
+import static io.capstan.server.core.Commands.batchIn;
+import static io.capstan.server.core.Commands.by;
+import static io.capstan.server.core.Commands.delete;
+import static io.capstan.server.core.Commands.deleteRangeIn;
+import static io.capstan.server.core.Commands.drop;
+import static io.capstan.server.core.Commands.entry;
+import static io.capstan.server.core.Commands.in;
+import static io.capstan.server.core.Commands.increment;
+import static io.capstan.server.core.Commands.put;
+import static io.capstan.server.core.Commands.putIfAbsent;
+import static io.capstan.server.core.Commands.putIfPresent;
+import static io.capstan.server.core.Commands.text;
+import static io.capstan.server.core.Commands.touch;
+import static io.capstan.server.core.Commands.version;
+import static io.capstan.server.core.Commands.withTtl;
+import static io.capstan.server.strong.apply.Replica.KEYSPACE;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.capstan.error.CapstanException;
+import io.capstan.error.Failure;
+import io.capstan.limits.Limits;
+import io.capstan.log.v1.AttemptId;
+import io.capstan.log.v1.Command;
+import io.capstan.log.v1.DeleteRange;
+import io.capstan.log.v1.TransactionCommand;
+import io.capstan.log.v1.TransactionStep;
+import io.capstan.log.v1.Write;
+import io.capstan.ring.SliceRanges;
+import io.capstan.server.core.feed.FeedCommands;
+import io.capstan.server.storage.MemoryRowStore;
+import io.capstan.server.storage.RowStore;
+import io.capstan.server.strong.apply.Replica;
+import io.capstan.server.strong.log.LogPosition;
+import io.capstan.v1.Change;
+import io.capstan.v1.ChangesResult;
+import io.capstan.v1.FeedBookmark;
+import io.capstan.v1.FeedEvent;
+import io.capstan.v1.FeedRead;
+import io.capstan.v1.FeedTransaction;
+import io.capstan.v1.Keyspace;
+import io.capstan.v1.ReadChanges;
+import io.capstan.watch.FeedBookmarks;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Random;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import java.util.stream.StreamSupport;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+/** The changes that a replica records and trims, as a reader receives them. */
+class FeedPagesTest {
+  private final RowStore store = new MemoryRowStore();
+  private Replica replica = new Replica(store);
+  private long nowMillis = 1000;
+  private FeedBookmark bookmark = FeedBookmarks.oldest(1, SliceRanges.ALL);
+
+  @BeforeEach
+  void startTheFeed() {
+    apply(configure(1, 1, 60_000, 1 << 30));
+    assertEquals(List.of(), drain());
+  }
+
+  @Test
+  void everyEffectOfAnEntryIsReportedWithItsCause() {
+    write(
+        put("a", "1"),
+        increment("a", 1),
+        putIfAbsent("a", "x"),
+        touch("a", 5),
+        put("b", "3"),
+        delete("b"),
+        delete("b"),
+        put("c", "4"));
+    apply(
+        deleteRangeIn(KEYSPACE, DeleteRange.newBuilder().setStart(text("b"))),
+        in(KEYSPACE + 1, put("other", "")));
+    nowMillis += 5;
+    apply(batchIn(KEYSPACE, put("d", "5"), delete("d"), put("e", "6"), put("e", "7")));
+
+    assertEquals(
+        List.of(
+            "PUT a1",
+            "PUT a2",
+            "TOUCH a2",
+            "PUT b3",
+            "DELETE b",
+            "PUT c4",
+            "DELETE c",
+            "EXPIRY a",
+            "PUT e7"),
+        drain());
+  }
+
+  @Test
+  void aRetryIsReportedOnce() {
+    Command put = by(replica.openSession(), 1, 1, in(KEYSPACE, put("a", "1")));
+    apply(put, put);
+    assertEquals(List.of("PUT a1"), drain());
+  }
+
+  @Test
+  void anOverwrittenRowExpiresFirstEvenIfTheSweepIsBehind() {
+    write(
+        IntStream.range(100, 700)
+            .mapToObj(i -> withTtl(put("k" + i, ""), 1))
+            .toArray(Write[]::new));
+    assertEquals(600, drain().size());
+    nowMillis++;
+    apply(
+        in(KEYSPACE, put("k699", "!")),
+        deleteRangeIn(KEYSPACE, DeleteRange.newBuilder().setPrefix(text("k698"))));
+    assertEquals(List.of("EXPIRY k699", "PUT k699!", "EXPIRY k698"), drain().subList(256, 259));
+  }
+
+  @Test
+  void anIntentHoldsBackCompletenessAndItsCommitRaisesTheClock() {
+    write(withTtl(put("a", "1"), 10));
+    var message = TransactionCommand.newBuilder().setAttempt(AttemptId.newBuilder().setNonce(7));
+    var step =
+        TransactionStep.newBuilder()
+            .setKeyspaceIncarnation(KEYSPACE)
+            .setWrite(putIfPresent("a", "2"));
+    apply(
+        Command.newBuilder()
+            .setSummary(FeedTransaction.newBuilder().setWrites(2))
+            .setTransaction(message.clone().setPrepare(true).addSteps(step))
+            .build());
+    long intent = replica.index();
+    nowMillis += 100;
+    apply();
+    assertEquals(List.of("PUT a1"), drain());
+    assertEquals(1000, read(0).getFeed().getCompleteMillis());
+
+    apply(
+        Command.newBuilder()
+            .setTransaction(
+                message.setResolve(intent).setVersion(version(9, 0)).setTimeMillis(1500))
+            .build());
+    write(put("a", "3"));
+    ChangesResult page = read(0);
+    assertEquals(
+        List.of(1500L, 1500L),
+        page.getChangesList().stream().map(change -> change.getEvent().getTimeMillis()).toList());
+    assertEquals(2, page.getChanges(0).getEvent().getTransaction().getWrites());
+    assertEquals(1500, page.getFeed().getCompleteMillis());
+  }
+
+  @Test
+  void onlyABookmarkThatMissesAChangeExpires() {
+    FeedBookmark early = bookmark;
+    write(put("a", "1"));
+    assertEquals(1, drain().size());
+    assertFalse(replica.applier.expiryDue(nowMillis + 59_000));
+    nowMillis += 61_000;
+    assertTrue(replica.applier.expiryDue(nowMillis));
+    apply();
+    assertEquals(0, read(0).getFeed().getRetainedBytes());
+    assertFalse(replica.applier.expiryDue(nowMillis));
+
+    bookmark = early;
+    assertEquals(
+        Failure.REVISION_COMPACTED, assertThrows(CapstanException.class, this::drain).failure());
+  }
+
+  @Test
+  void theOldestChangesMakeRoomForLargeValues() {
+    apply(configure(1, 2, 60_000, 3 << 20));
+    for (int i = 0; i < 5; i++) {
+      write(put("k" + i, "x".repeat(Limits.VALUE_BYTES_MAX)));
+    }
+    bookmark = FeedBookmarks.oldest(1, SliceRanges.ALL);
+    assertEquals(
+        List.of(text("k3")), read(0).getChangesList().stream().map(Change::getKey).toList());
+    assertEquals(1, drain().size());
+  }
+
+  @Test
+  void aStoppedFeedKeepsOnlyItsHeadAndNeedsANewId() {
+    write(put("a", "1"));
+    replica.applier.moveTo(new LogPosition(1, 100), List.of(), nowMillis);
+    apply(configure(1, 2, 60_000, 1 << 30), in(KEYSPACE, put("a", "2")));
+    assertEquals(1, storedRecords());
+
+    apply(
+        configure(2, 3, 60_000, 1 << 30), configure(1, 1, 60_000, 1), in(KEYSPACE, put("a", "3")));
+    assertEquals(List.of("PUT a3"), drain());
+    apply(in(KEYSPACE, put("a", "4")), drop(KEYSPACE));
+    assertEquals(0, storedRecords());
+  }
+
+  @Test
+  void aScanThatIsResumedAfterAnyChangeSeesEachIncrementOnce() {
+    Random random = new Random(1);
+    write(IntStream.range(0, 40).mapToObj(i -> increment("k" + i, 1)).toArray(Write[]::new));
+    bookmark = FeedBookmarks.withScan(bookmark);
+    Map<String, Long> mirror = new HashMap<>();
+    for (int round = 0; round < 200; round++) {
+      if (round < 100) {
+        write(increment("k" + random.nextInt(50), 1));
+      }
+      FeedBookmark from = bookmark;
+      List<Change> changes = read(4).getChangesList();
+      int taken = Math.min(changes.size(), 1 + random.nextInt(4));
+      for (Change change : changes.subList(0, taken)) {
+        long value = Long.parseLong(change.getAfter().getValue().toStringUtf8());
+        boolean isFirst =
+            value == 1 || change.getEvent().getCause() == FeedEvent.Cause.CAUSE_EXISTING;
+        assertEquals(isFirst ? null : value - 1, mirror.put(change.getKey().toStringUtf8(), value));
+        bookmark = FeedBookmarks.after(from, change);
+      }
+    }
+    assertEquals(140, mirror.values().stream().mapToLong(Long::longValue).sum());
+    assertFalse(FeedBookmarks.isScanning(bookmark));
+  }
+
+  private long storedRecords() {
+    try (RowStore.View view = store.snapshot()) {
+      return StreamSupport.stream(
+              view.entries(Replica.KEYS.feed(KEYSPACE), RowStore.PageLimit.FIRST).spliterator(),
+              false)
+          .count();
+    }
+  }
+
+  private List<String> drain() {
+    return read(0).getChangesList().stream()
+        .map(
+            change ->
+                change.getEvent().getCause().name().substring("CAUSE_".length())
+                    + " "
+                    + change.getKey().concat(change.getAfter().getValue()).toStringUtf8())
+        .toList();
+  }
+
+  private ChangesResult read(int limit) {
+    ReadChanges request =
+        ReadChanges.newBuilder().setFeed(FeedRead.newBuilder().setLimit(limit)).build();
+    ChangesResult page =
+        replica.rows.readFeed(
+            KEYSPACE,
+            snapshot -> new FeedPages(snapshot, KEYSPACE, request).read(bookmark).build());
+    bookmark = page.getFeed().getNext();
+    return page;
+  }
+
+  private void write(Write... writes) {
+    apply(Stream.of(writes).map(write -> in(KEYSPACE, write)).toArray(Command[]::new));
+  }
+
+  /** Applies an entry after a restart, so that nothing can depend on memory. */
+  private void apply(Command... commands) {
+    replica = new Replica(store);
+    replica.apply(entry(nowMillis, commands).toBuilder().setRepeatsExpiry(true).build());
+  }
+
+  private static Command configure(long id, long version, long millis, long bytes) {
+    Keyspace.Builder keyspace = Keyspace.newBuilder().setIncarnation(KEYSPACE);
+    keyspace
+        .getFeedBuilder()
+        .setId(id)
+        .setVersion(version)
+        .setRetentionMillis(millis)
+        .setMaxBytes(bytes);
+    return FeedCommands.configure(keyspace.build());
+  }
+}
