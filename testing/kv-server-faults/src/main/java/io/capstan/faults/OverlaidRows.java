@@ -1,42 +1,19 @@
 package io.capstan.faults;
 
 import com.google.protobuf.ByteString;
-import io.capstan.log.v1.OwnershipRecord;
 import io.capstan.server.core.Row;
-import io.capstan.server.strong.apply.HistoryReader;
-import io.capstan.server.strong.apply.PendingTransactions;
-import io.capstan.server.strong.apply.Pin;
 import io.capstan.server.strong.apply.RowReader;
 import io.capstan.server.strong.apply.RowReader.At;
-import io.capstan.server.strong.apply.RowReader.Page;
-import io.capstan.server.strong.apply.RowReader.ScanLimit;
-import io.capstan.server.strong.apply.RowReader.ScanRange;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
 
 /** A reader that overlays uncommitted writes on the stored rows. */
-record OverlaidRows(RowReader own, Overlay undecided) implements RowReader {
+record OverlaidRows(RowReader own, Overlay undecided) implements ForwardingRows {
   /** A lookup that returns null for a key without an uncommitted write. */
   interface Overlay {
     @Nullable Row get(int keyspaceIncarnation, ByteString key);
-  }
-
-  @Override
-  public @Nullable OwnershipRecord ownership() {
-    return own.ownership();
-  }
-
-  @Override
-  public PendingTransactions transactions() {
-    return own.transactions();
-  }
-
-  @Override
-  public HistoryReader history() {
-    return own.history();
   }
 
   @Override
@@ -56,15 +33,5 @@ record OverlaidRows(RowReader own, Overlay undecided) implements RowReader {
       }
     }
     return new At<>(List.copyOf(rows), found.position());
-  }
-
-  @Override
-  public CompletionStage<Pin> pin(Pin.Mode mode) {
-    return own.pin(mode);
-  }
-
-  @Override
-  public At<Page> scan(ScanRange range, ScanLimit limit) {
-    return own.scan(range, limit);
   }
 }

@@ -1,0 +1,57 @@
+package io.capstan.faults;
+
+import com.google.protobuf.ByteString;
+import io.capstan.log.v1.OwnershipRecord;
+import io.capstan.server.core.Row;
+import io.capstan.server.strong.apply.HistoryReader;
+import io.capstan.server.strong.apply.PendingTransactions;
+import io.capstan.server.strong.apply.Pin;
+import io.capstan.server.strong.apply.RowReader;
+import io.capstan.server.strong.apply.RowReader.At;
+import io.capstan.server.strong.apply.RowReader.Page;
+import io.capstan.server.strong.apply.RowReader.ScanLimit;
+import io.capstan.server.strong.apply.RowReader.ScanRange;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletionStage;
+import org.jspecify.annotations.Nullable;
+
+/** A reader that forwards every call, so that a fault overrides only those that it breaks. */
+interface ForwardingRows extends RowReader {
+  RowReader own();
+
+  @Override
+  default @Nullable OwnershipRecord ownership() {
+    return own().ownership();
+  }
+
+  @Override
+  default PendingTransactions transactions() {
+    return own().transactions();
+  }
+
+  @Override
+  default HistoryReader history() {
+    return own().history();
+  }
+
+  @Override
+  default @Nullable Row get(int keyspaceIncarnation, ByteString key) {
+    return own().get(keyspaceIncarnation, key);
+  }
+
+  @Override
+  default At<List<Optional<Row>>> getAll(int keyspaceIncarnation, List<ByteString> userKeys) {
+    return own().getAll(keyspaceIncarnation, userKeys);
+  }
+
+  @Override
+  default CompletionStage<Pin> pin(Pin.Mode mode) {
+    return own().pin(mode);
+  }
+
+  @Override
+  default At<Page> scan(ScanRange range, ScanLimit limit) {
+    return own().scan(range, limit);
+  }
+}
