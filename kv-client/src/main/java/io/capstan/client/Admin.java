@@ -40,6 +40,7 @@ import io.capstan.v1.RaiseVersionsRequest;
 import io.capstan.v1.RecoverShardsRequest;
 import io.capstan.v1.RecoveryReport;
 import io.capstan.v1.ReplaceKeyspaceRequest;
+import io.capstan.v1.ReplaceKeyspacesRequest;
 import io.capstan.v1.ResetShardTimeRequest;
 import io.capstan.v1.Retention;
 import io.capstan.v1.RotateTokenRequest;
@@ -54,6 +55,7 @@ import io.capstan.v1.User;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -243,7 +245,9 @@ public final class Admin {
    */
   public CompletionStage<Keyspace> alterKeyspace(AlterKeyspaceRequest request) {
     return retries
-        .change((address, limit) -> calls.alterKeyspace(address, request, limit))
+        .change(
+            (address, limit) -> calls.alterKeyspace(address, request, limit),
+            (view, changed) -> view.epoch() >= changed.getFeed().getVersion())
         .thenApply(changed -> request.getPin() ? requirePinned(changed) : changed)
         .thenApply(changed -> requireFeed(request, changed));
   }
@@ -285,6 +289,24 @@ public final class Admin {
             .setReplacement(replacement.getIncarnation())
             .build();
     return retries.idempotent((address, limit) -> calls.replaceKeyspace(address, request, limit));
+  }
+
+  /**
+   * Like {@link #replaceKeyspace}, but replaces all keyspaces or none. The replacements open only
+   * once no shard serves any of the old STRONG keyspaces. After a timeout, the cluster may still
+   * complete the call, which is safe to repeat. Fails with VERSION_UNSUPPORTED until an upgrade
+   * from release 3 is finished.
+   *
+   * @param replacements the keyspaces by the names that they take
+   * @return the renamed keyspaces, in the map's order
+   */
+  public CompletionStage<List<Keyspace>> replaceKeyspaces(Map<String, Keyspace> replacements) {
+    var all = ReplaceKeyspacesRequest.newBuilder();
+    replacements.forEach(
+        (name, keyspace) ->
+            all.addReplacementsBuilder().setName(name).setReplacement(keyspace.getIncarnation()));
+    ReplaceKeyspacesRequest request = all.build();
+    return retries.idempotent((address, limit) -> calls.replaceKeyspaces(address, request, limit));
   }
 
   /**

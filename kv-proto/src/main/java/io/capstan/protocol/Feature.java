@@ -148,7 +148,11 @@ public enum Feature {
   UNSETTLED_SCAN_TIMES(
       10,
       "a session token that records unsettled rows of scans",
-      "An EVENTUAL write whose idempotency key is older than its session token needs all replicas.");
+      "An EVENTUAL write whose idempotency key is older than its session token needs all replicas."),
+  FENCED_REPLACEMENT(
+      10,
+      "replacing keyspaces together",
+      "`kv backup restore --replace` swaps keyspaces one at a time, and a node that has not learned of a swap can briefly serve the old keyspace.");
 
   /** The latest metadata format, in which new clusters start. */
   public static final byte LATEST_FORMAT = 10;

@@ -43,6 +43,8 @@ import io.capstan.v1.RemoveNodeRequest;
 import io.capstan.v1.RemoveUserRequest;
 import io.capstan.v1.ReplaceKeyspaceRequest;
 import io.capstan.v1.ReplaceKeyspaceResponse;
+import io.capstan.v1.ReplaceKeyspacesRequest;
+import io.capstan.v1.ReplaceKeyspacesResponse;
 import io.capstan.v1.ResetShardTimeRequest;
 import io.capstan.v1.RotateTokenRequest;
 import io.capstan.v1.SetReplicationRequest;
@@ -137,6 +139,12 @@ public final class AdminCalls {
       String address, ReplaceKeyspaceRequest request, Duration limit) {
     return call(stub(address, limit), AdminStub::replaceKeyspace, request)
         .thenApply(ReplaceKeyspaceResponse::getKeyspace);
+  }
+
+  public CompletableFuture<List<Keyspace>> replaceKeyspaces(
+      String address, ReplaceKeyspacesRequest request, Duration limit) {
+    return call(stub(address, limit), AdminStub::replaceKeyspaces, request)
+        .thenApply(ReplaceKeyspacesResponse::getKeyspacesList);
   }
 
   public CompletableFuture<AdjustedShards> raiseVersions(

@@ -82,7 +82,12 @@ record AdminListener(AdminHttp http) implements AutoCloseable {
             parts.config,
             backend,
             new KeyspaceChanges(
-                parts.view, parts.cluster.metadata(), parts.access, users, workers)));
+                parts.view,
+                parts.cluster.metadata(),
+                parts.rollout,
+                parts.access,
+                users,
+                workers)));
   }
 
   private static CompletionStage<ReadMergesResponse> merges(

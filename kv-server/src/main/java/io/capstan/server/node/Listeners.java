@@ -137,6 +137,7 @@ final class Listeners {
             parts.self.getId(),
             parts.view,
             parts.cluster.metadata(),
+            parts.rollout,
             parts.cluster.changes(),
             parts.resharding.changes(),
             parts.resharding.earlierClients(),

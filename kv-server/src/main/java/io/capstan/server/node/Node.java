@@ -184,6 +184,7 @@ public final class Node implements AutoCloseable {
     parts.placement.run();
     if (parts.strong.leadsMetadata()) {
       parts.recovery.requests().removeLostMembers();
+      parts.rollout.resume(parts.view.get());
     }
     parts.resharding.earlierClients().flush();
     parts.resharding.policy().run();

@@ -2,6 +2,7 @@ package io.capstan.server.node;
 
 import io.capstan.error.CapstanException;
 import io.capstan.server.cluster.clock.PeerClocks;
+import io.capstan.server.cluster.metadata.KeyspaceRollout;
 import io.capstan.server.cluster.metadata.MembershipView;
 import io.capstan.server.cluster.placement.PlacementKeeper;
 import io.capstan.server.cluster.status.NodeEvents;
@@ -53,6 +54,7 @@ final class NodeComponents {
   final BulkPath bulk;
   final StrongShards strong;
   final Transactions transactions;
+  final KeyspaceRollout rollout;
   final Resharding resharding;
   final EventualShards eventual;
   final PlacementKeeper placement;
@@ -108,6 +110,7 @@ final class NodeComponents {
     ReplicaLinks links = cluster.openLinks(config, channels, runtime);
     transactions =
         Transactions.of(seams, cluster.id(), view, shards, links, storage.disk(), runtime);
+    rollout = new KeyspaceRollout(cluster.metadata(), transactions.leaders()::call, seams.timers());
     resharding =
         Resharding.of(
             config,

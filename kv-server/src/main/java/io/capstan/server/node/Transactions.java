@@ -17,6 +17,7 @@ import io.capstan.server.observability.metrics.Metrics;
 import io.capstan.server.storage.files.DiskGuard;
 import io.capstan.server.strong.log.ReplicaRuntime;
 import io.capstan.server.strong.request.LockWaits;
+import io.capstan.server.strong.shard.KeyspaceCommands;
 import io.capstan.server.strong.shard.LeaderCalls;
 import io.capstan.server.strong.shard.LocalShards;
 import io.capstan.server.transport.ReplicaPeers;
@@ -70,8 +71,8 @@ record Transactions(
             seams.timers(),
             workers,
             randomIds);
-    LeaderCalls leaders =
-        new LeaderCalls(id, view, shards::leader, pins.orElse(participant), links, runtime);
+    var local = new KeyspaceCommands(view, pins.orElse(participant), seams.timers(), workers);
+    LeaderCalls leaders = new LeaderCalls(id, view, shards::leader, local, links, runtime);
     Resolver resolver = new Resolver(view, shards::replica, known, leaders, seams.ticker());
     TransactionCoordinator coordinator =
         new TransactionCoordinator(

@@ -14,6 +14,10 @@ public final class ClosedKeyspaces {
         terminal.warn(
             "keyspace \"%s\" is closed while it is restored from %s; if kv backup restore was interrupted, run it again, or undo it with: kv keyspace drop %s"
                 .formatted(keyspace.getName(), keyspace.getLoad().getSource(), keyspace.getName()));
+      } else if (keyspace.getReplacingEpoch() != 0) {
+        terminal.warn(
+            "keyspace \"%s\" was replaced, and is closed until every shard has a leader and has dropped its old rows"
+                .formatted(keyspace.getName()));
       }
     }
   }

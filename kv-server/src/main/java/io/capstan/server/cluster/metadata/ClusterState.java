@@ -483,6 +483,12 @@ public final class ClusterState {
     if (keyspace.hasLoad()) {
       throw CapstanException.of(Failure.UNAVAILABLE, LoadTransition.describe(keyspace));
     }
+    if (keyspace.getReplacingEpoch() != 0) {
+      throw CapstanException.of(
+          Failure.UNAVAILABLE,
+          "keyspace '%s' was replaced, and opens once every shard has dropped its old rows; try again, or see kv status"
+              .formatted(name));
+    }
     return keyspace;
   }
 

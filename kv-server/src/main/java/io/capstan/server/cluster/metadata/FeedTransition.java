@@ -29,7 +29,7 @@ public final class FeedTransition {
     if (millis == 0 && change.getFeedMaxBytes() == 0) {
       return Optional.empty();
     }
-    if (keyspace.getMode() != Mode.MODE_STRONG || keyspace.hasHistory()) {
+    if (!supportsFeed(keyspace)) {
       return Optional.of(
           "keyspace '%s' %s, so it cannot have a change feed; it can be watched without one"
               .formatted(
@@ -82,9 +82,22 @@ public final class FeedTransition {
   }
 
   /** Invalidates all bookmarks in the state's epoch. Idempotent. */
-  public static ClusterMetadata restartAll(ClusterMetadata state) {
+  static ClusterMetadata restartAll(ClusterMetadata state) {
     ClusterMetadata.Builder after = state.toBuilder();
     after.getKeyspacesBuilderList().forEach(keyspace -> restart(keyspace, state.getEpoch()));
     return after.build();
+  }
+
+  /** Like {@link #restartAll}, but also stops the feeds that only lost metadata had turned on. */
+  public static ClusterMetadata afterMetadataLoss(ClusterMetadata state) {
+    ClusterMetadata.Builder after = state.toBuilder();
+    after.getKeyspacesBuilderList().stream()
+        .filter(keyspace -> supportsFeed(keyspace) && !keyspace.hasFeed())
+        .forEach(keyspace -> keyspace.setFeed(FeedSettings.getDefaultInstance()));
+    return restartAll(after.build());
+  }
+
+  private static boolean supportsFeed(KeyspaceOrBuilder keyspace) {
+    return keyspace.getMode() == Mode.MODE_STRONG && !keyspace.hasHistory();
   }
 }

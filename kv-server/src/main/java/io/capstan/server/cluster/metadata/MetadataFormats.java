@@ -32,6 +32,9 @@ final class MetadataFormats {
         || FeedOptions.areIn(command.getAlterKeyspace())) {
       return Feature.CHANGE_FEEDS;
     }
+    if (command.hasReplaceKeyspaces()) {
+      return Feature.FENCED_REPLACEMENT;
+    }
     if (command.hasChangeShards()) {
       return Feature.RESHARDING;
     }
@@ -61,6 +64,7 @@ final class MetadataFormats {
           command.getAlterKeyspace().hasConflictJournal() ? Feature.CONFLICT_JOURNALS : null;
       case RAISE_FORMAT -> Feature.CLUSTER_FORMAT;
       case REPLACE_KEYSPACE -> Feature.KEYSPACE_REPLACEMENT;
+      case REPLACE_KEYSPACES, FINISH_REPLACEMENT -> Feature.FENCED_REPLACEMENT;
       case ALLOW_REJOIN, REJOIN_NODE -> Feature.REJOIN;
       case PLAN_RECOVERY, FINISH_RECOVERY -> Feature.SHARD_RECOVERY;
       case CHANGE_LOAD -> Feature.LOADS;

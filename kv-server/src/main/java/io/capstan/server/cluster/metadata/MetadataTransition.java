@@ -4,6 +4,7 @@ import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.log.v1.Bootstrap;
 import io.capstan.log.v1.ClusterMetadata;
+import io.capstan.log.v1.ClusterMetadataOrBuilder;
 import io.capstan.log.v1.MetadataCommand;
 import io.capstan.log.v1.MetadataResult;
 import io.capstan.protocol.EventualTags;
@@ -28,7 +29,6 @@ import io.capstan.v1.Level;
 import io.capstan.v1.Mode;
 import io.capstan.v1.Node;
 import io.capstan.v1.Quorum;
-import io.capstan.v1.ReplaceKeyspaceRequest;
 import io.capstan.v1.Shard;
 import io.capstan.v1.Slice;
 import java.nio.charset.StandardCharsets;
@@ -75,7 +75,10 @@ public final class MetadataTransition {
       case REMOVE_USER -> UserTransition.remove(state, command.getRemoveUser().getName());
       case PURGE_DELETED -> PurgeTransition.decide(state, command.getPurgeDeleted());
       case RAISE_FORMAT -> raiseFormat(state, command.getRaiseFormat());
-      case REPLACE_KEYSPACE -> replace(state, command.getReplaceKeyspace());
+      case REPLACE_KEYSPACE -> ReplacementTransition.unfenced(state, command.getReplaceKeyspace());
+      case REPLACE_KEYSPACES -> ReplacementTransition.fenced(state, command.getReplaceKeyspaces());
+      case FINISH_REPLACEMENT ->
+          ReplacementTransition.finish(state, command.getFinishReplacement());
       case ALLOW_REJOIN -> RejoinTransition.allow(state, command.getAllowRejoin().getId());
       case REJOIN_NODE -> RejoinTransition.rejoin(state, command.getRejoinNode());
       case PLAN_RECOVERY -> RecoveryTransition.plan(state, command.getPlanRecovery());
@@ -338,40 +341,13 @@ public final class MetadataTransition {
     return done(after.build());
   }
 
-  private static void remove(ClusterMetadata.Builder state, int index) {
+  static void remove(ClusterMetadata.Builder state, int index) {
     Keyspace dropped = state.getKeyspaces(index);
     state.removeKeyspaces(index);
     PurgeTransition.forget(state, dropped.getIncarnation());
     if (dropped.getMode() == Mode.MODE_STRONG) {
       state.addDropped(dropped.getIncarnation());
     }
-  }
-
-  /** Renames the replacement, and drops the keyspace that had the name. Idempotent. */
-  private static MetadataResult replace(ClusterMetadata state, ReplaceKeyspaceRequest request) {
-    Optional<Keyspace> replacement =
-        state.getKeyspacesList().stream()
-            .filter(keyspace -> keyspace.getIncarnation() == request.getReplacement())
-            .findFirst();
-    if (replacement.isEmpty()) {
-      return refused(
-          state,
-          Failure.KEYSPACE_GONE,
-          "the replacement of keyspace '%s' was dropped".formatted(request.getName()));
-    }
-    String temporary = replacement.get().getName();
-    Keyspace renamed = replacement.get().toBuilder().setName(request.getName()).build();
-    if (temporary.equals(request.getName())) {
-      return MetadataResult.newBuilder().setMetadata(state).setKeyspace(renamed).build();
-    }
-    ClusterMetadata.Builder after =
-        nextEpoch(state).setKeyspaces(indexOf(state, temporary), renamed);
-    int replaced = indexOf(state, request.getName());
-    if (replaced >= 0) {
-      remove(after, replaced);
-    }
-    UserTransition.revoke(after, temporary);
-    return MetadataResult.newBuilder().setMetadata(after).setKeyspace(renamed).build();
   }
 
   private static Keyspace keyspace(
@@ -384,7 +360,7 @@ public final class MetadataTransition {
         .build();
   }
 
-  private static int indexOf(ClusterMetadata state, String name) {
+  static int indexOf(ClusterMetadataOrBuilder state, String name) {
     for (int i = 0; i < state.getKeyspacesCount(); i++) {
       if (state.getKeyspaces(i).getName().equals(name)) {
         return i;

@@ -26,12 +26,14 @@ public final class RecoveryTransition {
       return MetadataTransition.refused(
           state, Failure.EPOCH_STALE, "the cluster changed while the recovery was planned");
     }
-    return MetadataTransition.done(
+    ClusterMetadata after =
         planned.toBuilder()
             .addAllKeyspaces(state.getKeyspacesList())
             .addAllUsers(state.getUsersList())
             .addAllPurges(state.getPurgesList())
-            .build());
+            .build();
+    // If every shard has kept its majority, no change is lost, and bookmarks stay valid.
+    return MetadataTransition.done(isUnfinished(after) ? FeedTransition.restartAll(after) : after);
   }
 
   static MetadataResult finish(ClusterMetadata state, long epoch) {

@@ -63,7 +63,7 @@ public final class SingleNodeRecovery {
     Slice slice =
         Slice.newBuilder().addReplicas(self.getId()).setChangedEpoch(after.getEpoch()).build();
     before.metadata().getSlicesList().forEach(each -> after.addSlices(slice));
-    return FeedTransition.restartAll(after.build());
+    return FeedTransition.afterMetadataLoss(after.build());
   }
 
   /** Returns the group with one replica and no move. */

@@ -1,5 +1,6 @@
 package io.capstan.server.coordinator.transaction;
 
+import com.google.protobuf.ByteString;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.log.v1.AttemptId;
@@ -85,6 +86,9 @@ public final class Participant implements ShardCalls {
     if (grows(command) && !disk.admitsWrite()) {
       throw CapstanException.of(Failure.DISK_FULL, disk.refusal());
     }
+    if (command.hasDropKeyspace()) {
+      return fence(replica, command, deadlineNanos);
+    }
     TransactionCommand message = command.getTransaction();
     if (message.hasInquire() && running.contains(message.getAttempt())) {
       return CompletableFuture.completedFuture(
@@ -119,6 +123,27 @@ public final class Participant implements ShardCalls {
     };
   }
 
+  /** Drops a keyspace, and waits for its intents, whose primaries could otherwise still commit. */
+  private CompletionStage<WriteOutcome> fence(
+      ShardReplica replica, Command drop, long deadlineNanos) {
+    LockQueue locks = replica.rows().transactions().locks();
+    Claim all =
+        Claim.range(
+            drop.getKeyspaceIncarnation(),
+            ByteString.EMPTY,
+            ByteString.EMPTY,
+            ByteString.EMPTY,
+            true);
+    return replica
+        .log()
+        .write(drop, deadlineNanos)
+        .thenCompose(
+            dropped ->
+                waits
+                    .awaitResolved(locks, all, Long.MAX_VALUE, deadlineNanos)
+                    .thenApply(resolved -> dropped.outcome()));
+  }
+
   private static boolean grows(Command command) {
     return command.getMigration().hasChunk()
         || command.getTransaction().getStepsList().stream()
@@ -134,6 +159,7 @@ public final class Participant implements ShardCalls {
     if (message.hasInquire()
         || message.hasCleanUp()
         || command.hasAdoptSession()
+        || command.hasConfigureFeed()
         || command.getLoad().hasBegin()
         || command.getLoad().hasEnd()
         || command.getMigration().getKindCase() != MigrationStep.KindCase.KIND_NOT_SET) {

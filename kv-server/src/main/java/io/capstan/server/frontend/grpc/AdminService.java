@@ -7,6 +7,7 @@ import io.capstan.protocol.EventualTags;
 import io.capstan.protocol.Feature;
 import io.capstan.ring.KeyRanges;
 import io.capstan.server.cluster.metadata.ClusterState;
+import io.capstan.server.cluster.metadata.KeyspaceRollout;
 import io.capstan.server.cluster.metadata.MemberChanges;
 import io.capstan.server.cluster.metadata.MetadataGroup;
 import io.capstan.server.cluster.resharding.EarlierClientDetector;
@@ -63,6 +64,8 @@ import io.capstan.v1.RemoveUserRequest;
 import io.capstan.v1.RemoveUserResponse;
 import io.capstan.v1.ReplaceKeyspaceRequest;
 import io.capstan.v1.ReplaceKeyspaceResponse;
+import io.capstan.v1.ReplaceKeyspacesRequest;
+import io.capstan.v1.ReplaceKeyspacesResponse;
 import io.capstan.v1.ResetShardTimeRequest;
 import io.capstan.v1.Role;
 import io.capstan.v1.RotateTokenRequest;
@@ -113,6 +116,7 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
       String self,
       Supplier<ClusterState> cluster,
       MetadataGroup metadata,
+      KeyspaceRollout rollout,
       MemberChanges members,
       ShardChanges shardChanges,
       EarlierClientDetector earlierClients,
@@ -126,7 +130,7 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
     this.digests = new DigestStreams(admin, access, workers);
     this.cluster = cluster;
     this.metadata = metadata;
-    this.keyspaces = new KeyspaceChanges(cluster, metadata, access, users, workers);
+    this.keyspaces = new KeyspaceChanges(cluster, metadata, rollout, access, users, workers);
     this.members = members;
     this.shardChanges = shardChanges;
     this.recovery = recovery;
@@ -208,6 +212,18 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
                 .replace(Caller.current(), request)
                 .thenApply(
                     keyspace -> ReplaceKeyspaceResponse.newBuilder().setKeyspace(keyspace).build()),
+        answer);
+  }
+
+  @Override
+  public void replaceKeyspaces(
+      ReplaceKeyspacesRequest request, StreamObserver<ReplaceKeyspacesResponse> answer) {
+    Responses.send(
+        () ->
+            keyspaces
+                .replaceAll(Caller.current(), request)
+                .thenApply(
+                    all -> ReplaceKeyspacesResponse.newBuilder().addAllKeyspaces(all).build()),
         answer);
   }
 

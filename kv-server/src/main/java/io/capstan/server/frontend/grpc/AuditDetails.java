@@ -6,6 +6,7 @@ import com.google.protobuf.Message;
 import io.capstan.log.v1.UserRecord;
 import io.capstan.server.cluster.metadata.ClusterState;
 import io.capstan.v1.Grant;
+import io.capstan.v1.ReplaceKeyspacesRequest;
 import io.capstan.v1.RotateTokenRequest;
 import io.capstan.v1.SetUserRequest;
 import io.capstan.v1.TokenHash;
@@ -34,6 +35,12 @@ final class AuditDetails {
         .filter(field -> !field.getKey().getName().equals("name"))
         .map(field -> field.getKey().getName() + "=" + value(field.getValue()))
         .collect(joining(", "));
+  }
+
+  static String replaceKeyspaces(ReplaceKeyspacesRequest request) {
+    return request.getReplacementsList().stream()
+        .map(each -> value(each.getName()) + ": " + fields(each))
+        .collect(joining("; "));
   }
 
   static String setUser(SetUserRequest request, ClusterState state) {

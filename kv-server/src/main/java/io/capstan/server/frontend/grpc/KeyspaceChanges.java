@@ -9,6 +9,7 @@ import io.capstan.log.v1.MetadataCommand;
 import io.capstan.log.v1.MetadataResult;
 import io.capstan.protocol.Feature;
 import io.capstan.server.cluster.metadata.ClusterState;
+import io.capstan.server.cluster.metadata.KeyspaceRollout;
 import io.capstan.server.cluster.metadata.MetadataGroup;
 import io.capstan.server.security.Access;
 import io.capstan.server.security.Caller;
@@ -22,7 +23,9 @@ import io.capstan.v1.Keyspace;
 import io.capstan.v1.Level;
 import io.capstan.v1.Mode;
 import io.capstan.v1.ReplaceKeyspaceRequest;
+import io.capstan.v1.ReplaceKeyspacesRequest;
 import io.capstan.v1.Role;
+import java.util.List;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
 import java.util.function.Supplier;
@@ -31,6 +34,7 @@ import java.util.function.Supplier;
 public record KeyspaceChanges(
     Supplier<ClusterState> cluster,
     MetadataGroup metadata,
+    KeyspaceRollout rollout,
     Access access,
     UserAccounts users,
     Executor workers)
@@ -64,6 +68,11 @@ public record KeyspaceChanges(
     return perform(caller, need.withDetails(AuditDetails.fields(request)), () -> propose(request));
   }
 
+  CompletionStage<List<Keyspace>> replaceAll(Caller caller, ReplaceKeyspacesRequest request) {
+    Need need = Need.admin("replace keyspaces").withDetails(AuditDetails.replaceKeyspaces(request));
+    return perform(caller, need, () -> propose(request));
+  }
+
   private <R> CompletionStage<R> perform(
       Caller caller, Need need, Supplier<CompletionStage<R>> work) {
     return completedFuture(need)
@@ -78,7 +87,7 @@ public record KeyspaceChanges(
     }
     checkOptions(request.getOptions().getDefaultLevel(), request.getOptions().getMaxValueBytes());
     MetadataCommand create = MetadataCommand.newBuilder().setCreateKeyspace(request).build();
-    return metadata.propose(create).thenApply(MetadataResult::getKeyspace);
+    return metadata.propose(create).thenCompose(rollout::configureFeed);
   }
 
   private CompletionStage<Keyspace> propose(AlterKeyspaceRequest request) {
@@ -89,7 +98,7 @@ public record KeyspaceChanges(
     checkOptions(request.getDefaultLevel(), request.getMaxValueBytes());
     Limits.checkConflicts(request.getConflictJournal());
     MetadataCommand alter = MetadataCommand.newBuilder().setAlterKeyspace(request).build();
-    return metadata.propose(alter).thenApply(MetadataResult::getKeyspace);
+    return metadata.propose(alter).thenCompose(rollout::configureFeed);
   }
 
   private CompletionStage<Keyspace> propose(ReplaceKeyspaceRequest request) {
@@ -97,8 +106,31 @@ public record KeyspaceChanges(
     MetadataCommand replace = MetadataCommand.newBuilder().setReplaceKeyspace(request).build();
     return metadata
         .latestWith(Feature.KEYSPACE_REPLACEMENT)
-        .thenCompose(state -> metadata.propose(replace))
-        .thenApply(MetadataResult::getKeyspace);
+        .thenCompose(
+            state ->
+                state.supports(Feature.FENCED_REPLACEMENT)
+                    ? propose(ReplaceKeyspacesRequest.newBuilder().addReplacements(request).build())
+                        .thenApply(all -> all.get(0))
+                    : metadata.propose(replace).thenApply(MetadataResult::getKeyspace));
+  }
+
+  private CompletionStage<List<Keyspace>> propose(ReplaceKeyspacesRequest request) {
+    MetadataCommand replace = MetadataCommand.newBuilder().setReplaceKeyspaces(request).build();
+    Proposals.check(replace);
+    return metadata
+        .propose(replace)
+        .thenApply(MetadataResult::getMetadata)
+        .thenCompose(
+            swapped ->
+                rollout
+                    .finishReplacements(swapped)
+                    .thenApply(done -> opened(new ClusterState(swapped), request)));
+  }
+
+  private static List<Keyspace> opened(ClusterState swapped, ReplaceKeyspacesRequest request) {
+    return request.getReplacementsList().stream()
+        .map(each -> swapped.keyspace(each.getName(), 0).toBuilder().clearReplacingEpoch().build())
+        .toList();
   }
 
   private static void checkOptions(Level level, int maxValueBytes) {

@@ -41,6 +41,11 @@ final class Proposals {
       case CHANGE_USER -> UserAccounts.checkName(command.getChangeUser().getName());
       case REJOIN_NODE -> checkNode(command.getRejoinNode().getNode());
       case REPLACE_KEYSPACE -> Limits.checkKeyspaceName(command.getReplaceKeyspace().getName());
+      case REPLACE_KEYSPACES ->
+          command
+              .getReplaceKeyspaces()
+              .getReplacementsList()
+              .forEach(each -> Limits.checkKeyspaceName(each.getName()));
       case RAISE_FORMAT -> {
         // A member that runs an earlier release proposes the latest format of that release.
         if (!Feature.CLUSTER_FORMAT.isIn(command.getRaiseFormat())
@@ -53,6 +58,7 @@ final class Proposals {
           CHANGE_LOAD,
           PLAN_RECOVERY,
           FINISH_RECOVERY,
+          FINISH_REPLACEMENT,
           ALTER_KEYSPACE,
           DROP_KEYSPACE,
           REPORT_VOTERS,

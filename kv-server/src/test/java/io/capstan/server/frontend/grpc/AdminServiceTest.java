@@ -11,6 +11,7 @@ import io.capstan.error.GrpcErrors;
 import io.capstan.log.v1.ClusterMetadata;
 import io.capstan.runtime.Timers;
 import io.capstan.server.cluster.metadata.FakePeers;
+import io.capstan.server.cluster.metadata.KeyspaceRollout;
 import io.capstan.server.cluster.metadata.MemberChanges;
 import io.capstan.server.cluster.metadata.MembershipView;
 import io.capstan.server.cluster.metadata.MetadataGroup;
@@ -86,6 +87,8 @@ class AdminServiceTest {
         "n1",
         view,
         metadata,
+        new KeyspaceRollout(
+            metadata, (shard, command) -> new CompletableFuture<>(), Timers.system()),
         members,
         new ShardChanges(view, metadata, peers, Runnable::run),
         new EarlierClientDetector(view, metadata::propose, InstantSource.system()),

@@ -6,6 +6,7 @@ import io.capstan.log.v1.MetadataCommand;
 import io.capstan.peer.v1.SurvivingReplica;
 import io.capstan.ring.ShardLayout;
 import io.capstan.server.cluster.metadata.ClusterState;
+import io.capstan.server.cluster.metadata.FeedTransition;
 import io.capstan.server.cluster.metadata.MetadataTransition;
 import io.capstan.server.cluster.metadata.SingleNodeRecovery;
 import io.capstan.server.cluster.recovery.MigrationRecovery;
@@ -21,7 +22,7 @@ final class LaggingMetadata {
 
   /**
    * Skips the numbers that the lost replicas may have issued, adopts the drops and pins that shards
-   * have applied, and gives the metadata group its only replica.
+   * have applied, restarts the change feeds, and gives the metadata group its only replica.
    */
   static ClusterState corrected(ClusterState state, Survey survey) {
     ClusterState known = state;
@@ -48,7 +49,8 @@ final class LaggingMetadata {
             state.metadataGroup(),
             survey.host(lineage),
             survey.restartPosition(lineage, state));
-    return new ClusterState(after.setMetadataGroup(group).build());
+    return new ClusterState(
+        FeedTransition.afterMetadataLoss(after.setMetadataGroup(group).build()));
   }
 
   /** Returns the incarnations of the STRONG keyspaces that have rows, but no definition. */
