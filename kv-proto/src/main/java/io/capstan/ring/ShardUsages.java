@@ -43,4 +43,14 @@ public final class ShardUsages {
   public static long movableBytes(ShardUsage usage) {
     return usage.getLiveBytes() - usage.getPinnedBytes();
   }
+
+  /** Returns the most that a migration of all slices copies, including change feeds. */
+  public static long migratedBytes(ShardUsage usage) {
+    return movableBytes(usage) + usage.getFeedBytes();
+  }
+
+  /** Returns the size of a new replica, including change feeds. */
+  public static long replicaBytes(ShardUsage usage) {
+    return usage.getLiveBytes() + usage.getFeedBytes();
+  }
 }

@@ -1,5 +1,6 @@
 package io.capstan.server.node;
 
+import io.capstan.server.cluster.status.FeedGauges;
 import io.capstan.server.cluster.status.HealthChecks;
 import io.capstan.server.cluster.status.NodeAdministration;
 import io.capstan.server.cluster.status.NodeSpace;
@@ -23,6 +24,7 @@ record Management(HealthChecks health, NodeStatus status, NodeAdministration adm
     Upgrade upgrade = parts.cluster.upgrade();
     NodeSpace space = new NodeSpace(parts.view, parts.storage.strong(), parts.storage.eventual());
     space.watch(parts.metrics);
+    new FeedGauges(parts.view, strong.local()).watch(parts.metrics);
     var compactions =
         new RequestedCompactions(
             space, disk::usableBytes, seams.random()::nextLong, parts.threads.compacting());

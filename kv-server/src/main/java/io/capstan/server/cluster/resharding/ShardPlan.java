@@ -85,7 +85,7 @@ record ShardPlan(
     ShardUsage none = ShardUsage.getDefaultInstance();
     Map<String, Long> received = new HashMap<>();
     for (Migration each : change.getMigrationsList()) {
-      long movable = ShardUsages.movableBytes(usages.getOrDefault(each.getSource(), none));
+      long movable = ShardUsages.migratedBytes(usages.getOrDefault(each.getSource(), none));
       long bytes =
           movable * each.getSlices().getCount() / state.shard(each.getSource()).getSlices();
       replicasNowOrLater(each.getTarget()).forEach(node -> received.merge(node, bytes, Long::sum));
@@ -93,7 +93,8 @@ record ShardPlan(
     moved.forEach(
         (id, replicas) -> {
           for (String node : without(replicas, state.shard(id).getReplicasList())) {
-            received.merge(node, usages.getOrDefault(id, none).getLiveBytes(), Long::sum);
+            received.merge(
+                node, ShardUsages.replicaBytes(usages.getOrDefault(id, none)), Long::sum);
           }
         });
     return received;

@@ -16,15 +16,22 @@ final class KeyspaceRanges {
   /** Returns the ranges of the keyspace's rows and of all records that accompany them. */
   static List<KeyRange> of(int incarnation) {
     return Stream.concat(
-            Stream.of(Kind.ROW, Kind.EXPIRY, Kind.HISTORY, Kind.IDEMPOTENCY, Kind.VERSION),
+            Stream.of(
+                Kind.ROW, Kind.EXPIRY, Kind.HISTORY, Kind.IDEMPOTENCY, Kind.VERSION, Kind.FEED),
             RowIndexes.KINDS.stream())
-        .map(
-            kind ->
-                new KeyRange(
-                    new RowKey(kind, incarnation, 0, ByteString.EMPTY).toBytes(),
-                    new RowKey(kind, incarnation, RowKey.SHARD_MAX, ByteString.EMPTY)
-                        .toPrefixEndBytes()))
+        .map(kind -> of(kind, incarnation))
         .toList();
+  }
+
+  static KeyRange of(Kind kind, int incarnation) {
+    return new KeyRange(
+        new RowKey(kind, incarnation, 0, ByteString.EMPTY).toBytes(),
+        new RowKey(kind, incarnation, RowKey.SHARD_MAX, ByteString.EMPTY).toPrefixEndBytes());
+  }
+
+  static KeyRange feedInShard(Keyspace keyspace, int shard) {
+    RowKey prefix = new RowKey(Kind.FEED, keyspace.getIncarnation(), shard, ByteString.EMPTY);
+    return new KeyRange(prefix.toBytes(), prefix.toPrefixEndBytes());
   }
 
   /** Returns the ranges of the keyspace's rows and history in one shard. */

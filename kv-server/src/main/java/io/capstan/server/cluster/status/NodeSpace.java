@@ -1,8 +1,10 @@
 package io.capstan.server.cluster.status;
 
+import io.capstan.protocol.FeedOptions;
 import io.capstan.server.cluster.metadata.ClusterState;
 import io.capstan.server.observability.metrics.Metric;
 import io.capstan.server.observability.metrics.Metrics;
+import io.capstan.server.storage.RowKey;
 import io.capstan.server.storage.RowStore;
 import io.capstan.server.storage.RowStore.KeyRange;
 import io.capstan.server.storage.SpaceUsage;
@@ -66,7 +68,13 @@ public final class NodeSpace {
         .setKeyspace(keyspace.getName())
         .setLiveBytes(usage.liveBytes())
         .setReclaimableBytes(usage.reclaimableBytes())
+        .setFeedBytes(FeedOptions.isOn(keyspace) ? feedBytes(keyspace) : 0)
         .build();
+  }
+
+  private long feedBytes(Keyspace keyspace) {
+    KeyRange feed = KeyspaceRanges.of(RowKey.Kind.FEED, keyspace.getIncarnation());
+    return new Part(strong.get(), List.of(feed)).usage().liveBytes();
   }
 
   public void watch(Metrics metrics) {

@@ -1,5 +1,6 @@
 package io.capstan.server.cluster.status;
 
+import io.capstan.protocol.FeedOptions;
 import io.capstan.ring.ShardLayout;
 import io.capstan.server.cluster.metadata.ClusterState;
 import io.capstan.server.coordinator.admission.SliceLoad;
@@ -57,7 +58,17 @@ public final class ReplicaUsage {
     return load.of(state.layout(), shard).toBuilder()
         .setLiveBytes(pinned + movable)
         .setPinnedBytes(pinned)
+        .setFeedBytes(feedBytes(state, id))
         .build();
+  }
+
+  private long feedBytes(ClusterState state, int shard) {
+    List<KeyRange> ranges =
+        state.metadata().getKeyspacesList().stream()
+            .filter(FeedOptions::isOn)
+            .map(keyspace -> KeyspaceRanges.feedInShard(keyspace, shard))
+            .toList();
+    return ranges.isEmpty() ? 0 : new NodeSpace.Part(rows.get(), ranges).usage().liveBytes();
   }
 
   private long liveBytes(ClusterState state, int shard, Predicate<Keyspace> included) {

@@ -7,11 +7,13 @@ import io.capstan.log.v1.HistoryCommand;
 import io.capstan.log.v1.HistoryOutcome;
 import io.capstan.log.v1.Write;
 import io.capstan.protocol.Feature;
+import io.capstan.protocol.FeedOptions;
 import io.capstan.server.cluster.metadata.ClusterState;
 import io.capstan.server.core.history.TransactionResults;
 import io.capstan.v1.HistoryResult;
 import io.capstan.v1.HistoryWrite;
 import io.capstan.v1.Keyspace;
+import io.capstan.v1.Mode;
 import io.capstan.v1.Operation;
 import io.capstan.v1.TransactionResult;
 import java.util.List;
@@ -37,9 +39,20 @@ public final class HistoryWrites {
     if (needed && !keyspace.hasHistory()) {
       throw CapstanException.of(
           Failure.OPERATION_UNSUPPORTED,
-          "keyspace '%s' keeps no history, which watches, leases, locks, queues and revision-based transactions need; use a separate keyspace for them, because history rules out client.transact, TTLs and splits: kv keyspace create NAME --history 10m"
-              .formatted(keyspace.getName()));
+          "keyspace '%s' keeps no history, which watches, leases, locks, queues and revision-based transactions need; use a separate keyspace for them, because history rules out client.transact, TTLs and splits: kv keyspace create NAME --history 10m%s"
+              .formatted(
+                  keyspace.getName(), operation.hasReadChanges() ? feedAdvice(keyspace) : ""));
     }
+  }
+
+  private static String feedAdvice(Keyspace keyspace) {
+    if (keyspace.getMode() != Mode.MODE_STRONG) {
+      return "";
+    }
+    return FeedOptions.isOn(keyspace)
+        ? "; or watch its change feed, which has no revisions and needs a client of release 4 or later"
+        : "; for watches alone, turn on its change feed: kv keyspace alter %s --feed 24h"
+            .formatted(keyspace.getName());
   }
 
   /**

@@ -1,5 +1,6 @@
 package io.capstan.server.frontend.console;
 
+import io.capstan.protocol.FeedOptions;
 import io.capstan.server.frontend.rest.keyspaces.KeyspaceJson;
 import io.capstan.util.JsonWriter;
 import io.capstan.v1.GetNodeStatusResponse;
@@ -39,7 +40,10 @@ final class KeyspacesJson {
     KeyspaceJson.write(json, keyspace);
     json.field("live_bytes", sizes.stream().mapToLong(KeyspaceSpace::getLiveBytes).sum())
         .field(
-            "reclaimable_bytes",
-            sizes.stream().mapToLong(KeyspaceSpace::getReclaimableBytes).sum());
+            "reclaimable_bytes", sizes.stream().mapToLong(KeyspaceSpace::getReclaimableBytes).sum())
+        .fieldIf(
+            FeedOptions.isOn(keyspace),
+            "feed_bytes",
+            sizes.stream().mapToLong(KeyspaceSpace::getFeedBytes).sum());
   }
 }

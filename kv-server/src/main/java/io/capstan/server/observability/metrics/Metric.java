@@ -244,7 +244,17 @@ public enum Metric {
       "capstan_watch_compacted_requests_total",
       Kind.COUNTER,
       Labels.NONE,
-      "watch requests that failed because the history no longer has their revision"),
+      "watch requests that failed because the history or change feed no longer has their revision or bookmark"),
+  FEED_RETAINED(
+      "capstan_feed_retained_bytes",
+      Kind.GAUGE,
+      Labels.KEYSPACE,
+      "uncompressed size of the change feed in this node's largest shard, which `--feed-bytes` limits"),
+  FEED_AGE(
+      "capstan_feed_oldest_age_seconds",
+      Kind.GAUGE,
+      Labels.KEYSPACE,
+      "age of the oldest change that this node's shards retain"),
   LEASE_GRANTS(
       "capstan_lease_grants_total",
       Kind.COUNTER,

@@ -22,6 +22,7 @@ import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BinaryOperator;
 import java.util.function.DoubleSupplier;
 import java.util.function.LongSupplier;
 import java.util.function.Predicate;
@@ -138,6 +139,12 @@ public final class Metrics implements AutoCloseable {
 
   /** Registers the source of a gauge that has one value per keyspace. */
   public void watchByKeyspace(Metric gauge, Supplier<Map<String, Long>> values) {
+    watchByKeyspace(gauge, values, Long::sum);
+  }
+
+  /** Registers a gauge whose keyspaces beyond the label limit are combined with a function. */
+  public void watchByKeyspace(
+      Metric gauge, Supplier<Map<String, Long>> values, BinaryOperator<Long> combine) {
     // Separate labels, so that idle keyspaces do not use up those of the request metrics.
     KeyspaceLabels own = new KeyspaceLabels();
     labeled.put(
@@ -145,7 +152,7 @@ public final class Metrics implements AutoCloseable {
         () -> {
           Map<String, Long> sums = new HashMap<>();
           new TreeMap<>(values.get())
-              .forEach((name, value) -> sums.merge(own.of(name), value, Long::sum));
+              .forEach((name, value) -> sums.merge(own.of(name), value, combine));
           return rows("keyspace", sums);
         });
   }

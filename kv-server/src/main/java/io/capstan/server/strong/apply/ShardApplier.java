@@ -85,6 +85,7 @@ public final class ShardApplier implements LogApplier {
   private boolean flushedSinceRestore;
   // These two fields are in wall-clock time.
   private volatile long timeMillis;
+  private volatile ShardTime publishedTime = ShardTime.ZERO;
   private volatile long expiryMillis = ExpiryIndex.NEVER;
   private final LongAdder entries = new LongAdder();
   private final LongAdder expiredLeases = new LongAdder();
@@ -324,6 +325,11 @@ public final class ShardApplier implements LogApplier {
     return Math.max(0, timeMillis - clockMillis);
   }
 
+  /** Converts a shard time to wall-clock time. Thread-safe. */
+  public long toWall(long shardMillis) {
+    return publishedTime.toWall(shardMillis);
+  }
+
   /** See {@link RowReader#ownership}. */
   public @Nullable OwnershipRecord ownership() {
     return ownership;
@@ -379,6 +385,7 @@ public final class ShardApplier implements LogApplier {
 
   private void publishTimes() {
     ShardTime time = state.time();
+    publishedTime = time;
     timeMillis = time.toWall(time.millis());
     expiryMillis = Math.min(time.toWall(expiries.earliestMillis()), state.dueMillis());
   }

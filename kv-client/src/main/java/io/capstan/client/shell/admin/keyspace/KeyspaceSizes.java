@@ -33,6 +33,7 @@ final class KeyspaceSizes {
     return one.toBuilder()
         .setLiveBytes(one.getLiveBytes() + other.getLiveBytes())
         .setReclaimableBytes(one.getReclaimableBytes() + other.getReclaimableBytes())
+        .setFeedBytes(one.getFeedBytes() + other.getFeedBytes())
         .build();
   }
 }

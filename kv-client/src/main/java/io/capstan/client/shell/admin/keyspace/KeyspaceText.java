@@ -52,7 +52,11 @@ final class KeyspaceText {
       if (!sizes.isEmpty()) {
         KeyspaceSpace size =
             sizes.getOrDefault(keyspace.getName(), KeyspaceSpace.getDefaultInstance());
-        cells.add(ByteSizes.text(size.getLiveBytes()));
+        cells.add(
+            ByteSizes.text(size.getLiveBytes())
+                + (FeedOptions.isOn(keyspace)
+                    ? " (feed " + ByteSizes.text(size.getFeedBytes()) + ")"
+                    : ""));
         cells.add(ByteSizes.text(size.getReclaimableBytes()));
       }
       table.row(cells.toArray());
@@ -144,7 +148,8 @@ final class KeyspaceText {
           json.field("incarnation", keyspace.getIncarnation());
           if (size != null) {
             json.field("live_bytes", size.getLiveBytes())
-                .field("reclaimable_bytes", size.getReclaimableBytes());
+                .field("reclaimable_bytes", size.getReclaimableBytes())
+                .fieldIf(FeedOptions.isOn(keyspace), "feed_bytes", size.getFeedBytes());
           }
         });
   }

@@ -51,7 +51,7 @@ record MoveSizes(Map<Integer, ShardUsage> shards, long slice) {
     Shard source = layout.find(migration.getSource());
     return source == null || source.getSlices() == 0
         ? 0
-        : ShardUsages.movableBytes(usage(source.getId()))
+        : ShardUsages.migratedBytes(usage(source.getId()))
             * migration.getSlices().getCount()
             / source.getSlices();
   }
@@ -62,7 +62,7 @@ record MoveSizes(Map<Integer, ShardUsage> shards, long slice) {
       return 0;
     }
     return switch (move.getWhatCase()) {
-      case SHARD -> usage(move.getShard()).getLiveBytes();
+      case SHARD -> ShardUsages.replicaBytes(usage(move.getShard()));
       case SLICES -> slice * move.getSlices();
       case METADATA, WHAT_NOT_SET -> 0;
     };

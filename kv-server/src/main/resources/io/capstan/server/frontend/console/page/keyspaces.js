@@ -55,7 +55,7 @@ export class KeyspaceTable {
       show(mode, keyspace.mode.toUpperCase());
       show(level, keyspace.default_level);
       show(options, optionsOf(keyspace));
-      show(size, bytes(keyspace.live_bytes));
+      show(size, bytes(keyspace.live_bytes) + (keyspace.feed_millis ? ` (feed ${bytes(keyspace.feed_bytes)})` : ''));
       show(reclaimable, bytes(keyspace.reclaimable_bytes));
     });
     const scope = reporting === nodes ? 'all replicas' : `the ${reporting} of ${nodes} nodes that report them`;
@@ -67,6 +67,7 @@ function optionsOf(keyspace) {
   return [
     keyspace.hash_tags && 'hash tags',
     keyspace.history ? historyOf(keyspace) : keyspace.pinned && 'pinned',
+    keyspace.feed_millis && `change feed of ${duration(keyspace.feed_millis)}, up to ${bytes(keyspace.feed_max_bytes)} per shard`,
     keyspace.siblings && 'siblings',
     keyspace.linearizable_register && 'linearizable registers',
     keyspace.read_quorum && `read quorum ${keyspace.read_quorum}, write quorum ${keyspace.write_quorum}`,
