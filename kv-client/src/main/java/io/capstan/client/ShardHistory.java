@@ -2,15 +2,14 @@ package io.capstan.client;
 
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
+import io.capstan.history.ChangeSource;
 import io.capstan.history.HistoryRequests;
-import io.capstan.history.SharedPolls;
 import io.capstan.limits.Limits;
 import io.capstan.v1.ChangesResult;
 import io.capstan.v1.HistoryRead;
 import io.capstan.v1.HistoryResult;
 import io.capstan.v1.Operation;
 import io.capstan.v1.Outcome;
-import io.capstan.v1.Position;
 import io.capstan.v1.Range;
 import io.capstan.v1.RangeResult;
 import io.capstan.v1.ReadChanges;
@@ -36,6 +35,7 @@ public final class ShardHistory implements HistoryOperations {
   private final int incarnation;
   private final int shard;
   private final HistoryRequests requests;
+  private final ChangeSource source = this::send;
 
   ShardHistory(AsyncKeyspace keyspace, int incarnation, int shard) {
     this.incarnation = incarnation;
@@ -124,12 +124,12 @@ public final class ShardHistory implements HistoryOperations {
   public CompletionStage<ChangesResult> changes(ReadChanges request) {
     return keyspace
         .watchCalls()
-        .polls()
-        .changes(
-            watchRequest(request),
-            sent ->
-                submit(
-                    Operation.newBuilder().setReadChanges(sent).build(), Outcome::getReadChanges));
+        .dispatcher()
+        .read(keyspace.header(incarnation), request.toBuilder().setShard(shard).build(), source);
+  }
+
+  private CompletionStage<ChangesResult> send(ReadChanges request) {
+    return submit(Operation.newBuilder().setReadChanges(request).build(), Outcome::getReadChanges);
   }
 
   /**
@@ -150,35 +150,15 @@ public final class ShardHistory implements HistoryOperations {
 
   <T> Watch.Source<T> source(ReadChanges request, Function<ChangesResult, T> toPage) {
     ReadChanges waiting = request.toBuilder().setWaitMillis(Watch.WAIT_MILLIS).build();
-    SharedPolls.Asked watch = watchRequest(waiting).fromAnywhere();
-    keyspace.watchCalls().polls().begins(watch);
-    // Bypass the cache for the first page: only a node knows whether the start is compacted.
-    return () -> arrival(changes(waiting), watch, toPage);
-  }
-
-  private <T> CompletionStage<Watch.Arrival<T>> arrival(
-      CompletionStage<ChangesResult> read,
-      SharedPolls.Asked watch,
-      Function<ChangesResult, T> toPage) {
-    return read.thenApply(
-        page ->
-            next -> {
-              Position from = page.getNext();
-              next.accept(() -> arrival(nextPage(watch, from), watch, toPage));
-              return toPage.apply(page);
-            });
-  }
-
-  private CompletionStage<ChangesResult> nextPage(SharedPolls.Asked watch, Position from) {
-    return keyspace
-        .watchCalls()
-        .polls()
-        .next(watch, from, () -> changes(watch.request().toBuilder().setFrom(from).build()));
-  }
-
-  private SharedPolls.Asked watchRequest(ReadChanges request) {
-    return new SharedPolls.Asked(
-        keyspace.header(incarnation), request.toBuilder().setShard(shard).build());
+    return () ->
+        changes(waiting)
+            .thenApply(
+                page ->
+                    next -> {
+                      var rest = waiting.toBuilder().setFrom(page.getNext()).setContinues(true);
+                      next.accept(source(rest.build(), toPage));
+                      return toPage.apply(page);
+                    });
   }
 
   private CompletionStage<HistoryResult> write(Operation operation) {

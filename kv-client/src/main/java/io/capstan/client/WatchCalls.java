@@ -4,7 +4,7 @@ import io.capstan.client.routing.ClusterView;
 import io.capstan.client.transport.AdminCalls;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
-import io.capstan.history.SharedPolls;
+import io.capstan.history.ChangeDispatcher;
 import io.capstan.runtime.Ticker;
 import io.capstan.runtime.Timers;
 import io.capstan.v1.Node;
@@ -18,12 +18,14 @@ import java.util.concurrent.CompletionStage;
 final class WatchCalls {
   private final AdminCalls nodes;
   private final FreshViews fresh;
-  private final SharedPolls polls = new SharedPolls(Watch::pause);
+  private final ChangeDispatcher dispatcher;
   private volatile boolean closed;
 
   WatchCalls(AdminCalls nodes, FreshViews fresh) {
     this.nodes = nodes;
     this.fresh = fresh;
+    this.dispatcher =
+        new ChangeDispatcher(fresh.ticker(), fresh.timeouts(), ChangeDispatcher.REMOTE);
   }
 
   /** Reads a page of a node's merge feed. */
@@ -53,7 +55,7 @@ final class WatchCalls {
     return fresh.ticker();
   }
 
-  SharedPolls polls() {
-    return polls;
+  ChangeDispatcher dispatcher() {
+    return dispatcher;
   }
 }

@@ -16,8 +16,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A cache of recently read pages of changes. A watch that lags slightly behind others catches up
- * from the cache with a single page. As a result, a client fetches each change once for all its
- * watches, and a node reads each change once for all its clients. Thread-safe.
+ * from the cache with a single page. As a result, a replica reads each change once for all its
+ * clients. Thread-safe.
  *
  * @param <K> the cache key, which is equal for watches that receive the same changes
  */
@@ -68,19 +68,6 @@ public final class RecentChanges<K> {
   }
 
   public RecentChanges() {}
-
-  public synchronized boolean has(K watch) {
-    return pages.containsKey(watch);
-  }
-
-  /** Invalidates all pages for the key. */
-  public synchronized void forget(K watch) {
-    if (pages.remove(watch) == null) {
-      return;
-    }
-    evictionOrder.removeIf(page -> page.watch().equals(watch));
-    bytes = evictionOrder.stream().mapToLong(Kept::bytes).sum();
-  }
 
   /** Caches a page if it consists of complete revisions. */
   public synchronized void add(K watch, Position from, ChangesResult page) {

@@ -1,7 +1,6 @@
 package io.capstan.history;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertSame;
 
@@ -39,7 +38,8 @@ final class RecentChangesTest {
     Position within = at(3).toBuilder().setChange(7).build();
     recent.add("w", at(2), page(2, 4).toBuilder().setNext(within).build());
     recent.add("w", within, page(3, 5));
-    assertFalse(recent.has("w"));
+    assertNull(recent.from("w", at(2)));
+    assertNull(recent.from("w", at(3)));
     add(2, 5);
     assertNull(recent.from("w", within));
   }

@@ -4,8 +4,9 @@ import com.google.protobuf.ByteString;
 import io.capstan.client.HistoryOperations;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
+import io.capstan.history.ChangeSource;
 import io.capstan.history.HistoryRequests;
-import io.capstan.history.SharedPolls;
+import io.capstan.history.PendingPage;
 import io.capstan.protocol.Feature;
 import io.capstan.runtime.Futures;
 import io.capstan.runtime.Randoms;
@@ -53,8 +54,22 @@ public final class GatewayHistory implements HistoryOperations {
   private final OperationHeader header;
   private final boolean coordinates;
 
-  /** The identity under which long polls are shared. It omits the caller's address. */
-  private record Scope(OperationHeader header, String user, Caller.Proof proof, ByteString token) {}
+  /**
+   * A caller's access to the changes. It has no deadline, because its requests serve others too.
+   */
+  private record Source(Stores stores, OperationHeader header, Caller caller)
+      implements ChangeSource {
+    @Override
+    public CompletionStage<ChangesResult> send(ReadChanges request) {
+      Operation operation = Operation.newBuilder().setReadChanges(request).build();
+      return stores.lastBound(caller).history().submit(header, operation, Outcome::getReadChanges);
+    }
+
+    @Override
+    public void authorize() {
+      stores.checkReader(caller);
+    }
+  }
 
   GatewayHistory(Store store, OperationHeader header, boolean coordinates) {
     this.store = store;
@@ -110,32 +125,23 @@ public final class GatewayHistory implements HistoryOperations {
     return read(requests().leases(start));
   }
 
-  /** Returns one page of changes. Identical long polls of one user share a single request. */
   @Override
   public CompletionStage<ChangesResult> changes(ReadChanges request) {
-    return store.stores.polls.changes(
-        asked(request),
-        sent ->
-            submit(
-                header,
-                Operation.newBuilder().setReadChanges(sent).build(),
-                Outcome::getReadChanges));
+    if (request.getWaitMillis() != 0) {
+      return awaitChanges(request);
+    }
+    Operation operation = Operation.newBuilder().setReadChanges(inShard(request)).build();
+    return submit(header, operation, Outcome::getReadChanges);
   }
 
-  /**
-   * Returns the next page of a running watch. The page may come from a cache, without a check of
-   * the caller's role or of compaction.
-   */
-  public CompletionStage<ChangesResult> nextChanges(ReadChanges request) {
-    return store.stores.polls.next(
-        asked(request).fromAnywhere(), request.getFrom(), () -> changes(request));
+  /** Waits for a page of changes. All callers on this node share one long poll. */
+  public PendingPage awaitChanges(ReadChanges request) {
+    return store.stores.dispatcher.read(
+        header, inShard(request), new Source(store.stores, header, store.caller));
   }
 
-  private SharedPolls.Asked asked(ReadChanges request) {
-    Caller caller = store.caller;
-    return new SharedPolls.Asked(
-        new Scope(header, caller.name(), caller.proof(), caller.tokenHash()),
-        request.toBuilder().setShard(store.binding.shard()).build());
+  private ReadChanges inShard(ReadChanges request) {
+    return request.toBuilder().setShard(store.binding.shard()).build();
   }
 
   private HistoryRequests requests() {

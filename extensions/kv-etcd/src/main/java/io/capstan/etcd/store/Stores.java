@@ -1,12 +1,14 @@
 package io.capstan.etcd.store;
 
+import static java.util.Objects.requireNonNull;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
-import io.capstan.history.SharedPolls;
+import io.capstan.history.ChangeDispatcher;
 import io.capstan.log.v1.MetadataCommand;
 import io.capstan.runtime.Futures;
+import io.capstan.runtime.Ticker;
 import io.capstan.runtime.Timers;
 import io.capstan.server.cluster.metadata.ClusterState;
 import io.capstan.server.frontend.etcd.CallAbort;
@@ -40,7 +42,8 @@ public final class Stores {
 
   final AcknowledgedWrites acknowledged = new AcknowledgedWrites();
   final WriteSessions sessions;
-  final SharedPolls polls = new SharedPolls(Calls::pause);
+  final ChangeDispatcher dispatcher =
+      new ChangeDispatcher(Ticker.system(), Timers.system(), ChangeDispatcher.LOCAL);
   private final Backend backend;
   private final MemoryBudget budget;
   private final String keyspace;
@@ -149,6 +152,11 @@ public final class Stores {
     } catch (RuntimeException refusal) {
       return CompletableFuture.failedFuture(refusal);
     }
+  }
+
+  /** Returns the store of the latest call, even if its keyspace has been dropped since. */
+  Store lastBound(Caller caller) {
+    return new Store(this, requireNonNull(binding), caller, null);
   }
 
   private ClusterState cluster() {

@@ -62,7 +62,9 @@ final class EventBatch {
    *     compacted
    */
   CompletionStage<EventBatch> read(ReadChanges poll, boolean running) {
-    return (running ? store.history().nextChanges(poll) : store.history().changes(poll))
+    return store
+        .history()
+        .changes(poll.toBuilder().setContinues(running).build())
         .thenCompose(
             page -> {
               add(page);
