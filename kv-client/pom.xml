@@ -22,6 +22,10 @@
       <groupId>org.hdrhistogram</groupId>
       <artifactId>HdrHistogram</artifactId>
     </dependency>
+    <dependency>
+      <groupId>com.github.ben-manes.caffeine</groupId>
+      <artifactId>caffeine</artifactId>
+    </dependency>
     <!-- These are the kv command's; a program with the library inherits none of them. -->
     <dependency>
       <groupId>info.picocli</groupId>

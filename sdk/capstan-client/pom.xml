@@ -124,6 +124,7 @@
                   <include>com.google.protobuf:*</include>
                   <include>com.google.guava:*</include>
                   <include>com.google.code.gson:*</include>
+                  <include>com.github.ben-manes.caffeine:*</include>
                 </includes>
               </artifactSet>
               <filters>
@@ -175,6 +176,13 @@
                     <include>org/bouncycastle/crypto/params/*</include>
                     <include>org/bouncycastle/crypto/util/DigestFactory*</include>
                     <include>org/bouncycastle/util/**</include>
+                  </includes>
+                </filter>
+                <filter>
+                  <artifact>com.github.ben-manes.caffeine:*</artifact>
+                  <!-- Caffeine loads its generated classes by name, so minimizeJar must keep them. -->
+                  <includes>
+                    <include>**</include>
                   </includes>
                 </filter>
               </filters>
@@ -259,6 +267,10 @@
                 <relocation>
                   <pattern>org.bouncycastle</pattern>
                   <shadedPattern>io.capstan.internal.bouncycastle</shadedPattern>
+                </relocation>
+                <relocation>
+                  <pattern>com.github.benmanes.caffeine</pattern>
+                  <shadedPattern>io.capstan.internal.caffeine</shadedPattern>
                 </relocation>
               </relocations>
               <transformers>

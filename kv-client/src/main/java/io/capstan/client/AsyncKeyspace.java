@@ -43,6 +43,7 @@ public final class AsyncKeyspace {
   private final WatchCalls watchCalls;
   private final ExpiryCalls expiries;
   private final CrdtWriter crdts;
+  private final @Nullable NearCache cache;
   private final String name;
   private final RequestOptions options;
   private final OperationHeader header;
@@ -54,6 +55,7 @@ public final class AsyncKeyspace {
       WatchCalls watchCalls,
       ExpiryCalls expiries,
       CrdtWriter crdts,
+      @Nullable NearCache cache,
       String name,
       RequestOptions options,
       Duration deadline,
@@ -62,6 +64,7 @@ public final class AsyncKeyspace {
     this.watchCalls = watchCalls;
     this.expiries = expiries;
     this.crdts = crdts;
+    this.cache = cache;
     this.session = session;
     this.name = name;
     this.options = options;
@@ -74,6 +77,7 @@ public final class AsyncKeyspace {
     this.watchCalls = original.watchCalls;
     this.expiries = original.expiries;
     this.crdts = original.crdts;
+    this.cache = null; // a node must check the incarnation or reservation
     this.session = original.session;
     this.name = original.name;
     this.options = original.options;
@@ -118,6 +122,7 @@ public final class AsyncKeyspace {
             watchCalls,
             expiries,
             crdts,
+            cache,
             name,
             options,
             Duration.ofNanos(deadlineNanos),
@@ -126,6 +131,13 @@ public final class AsyncKeyspace {
   }
 
   public CompletionStage<Answer<Optional<Value>>> get(byte[] key) {
+    var cached = cache == null ? null : cache.read(this, List.of(key));
+    return cached == null
+        ? getFromCluster(key)
+        : cached.thenApply(answer -> new Answer<>(answer.value().get(0), answer.receipts()));
+  }
+
+  CompletionStage<Answer<Optional<Value>>> getFromCluster(byte[] key) {
     return keyed(key, k -> Operations.get(k), outcome -> Results.value(outcome.getGet()));
   }
 
@@ -329,7 +341,8 @@ public final class AsyncKeyspace {
    * @return the rows in the order of {@code keys}
    */
   public CompletionStage<Answer<List<Optional<Value>>>> batchGet(List<byte[]> keys) {
-    return reads().batchGet(keys);
+    var cached = cache == null ? null : cache.read(this, keys);
+    return cached == null ? reads().batchGet(keys) : cached;
   }
 
   /**

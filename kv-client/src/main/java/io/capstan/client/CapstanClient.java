@@ -17,7 +17,9 @@ import io.capstan.transport.Tunnels;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.InstantSource;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -25,9 +27,11 @@ import java.util.concurrent.Executor;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.UnaryOperator;
 import java.util.random.RandomGenerator;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The low-level client for one cluster, and the entry point of this package. Thread-safe.
@@ -54,10 +58,11 @@ public final class CapstanClient implements AutoCloseable {
   private final Admin admin;
   private final WatchCalls watchCalls;
   private final ExpiryCalls expiries;
+  private final Map<String, NearCache> caches;
 
-  private CapstanClient(Wiring wiring, Duration deadline) {
+  private CapstanClient(Wiring wiring, Builder builder) {
     this.wiring = wiring;
-    this.deadline = deadline;
+    this.deadline = builder.deadline;
     this.session = new Session(wiring.token());
     this.fresh = new FreshViews(wiring.views(), wiring.later(), wiring.ticker(), wiring.timeouts());
     this.watchCalls = new WatchCalls(wiring.adminCalls(), fresh);
@@ -77,6 +82,20 @@ public final class CapstanClient implements AutoCloseable {
             wiring.later(),
             wiring.ticker(),
             deadline);
+    this.caches = newCaches(builder);
+    if (!caches.isEmpty()) {
+      requests().onWriteEnd(new OwnWrites(caches)::ended);
+    }
+  }
+
+  private Map<String, NearCache> newCaches(Builder builder) {
+    Map<String, NearCache> created = new HashMap<>();
+    builder.caches.forEach(
+        (name, settings) -> {
+          AsyncKeyspace source = newKeyspace(name, null).in(newSession());
+          created.put(name, new NearCache(source, settings, wiring, builder.cacheWarnings));
+        });
+    return created;
   }
 
   public static Builder builder() {
@@ -88,11 +107,16 @@ public final class CapstanClient implements AutoCloseable {
    * unknown name fails on the first request.
    */
   public AsyncKeyspace keyspaceAsync(String name) {
+    return newKeyspace(name, caches.get(name));
+  }
+
+  private AsyncKeyspace newKeyspace(String name, @Nullable NearCache cache) {
     return new AsyncKeyspace(
         requests(),
         watchCalls,
         expiries,
         wiring.crdts(),
+        cache,
         name,
         RequestOptions.DEFAULT,
         deadline,
@@ -192,6 +216,20 @@ public final class CapstanClient implements AutoCloseable {
         .find(requestId, RequestOptions.requirePositive(limit).toNanos());
   }
 
+  /**
+   * Returns a keyspace's near cache, for its statistics.
+   *
+   * @throws IllegalArgumentException if the client was built without one
+   */
+  public NearCache nearCache(String keyspace) {
+    NearCache cache = caches.get(keyspace);
+    if (cache == null) {
+      throw new IllegalArgumentException(
+          "keyspace '" + keyspace + "' has no near cache; add one to the client's builder");
+    }
+    return cache;
+  }
+
   public Admin admin() {
     return admin;
   }
@@ -199,6 +237,7 @@ public final class CapstanClient implements AutoCloseable {
   /** Fails all calls in flight and closes all connections. Unsent calls fail definitely. */
   @Override
   public void close() {
+    caches.values().forEach(NearCache::close);
     watchCalls.close();
     wiring.close();
   }
@@ -221,6 +260,8 @@ public final class CapstanClient implements AutoCloseable {
     private boolean seedsOnly;
     private Consumer<String> fallback =
         notice -> System.getLogger("io.capstan").log(System.Logger.Level.WARNING, notice);
+    private final Map<String, NearCache.Settings> caches = new HashMap<>();
+    private Consumer<String> cacheWarnings = fallback;
     private Duration deadline = DEADLINE;
     private Optional<SessionToken> session = Optional.empty();
     private int callsUnderWayMax = CALLS_UNDER_WAY_MAX;
@@ -274,6 +315,40 @@ public final class CapstanClient implements AutoCloseable {
      */
     public Builder onSeedFallback(Consumer<String> notice) {
       this.fallback = notice;
+      return this;
+    }
+
+    /**
+     * Caches the rows of a STRONG keyspace that has a change feed. Gets and multi-gets at level
+     * EVENTUAL or BOUNDED then need no request, while the feed proves their bound, which is one
+     * minute for EVENTUAL. Without a feed, the client warns, and reads go to the cluster. A hit
+     * returns a completed stage, so a chain of reads must not recurse without an executor.
+     *
+     * @param maxBytes the approximate limit on the cache's heap usage
+     * @throws IllegalArgumentException if the limit is not positive
+     */
+    public Builder nearCache(String keyspace, long maxBytes) {
+      return nearCache(keyspace, maxBytes, UnaryOperator.identity());
+    }
+
+    /** Like {@link #nearCache(String, long)}, but lets a test intercept the pages of the feed. */
+    public Builder nearCache(
+        String keyspace, long maxBytes, UnaryOperator<NearCache.PageListener> interceptor) {
+      if (maxBytes < 1) {
+        throw new IllegalArgumentException(
+            "the near cache of keyspace '%s' needs a positive size, not %d bytes"
+                .formatted(keyspace, maxBytes));
+      }
+      caches.put(keyspace, new NearCache.Settings(maxBytes, interceptor));
+      return this;
+    }
+
+    /**
+     * Sets the receiver of the message that a near cache cannot follow its feed, which must be
+     * fast. By default, the message is a warning of the logger {@code io.capstan}.
+     */
+    public Builder onNearCacheWarning(Consumer<String> warning) {
+      this.cacheWarnings = warning;
       return this;
     }
 
@@ -452,7 +527,7 @@ public final class CapstanClient implements AutoCloseable {
               timers,
               clock,
               random);
-      return new CapstanClient(wiring, deadline);
+      return new CapstanClient(wiring, this);
     }
   }
 }

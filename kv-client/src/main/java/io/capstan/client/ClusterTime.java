@@ -88,6 +88,15 @@ final class ClusterTime implements StampLag {
     return CompletableFuture.completedFuture(known);
   }
 
+  /** Returns the clock, or starts a measurement and returns null if it is unknown. */
+  @Nullable Estimate knownOrMeasure() {
+    Estimate known = usable();
+    if (known == null) {
+      Futures.ignoreFailure(measure());
+    }
+    return known;
+  }
+
   @Override
   public boolean isKnown() {
     return usable() != null;

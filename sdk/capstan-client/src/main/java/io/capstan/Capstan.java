@@ -1,6 +1,7 @@
 package io.capstan;
 
 import io.capstan.client.CapstanClient;
+import io.capstan.client.NearCache.PageListener;
 import io.capstan.transport.ChannelFactory;
 import io.capstan.transport.TlsFiles;
 import java.nio.file.Path;
@@ -8,11 +9,14 @@ import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -26,6 +30,7 @@ public final class Capstan implements AutoCloseable {
   private final RequestListener listener;
   private final TransactionGuard guard = new TransactionGuard();
   private final Sharing sharing;
+  private final List<NearCache> caches;
 
   private Capstan(Builder builder) {
     this.callbacks = new Callbacks(builder.callbacks);
@@ -33,11 +38,15 @@ public final class Capstan implements AutoCloseable {
         builder
             .client
             .onNode((address, responding) -> log(callbacks, address, responding))
+            .onNearCacheWarning(text -> callbacks.log(System.Logger.Level.WARNING, text, null))
             .onSeedFallback(notice -> callbacks.log(System.Logger.Level.WARNING, notice, null))
             .build();
     this.sharing = new Sharing(client);
     this.deadline = builder.deadline;
     this.listener = builder.listener;
+    this.caches =
+        builder.cached.stream().map(name -> new NearCache(name, client.nearCache(name))).toList();
+    caches.forEach(listener::nearCacheCreated);
   }
 
   private static void log(Callbacks callbacks, String address, boolean responding) {
@@ -146,6 +155,11 @@ public final class Capstan implements AutoCloseable {
     return Snapshot.open(lifetime, callers);
   }
 
+  /** Returns the statistics of the near caches, in the order of their keyspaces' names. */
+  public List<NearCache> nearCaches() {
+    return caches;
+  }
+
   /** Returns a new, empty session for use with {@link Keyspace#in}. */
   public Session newSession() {
     return new Session(client.newSession());
@@ -229,6 +243,7 @@ public final class Capstan implements AutoCloseable {
   /** A builder of {@link Capstan} clients. Only the seeds are required. */
   public static final class Builder {
     private final CapstanClient.Builder client = CapstanClient.builder();
+    private final Set<String> cached = new TreeSet<>();
     private Duration deadline = Duration.ofSeconds(5);
     private @Nullable Executor callbacks;
     private RequestListener listener = Caller.NO_LISTENER;
@@ -340,6 +355,25 @@ public final class Capstan implements AutoCloseable {
      */
     public Builder tokenFile(Path file) {
       client.tokenFile(file);
+      return this;
+    }
+
+    /**
+     * Caches the rows of a STRONG keyspace that has a change feed. Gets and multi-gets at level
+     * EVENTUAL or BOUNDED then need no request, while the feed proves their bound, which is one
+     * minute for EVENTUAL. Without a feed, the client warns, and reads go to the cluster.
+     *
+     * @param maxBytes the approximate limit on the cache's heap usage
+     * @throws IllegalArgumentException if the limit is not positive
+     */
+    public Builder nearCache(String keyspace, long maxBytes) {
+      return nearCache(keyspace, maxBytes, UnaryOperator.identity());
+    }
+
+    /** Adds a near cache whose pages a test can intercept. */
+    Builder nearCache(String keyspace, long maxBytes, UnaryOperator<PageListener> interceptor) {
+      client.nearCache(keyspace, maxBytes, interceptor);
+      cached.add(keyspace);
       return this;
     }
 

@@ -8,11 +8,12 @@ import java.util.Optional;
  * A record of how one response was served and which guarantee it met.
  *
  * @param level the consistency level that was provided
- * @param servedBy the id of the node that responded
+ * @param servedBy the id of the node that responded, or {@code near cache}
  * @param byLeader whether that node was the shard's leader
  * @param replicas the ids of the nodes on which the guarantee depends
  * @param staleness an upper bound on the response's staleness, or empty if none is known
- * @param attempts the number of attempts, which is 1 if there was no retry
+ * @param attempts the number of attempts, which is 1 if there was no retry, and 0 if the near cache
+ *     answered
  * @param elapsed the time from the call to the response, including retries and backoff
  */
 public record Receipt(
@@ -23,6 +24,11 @@ public record Receipt(
     Optional<Duration> staleness,
     int attempts,
     Duration elapsed) {
+  /** Returns true if the near cache answered. The staleness bound then counts from the call. */
+  public boolean fromCache() {
+    return attempts == 0;
+  }
+
   static Receipt of(io.capstan.client.Receipt receipt) {
     io.capstan.v1.Receipt served = receipt.served();
     return new Receipt(

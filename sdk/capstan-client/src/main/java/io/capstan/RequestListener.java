@@ -20,6 +20,9 @@ public interface RequestListener {
    */
   Ending began(String verb, String keyspace);
 
+  /** Called for each near cache when the client is built. */
+  default void nearCacheCreated(NearCache cache) {}
+
   /** The completion callback of one request. */
   @FunctionalInterface
   interface Ending {

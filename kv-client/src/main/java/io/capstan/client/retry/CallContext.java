@@ -13,6 +13,8 @@ import io.capstan.runtime.Ticker;
 import io.capstan.runtime.Timers;
 import io.capstan.v1.ResponseFrame;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 
 /** The components shared by all calls of one client, each of which is thread-safe. */
 final class CallContext {
@@ -40,6 +42,8 @@ final class CallContext {
 
   /** Once set, calls fail at their next step. */
   volatile boolean closed;
+
+  volatile @Nullable Consumer<Request> writeListener;
 
   CallContext(
       Cluster cluster,

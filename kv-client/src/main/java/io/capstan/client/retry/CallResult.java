@@ -59,6 +59,10 @@ record CallResult(
 
   /** Completes the future, first freeing this call's slot so that the caller can start another. */
   private void completeFuture(BooleanSupplier completion) {
+    var listener = context.writeListener;
+    if (listener != null && request.isWrite()) {
+      listener.accept(request);
+    }
     if (!counted) {
       var unused = completion.getAsBoolean();
       return;

@@ -23,6 +23,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
@@ -66,6 +67,11 @@ public final class Requests implements AutoCloseable {
             new CallLimit(callsMax, ticker.nanos()),
             ticker,
             timeouts);
+  }
+
+  /** Sets the listener that runs when a write ends in any way, before its caller is notified. */
+  public void onWriteEnd(Consumer<Request> listener) {
+    context.writeListener = listener;
   }
 
   /** Runs timeouts and backoffs on {@code timers}. */

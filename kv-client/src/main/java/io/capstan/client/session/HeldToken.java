@@ -146,6 +146,14 @@ public final class HeldToken {
     }
   }
 
+  /** Like {@link #merge(SessionToken)}, but avoids contention if the floors are already as high. */
+  public void mergeIfHigher(SessionToken other) {
+    SessionToken held = token.get();
+    if (held == null || (!other.isEmpty() && !held.merge(other).equals(held))) {
+      merge(other);
+    }
+  }
+
   private void mergeIntoToken(SessionToken other) {
     token.updateAndGet(held -> held == null ? other : held.merge(other));
   }

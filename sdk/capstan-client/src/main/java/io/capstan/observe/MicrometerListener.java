@@ -1,8 +1,11 @@
 package io.capstan.observe;
 
 import io.capstan.CapstanException;
+import io.capstan.NearCache;
 import io.capstan.RequestListener;
+import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.MeterRegistry;
+import io.micrometer.core.instrument.Tags;
 import io.micrometer.core.instrument.Timer;
 import java.util.Optional;
 
@@ -39,6 +42,18 @@ public final class MicrometerListener implements RequestListener {
             registry.timer(NAME, "verb", verb, "keyspace", keyspace, "outcome", outcome(failure)));
       }
     };
+  }
+
+  /** Registers {@code capstan.client.cache.hits}, {@code .misses} and {@code .size} by keyspace. */
+  @Override
+  public void nearCacheCreated(NearCache cache) {
+    Tags tags = Tags.of("keyspace", cache.keyspace());
+    registry.more().counter("capstan.client.cache.hits", tags, cache, NearCache::hits);
+    registry.more().counter("capstan.client.cache.misses", tags, cache, NearCache::misses);
+    Gauge.builder("capstan.client.cache.size", cache, NearCache::bytes)
+        .tags(tags)
+        .baseUnit("bytes")
+        .register(registry);
   }
 
   private static String outcome(Optional<Throwable> failure) {

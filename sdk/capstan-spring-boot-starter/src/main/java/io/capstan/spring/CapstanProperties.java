@@ -4,11 +4,13 @@ import io.capstan.Capstan;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import org.springframework.boot.context.properties.ConfigurationProperties;
 import org.springframework.boot.context.properties.bind.DefaultValue;
 import org.springframework.util.StringUtils;
+import org.springframework.util.unit.DataSize;
 
 /**
  * The settings of the client.
@@ -22,6 +24,7 @@ import org.springframework.util.StringUtils;
  * @param tokenFile File that contains the token.
  * @param startupTimeout How long startup waits for the cluster. With 0, startup neither contacts
  *     the cluster nor creates keyspaces.
+ * @param nearCache Size of the near cache of each keyspace, which needs a change feed.
  */
 @ConfigurationProperties("capstan")
 record CapstanProperties(
@@ -33,6 +36,7 @@ record CapstanProperties(
     @Nullable String token,
     @Nullable String tokenFile,
     @DefaultValue("30s") Duration startupTimeout,
+    @DefaultValue Map<String, DataSize> nearCache,
     @DefaultValue Tls tls,
     @DefaultValue Health health,
     @DefaultValue SessionToken sessionToken) {
@@ -98,6 +102,7 @@ record CapstanProperties(
     text(zone).ifPresent(builder::zone);
     text(token).ifPresent(builder::token);
     file(tokenFile).ifPresent(builder::tokenFile);
+    nearCache.forEach((keyspace, size) -> builder.nearCache(keyspace, size.toBytes()));
     tls.applyTo(builder);
     return builder;
   }
