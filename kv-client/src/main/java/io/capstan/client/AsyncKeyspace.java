@@ -24,6 +24,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -468,6 +469,12 @@ public final class AsyncKeyspace {
     return requests.viewWith(name, deadlineNanos);
   }
 
+  /** Returns a view, which is refreshed once unless it describes this keyspace as expected. */
+  CompletionStage<ClusterView> viewWhere(Predicate<io.capstan.v1.Keyspace> expected) {
+    return requests.viewWhere(
+        view -> view.keyspace(name).filter(expected).isPresent(), deadlineNanos);
+  }
+
   /** Returns the latest view. Requires that {@link #view} has completed once. */
   ClusterView cachedView() {
     return Objects.requireNonNull(requests.cachedView());
@@ -486,12 +493,15 @@ public final class AsyncKeyspace {
   }
 
   int incarnation(ClusterView view) {
+    return describedIn(view).getIncarnation();
+  }
+
+  io.capstan.v1.Keyspace describedIn(ClusterView view) {
     return view.keyspace(name)
         .orElseThrow(
             () ->
                 CapstanException.of(
-                    Failure.KEYSPACE_UNKNOWN, "there is no keyspace '" + name + "'"))
-        .getIncarnation();
+                    Failure.KEYSPACE_UNKNOWN, "there is no keyspace '" + name + "'"));
   }
 
   OperationHeader header(int incarnation) {

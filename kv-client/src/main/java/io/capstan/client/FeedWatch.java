@@ -48,7 +48,7 @@ final class FeedWatch<T> {
     };
   }
 
-  private void assignReaders(Consumer<Watch.Source<T>> next) {
+  void assignReaders(Consumer<Watch.Source<T>> next) {
     ClusterView view = keyspace.cachedView();
     plannedEpoch = view.epoch();
     List<SliceRange> parts = feed.divide(view, reached).stream().map(FeedBookmarks::span).toList();

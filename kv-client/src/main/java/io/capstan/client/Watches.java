@@ -4,24 +4,35 @@ import io.capstan.client.routing.ClusterView;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.v1.Change;
+import io.capstan.v1.FeedBookmark;
+import io.capstan.v1.HistoryResult;
 import io.capstan.v1.KeyRange;
+import io.capstan.v1.Mode;
 import io.capstan.v1.Position;
 import io.capstan.v1.ReadChanges;
 import io.capstan.v1.WatchPosition;
+import io.capstan.watch.FeedBookmarks;
+import io.capstan.watch.WatchPositions;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
 import java.util.concurrent.Flow;
+import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.function.Supplier;
+import java.util.function.ToLongFunction;
+import java.util.function.UnaryOperator;
 import java.util.stream.IntStream;
 
 /**
  * A factory for watches of a keyspace, which span all shards or nodes that hold the watched keys.
  * Immutable.
  *
- * <p>In a keyspace with history, each change is delivered exactly once, in order within its shard.
- * In an EVENTUAL keyspace, changes are delivered as replicas merge them ({@link MergeWatch}). A
- * watch survives node failures, and fails with REVISION_COMPACTED if it may have missed a change.
+ * <p>In a STRONG keyspace, each change is delivered exactly once: in order per key with a change
+ * feed, and per shard with history. In an EVENTUAL keyspace, changes are delivered as replicas
+ * merge them ({@link MergeWatch}). A watch survives node failures, and fails with
+ * REVISION_COMPACTED if it may have missed a change.
  */
 public final class Watches {
   private final AsyncKeyspace keyspace;
@@ -29,11 +40,29 @@ public final class Watches {
   /**
    * A page of changes. An empty page only reports progress.
    *
-   * @param shard the shard that the changes come from, or -1 for the initial page and in EVENTUAL
-   *     keyspaces
+   * @param shard the shard that the changes come from, or -1 for the initial page and in keyspaces
+   *     without history
    * @param next the position from which to resume after this page
    */
-  public record Page(int shard, List<Change> changes, WatchPosition next) {}
+  public record Page(int shard, List<Change> changes, WatchPosition next) {
+    /** Returns true if the initial scan continues after this page. */
+    public boolean isScanning() {
+      return WatchPositions.isScanning(next);
+    }
+
+    /**
+     * Returns the position from which to resume after the first {@code count} changes. Except in a
+     * change feed, it advances only at the end of the page.
+     *
+     * @param before the {@link #next} of the previous page
+     */
+    public WatchPosition after(int count, WatchPosition before) {
+      if (count == changes.size()) {
+        return next;
+      }
+      return count == 0 ? before : WatchPositions.after(before, next, changes.get(count - 1));
+    }
+  }
 
   Watches(AsyncKeyspace keyspace) {
     this.keyspace = keyspace;
@@ -41,16 +70,78 @@ public final class Watches {
 
   /** Returns the position after all changes made so far to {@code keys}. */
   public CompletionStage<WatchPosition> now(KeyRange keys) {
-    return keyspace
-        .view()
-        .thenCompose(
-            view ->
-                view.isEventual(keyspace.name())
-                    ? MergeWatch.now(keyspace, view, keys, origin(view))
-                    : endsOfShards(view, keys));
+    return start(view -> end(view, keys));
   }
 
-  private CompletionStage<WatchPosition> endsOfShards(ClusterView view, KeyRange keys) {
+  /** Returns the position before the oldest retained change. Requires a change feed or history. */
+  public CompletionStage<WatchPosition> oldest(KeyRange keys) {
+    return start(
+        view -> {
+          requireStrong(view, "retains no changes; watch from now on");
+          return described(view).hasHistory()
+              ? inHistory(view, keys, revisions -> Math.max(1, revisions.getCompacted()))
+              : inFeed(
+                  view, keys, now -> FeedBookmarks.oldest(now.getId(), FeedBookmarks.span(now)));
+        });
+  }
+
+  /**
+   * Returns a position from which a watch delivers each existing row, with CAUSE_EXISTING, and then
+   * its changes. Requires a change feed or history.
+   *
+   * @see Page#isScanning
+   */
+  public CompletionStage<WatchPosition> scan(KeyRange keys) {
+    return start(
+        view -> {
+          requireStrong(view, "cannot combine a scan with a watch; start the watch, and then scan");
+          return described(view).hasHistory()
+              ? end(view, keys).thenApply(HistoryWatch::withScan)
+              : inFeed(view, keys, FeedBookmarks::withScan);
+        });
+  }
+
+  /** Finds a start position, even if the cached view predates the feed or a restore. */
+  private CompletionStage<WatchPosition> start(
+      Function<ClusterView, CompletionStage<WatchPosition>> position) {
+    Supplier<CompletionStage<WatchPosition>> attempt =
+        () -> keyspace.viewWhere(Watches::isWatchable).thenCompose(position);
+    return attempt
+        .get()
+        .exceptionallyCompose(
+            failure ->
+                CapstanException.from(failure).failure() == Failure.KEYSPACE_GONE
+                    ? attempt.get()
+                    : CompletableFuture.failedFuture(failure));
+  }
+
+  private static boolean isWatchable(io.capstan.v1.Keyspace described) {
+    return described.getMode() == Mode.MODE_EVENTUAL
+        || described.hasHistory()
+        || FeedBookmarks.hasFeed(described);
+  }
+
+  private CompletionStage<WatchPosition> end(ClusterView view, KeyRange keys) {
+    if (view.isEventual(keyspace.name())) {
+      return MergeWatch.now(keyspace, view, keys, origin(view));
+    }
+    return described(view).hasHistory()
+        ? inHistory(view, keys, revisions -> revisions.getRevision() + 1)
+        : inFeed(view, keys, now -> now);
+  }
+
+  private CompletionStage<WatchPosition> inFeed(
+      ClusterView view, KeyRange keys, UnaryOperator<FeedBookmark> fromNow) {
+    requireWatchable(view);
+    return keyspace
+        .feed()
+        .boundIn(view)
+        .now(keys)
+        .thenApply(now -> WatchPositions.inFeed(origin(view).build(), keys, fromNow.apply(now)));
+  }
+
+  private CompletionStage<WatchPosition> inHistory(
+      ClusterView view, KeyRange keys, ToLongFunction<HistoryResult> firstRevision) {
     List<ShardHistory> shards = shards(view, keys);
     return ShardedReads.allOf(
             shards.stream().map(shard -> shard.revisions().toCompletableFuture()).toList())
@@ -58,7 +149,8 @@ public final class Watches {
             latest -> {
               WatchPosition.Builder position = origin(view);
               for (int i = 0; i < shards.size(); i++) {
-                position.putShards(shards.get(i).shard(), before(latest.get(i).getRevision() + 1));
+                position.putShards(
+                    shards.get(i).shard(), before(firstRevision.applyAsLong(latest.get(i))));
               }
               return position.build();
             });
@@ -70,11 +162,16 @@ public final class Watches {
    */
   public CompletionStage<WatchPosition> before(KeyRange keys, long revision) {
     return keyspace
-        .view()
+        .viewWhere(Watches::isWatchable)
         .thenApply(
             view -> {
               if (view.isEventual(keyspace.name())) {
                 throw invalid("the keyspace is EVENTUAL, and has no revisions; watch from now on");
+              }
+              requireWatchable(view);
+              if (!described(view).hasHistory()) {
+                throw invalid(
+                    "a change feed has no revisions; start from a bookmark, a scan or the oldest change");
               }
               List<ShardHistory> shards = shards(view, keys);
               if (revision > 1 && shards.size() > 1) {
@@ -105,14 +202,7 @@ public final class Watches {
         new Watch.Source<>() {
           @Override
           public CompletionStage<Watch.Arrival<Page>> read() {
-            return from.get()
-                .thenCombine(
-                    keyspace.view(),
-                    (position, view) ->
-                        next -> {
-                          sources(view, keys, position).forEach(next);
-                          return new Page(-1, List.of(), position);
-                        });
+            return from.get().thenCompose(position -> firstPage(keys, position));
           }
 
           @Override
@@ -123,34 +213,36 @@ public final class Watches {
     return Watch.publisher(() -> start, signals, keyspace.watchCalls().timers());
   }
 
-  private List<Watch.Source<Page>> sources(ClusterView view, KeyRange keys, WatchPosition from) {
-    if (!from.toBuilder().clearShards().clearNodes().build().equals(origin(view).build())) {
-      throw invalid(
-          "the position belongs to another keyspace or cluster; read the rows and start a new"
-              + " watch");
-    }
-    if (view.isEventual(keyspace.name())) {
-      return new MergeWatch(keyspace, keys, from).sources(view);
-    }
-    WatchPosition.Builder reached = from.toBuilder();
-    return shards(view, keys).stream().map(shard -> source(shard, keys, reached)).toList();
+  private CompletionStage<Watch.Arrival<Page>> firstPage(KeyRange keys, WatchPosition from) {
+    return keyspace
+        .viewWhere(described -> described.getIncarnation() == from.getKeyspaceIncarnation())
+        .thenApply(view -> next -> new Page(-1, List.of(), startSources(view, keys, from, next)));
   }
 
-  private static Watch.Source<Page> source(
-      ShardHistory shard, KeyRange keys, WatchPosition.Builder reached) {
-    if (!reached.containsShards(shard.shard())) {
-      throw invalid("the position belongs to a watch of different keys");
+  /** Checks a position, and returns the part of it from which the sources read. */
+  private WatchPosition startSources(
+      ClusterView view, KeyRange keys, WatchPosition from, Consumer<Watch.Source<Page>> next) {
+    WatchPositions.requireOrigin(from, origin(view).build());
+    if (view.isEventual(keyspace.name())) {
+      new MergeWatch(keyspace, keys, from).sources(view).forEach(next);
+      return from;
     }
-    return shard.source(
-        ReadChanges.newBuilder()
-            .setKeys(keys)
-            .setFrom(reached.getShardsOrThrow(shard.shard()))
-            .build(),
-        page ->
-            new Page(
-                shard.shard(),
-                page.getChangesList(),
-                reached.putShards(shard.shard(), page.getNext()).build()));
+    if (described(view).hasHistory()) {
+      new HistoryWatch(keys, from).sources(shards(view, keys)).forEach(next);
+      return from;
+    }
+    WatchPosition start =
+        WatchPositions.inFeed(from, keys, WatchPositions.feedOf(from, described(view), keys));
+    ReadChanges.Builder template =
+        ReadChanges.newBuilder().setKeys(keys).setWaitMillis(Watch.WAIT_MILLIS);
+    template.getFeedBuilder().setFrom(start.getFeed());
+    new FeedWatch<>(
+            keyspace,
+            keyspace.feed().boundIn(view),
+            template.build(),
+            page -> new Page(-1, page.changes(), start.toBuilder().setFeed(page.next()).build()))
+        .assignReaders(next);
+    return start;
   }
 
   /**
@@ -159,13 +251,35 @@ public final class Watches {
    */
   private List<ShardHistory> shards(ClusterView view, KeyRange keys) {
     int incarnation = keyspace.incarnation(view);
-    IntStream shards =
-        view.layout().initialShardsOf(view.keyspace(keyspace.name()).orElseThrow(), keys);
+    IntStream shards = view.layout().initialShardsOf(described(view), keys);
     boolean hasExplicitLevel = !keyspace.options().level().equals(Level.KEYSPACE_DEFAULT);
     return shards
         .mapToObj(shard -> new ShardHistory(keyspace, incarnation, shard))
         .map(shard -> hasExplicitLevel ? shard : shard.at(Level.STRONG))
         .toList();
+  }
+
+  private io.capstan.v1.Keyspace described(ClusterView view) {
+    return keyspace.describedIn(view);
+  }
+
+  private void requireWatchable(ClusterView view) {
+    if (!isWatchable(described(view))) {
+      throw unsupported(
+          "has no change feed and keeps no history; turn the feed on with kv keyspace alter %s --feed 24h"
+              .formatted(keyspace.name()));
+    }
+  }
+
+  private void requireStrong(ClusterView view, String consequence) {
+    if (view.isEventual(keyspace.name())) {
+      throw unsupported("is EVENTUAL, and " + consequence);
+    }
+  }
+
+  private CapstanException unsupported(String reason) {
+    return CapstanException.of(
+        Failure.OPERATION_UNSUPPORTED, "keyspace '%s' %s".formatted(keyspace.name(), reason));
   }
 
   private WatchPosition.Builder origin(ClusterView view) {

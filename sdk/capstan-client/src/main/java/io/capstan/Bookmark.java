@@ -1,8 +1,7 @@
 package io.capstan;
 
-import com.google.protobuf.InvalidProtocolBufferException;
 import io.capstan.v1.WatchPosition;
-import java.util.Base64;
+import io.capstan.watch.WatchPositions;
 
 /**
  * A position in the change stream of a {@link Watch}. A later watch of the same keys can resume
@@ -21,15 +20,20 @@ public final class Bookmark {
    * @throws IllegalArgumentException if {@code text} is not a valid bookmark
    */
   public static Bookmark parse(String text) {
-    try {
-      WatchPosition position = WatchPosition.parseFrom(Base64.getUrlDecoder().decode(text));
-      if (position.getShardsCount() + position.getNodesCount() > 0) {
-        return new Bookmark(position);
-      }
-    } catch (InvalidProtocolBufferException | IllegalArgumentException e) {
-      throw new IllegalArgumentException(Failures.printed(text) + " is not a valid bookmark", e);
-    }
-    throw new IllegalArgumentException(Failures.printed(text) + " is not a valid bookmark");
+    return new Bookmark(
+        WatchPositions.parse(text)
+            .orElseThrow(
+                () ->
+                    new IllegalArgumentException(
+                        Failures.printed(text)
+                            + " is not a valid bookmark; pass the whole text that a watch returned")));
+  }
+
+  /**
+   * Returns true if the {@linkplain Watch#fromScan initial scan} is unfinished at this position.
+   */
+  public boolean isScanning() {
+    return WatchPositions.isScanning(position);
   }
 
   WatchPosition position() {
@@ -49,6 +53,6 @@ public final class Bookmark {
   /** Returns this bookmark as URL-safe text: letters, digits, {@code -} and {@code _}. */
   @Override
   public String toString() {
-    return Base64.getUrlEncoder().withoutPadding().encodeToString(position.toByteArray());
+    return WatchPositions.format(position);
   }
 }

@@ -125,7 +125,7 @@ public final class Keyspace<K, V> {
     return new Counters<>(async.counters());
   }
 
-  /** Returns a watch of all keys. Requires a keyspace with history or an EVENTUAL keyspace. */
+  /** Returns a watch of all keys. A STRONG keyspace needs a change feed or history. */
   public Watch<K, V> watch() {
     return async.watch();
   }

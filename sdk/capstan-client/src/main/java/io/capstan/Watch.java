@@ -16,10 +16,11 @@ import java.util.function.Supplier;
  * runs until it is canceled or fails. A subscriber's first page is empty and signals that the watch
  * has started. Further empty pages report progress about once per second.
  *
- * <p>In a keyspace with history, each change is delivered exactly once, in order within its shard.
- * In an EVENTUAL keyspace, changes are delivered as replicas merge them: a change may be skipped if
- * it is overwritten first, and may be duplicated or reordered. Use {@link Change#version} to detect
- * duplicates and reordering.
+ * <p>In a STRONG keyspace, each change is delivered exactly once: in order per key with a change
+ * feed, and per shard with history. A SESSION read of a key is never older than its delivered
+ * changes. In an EVENTUAL keyspace, changes are delivered as replicas merge them: a change may be
+ * skipped if it is overwritten first, and may be duplicated or reordered. Use {@link
+ * Change#version} to detect duplicates and reordering.
  *
  * <p>The watch fails on a row that the codecs cannot decode, such as an internal row of a lock or
  * queue.
@@ -56,9 +57,9 @@ public final class Watch<K, V> implements Flow.Publisher<Changes<K, V>> {
   /**
    * Returns the current position of the change stream.
    *
-   * <p>To mirror rows of a keyspace with history, take a bookmark, read the rows at level STRONG,
-   * and then watch {@link #from} the bookmark. In an EVENTUAL keyspace, a bookmark expires after
-   * one minute or 8 MiB of writes, so subscribe first and read the rows once the watch has started.
+   * <p>To mirror rows of a STRONG keyspace, use {@link #fromScan}. In an EVENTUAL keyspace, a
+   * bookmark expires after one minute or 8 MiB of writes, so subscribe first and read the rows once
+   * the watch has started.
    */
   public Bookmark bookmark() {
     return Call.await(
@@ -78,8 +79,28 @@ public final class Watch<K, V> implements Flow.Publisher<Changes<K, V>> {
   }
 
   /**
-   * Returns a watch that starts at {@code revision}, inclusive. If the keys span several shards,
-   * the revision must be 1.
+   * Returns a watch that delivers each existing row and then its changes, without a gap or a
+   * duplicate. Changes to some rows can arrive before others are scanned, and a bookmark also
+   * resumes an unfinished scan. Requires a change feed or history.
+   *
+   * @see WatchHandle#scanned
+   * @see WatchCursor#initialEvents
+   * @see Bookmark#isScanning
+   */
+  public Watch<K, V> fromScan() {
+    return new Watch<>(keyspace, keys, () -> watches.scan(keys));
+  }
+
+  /**
+   * Returns a watch that starts at the oldest retained change. Requires a change feed or history.
+   */
+  public Watch<K, V> fromOldest() {
+    return new Watch<>(keyspace, keys, () -> watches.oldest(keys));
+  }
+
+  /**
+   * Returns a watch of a keyspace with history that starts at {@code revision}, inclusive. If the
+   * keys span several shards, the revision must be 1.
    */
   public Watch<K, V> fromRevision(long revision) {
     return new Watch<>(keyspace, keys, () -> watches.before(keys, revision));
@@ -96,8 +117,16 @@ public final class Watch<K, V> implements Flow.Publisher<Changes<K, V>> {
    */
   public WatchHandle listen(Consumer<? super Change<K, V>> handler) {
     Objects.requireNonNull(handler, "the handler is null");
+    return listenEvents(event -> handler.accept(event.change()));
+  }
+
+  /**
+   * Like {@link #listen}, but passes each change with its cause, time, transaction and bookmark.
+   */
+  public WatchHandle listenEvents(Consumer<? super ChangeEvent<K, V>> handler) {
+    Objects.requireNonNull(handler, "the handler is null");
     return WatchHandle.start(
-        startBuffer(), change -> handler.accept(decoded(change)), keyspace.caller().threads());
+        startBuffer(), item -> handler.accept(event(item)), keyspace.caller().threads());
   }
 
   /**
@@ -107,7 +136,7 @@ public final class Watch<K, V> implements Flow.Publisher<Changes<K, V>> {
    * @throws CapstanException if the watch cannot start
    */
   public WatchCursor<K, V> open() {
-    return new WatchCursor<>(startBuffer(), this::decoded);
+    return new WatchCursor<>(startBuffer(), this::event);
   }
 
   private WatchBuffer startBuffer() {
@@ -154,6 +183,10 @@ public final class Watch<K, V> implements Flow.Publisher<Changes<K, V>> {
                 subscriber.onComplete();
               }
             });
+  }
+
+  private ChangeEvent<K, V> event(WatchBuffer.Item item) {
+    return new ChangeEvent<>(keyspace, item.change(), item.after());
   }
 
   private Change<K, V> decoded(io.capstan.v1.Change change) {

@@ -3,13 +3,14 @@ package io.capstan;
 import io.capstan.client.Watches;
 import io.capstan.runtime.Ticker;
 import io.capstan.v1.WatchPosition;
+import io.capstan.watch.WatchPositions;
 import java.util.ArrayDeque;
 import java.util.Deque;
-import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Flow;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -39,10 +40,31 @@ final class WatchBuffer implements Flow.Subscriber<Watches.Page> {
   private WatchPosition position = WatchPosition.getDefaultInstance();
   private int consumedOfFirstPage;
   private long bytes;
+  private boolean scanning;
   private boolean closed;
   private @Nullable Throwable failure;
 
-  private record Page(List<io.capstan.v1.Change> changes, WatchPosition next, long bytes) {}
+  /**
+   * A page with changes. {@code next} includes the progress of the empty pages that followed it.
+   */
+  private record Page(Watches.Page read, WatchPosition next, long bytes) {}
+
+  /** One change of a page, and the position before that page. */
+  record Item(Watches.Page page, int index, WatchPosition before) {
+    io.capstan.v1.Change change() {
+      return page.changes().get(index);
+    }
+
+    /** Returns the position after the change, computed on demand and without retaining the page. */
+    Supplier<WatchPosition> after() {
+      WatchPosition start = before;
+      WatchPosition next = page.next();
+      io.capstan.v1.Change change = change();
+      return index == page.changes().size() - 1
+          ? () -> next
+          : () -> WatchPositions.after(start, next, change);
+    }
+  }
 
   WatchBuffer(String request, Callbacks callbacks) {
     this.request = request;
@@ -75,11 +97,12 @@ final class WatchBuffer implements Flow.Subscriber<Watches.Page> {
 
   @Override
   public void onNext(Watches.Page page) {
+    boolean wasScanning = isScanning();
     if (add(page)) {
       Objects.requireNonNull(subscription).request(1);
     }
     started.complete(true);
-    if (!page.changes().isEmpty()) {
+    if (!page.changes().isEmpty() || wasScanning) {
       listener.run();
     }
   }
@@ -90,20 +113,36 @@ final class WatchBuffer implements Flow.Subscriber<Watches.Page> {
       return false;
     }
     if (!page.changes().isEmpty()) {
-      pages.add(new Page(page.changes(), page.next(), sizeOf(page)));
+      pages.add(new Page(page, page.next(), sizeOf(page)));
       bytes += pages.getLast().bytes();
       notifyAll();
     } else if (pages.isEmpty()) {
-      position = page.next();
+      moveTo(page.next());
     } else {
       Page last = pages.removeLast();
-      pages.add(new Page(last.changes(), page.next(), last.bytes()));
+      pages.add(new Page(last.read(), page.next(), last.bytes()));
     }
     return bytes < BYTES_MAX;
   }
 
+  private synchronized void moveTo(WatchPosition next) {
+    if (scanning) {
+      notifyAll();
+    }
+    position = next;
+    scanning = WatchPositions.isScanning(next);
+  }
+
+  /** Returns true until all rows of the initial scan are consumed. */
+  synchronized boolean isScanning() {
+    return scanning;
+  }
+
   private static long sizeOf(Watches.Page page) {
-    long sources = (long) page.next().getShardsCount() + page.next().getNodesCount();
+    long sources =
+        (long) page.next().getShardsCount()
+            + page.next().getNodesCount()
+            + page.next().getFeed().getCursorsCount();
     return sources * POSITION_BYTES
         + page.changes().stream().mapToLong(c -> CHANGE_BYTES + c.getSerializedSize()).sum();
   }
@@ -127,7 +166,7 @@ final class WatchBuffer implements Flow.Subscriber<Watches.Page> {
    * Returns the next change without consuming it, or null if there is none. Throws the watch's
    * failure once the changes before it are consumed, or at once if the client is closed.
    */
-  synchronized io.capstan.v1.@Nullable Change peek() {
+  synchronized @Nullable Item peek() {
     if (closed) {
       return null;
     }
@@ -140,18 +179,24 @@ final class WatchBuffer implements Flow.Subscriber<Watches.Page> {
     if (pages.isEmpty() && failure != null) {
       throw Failures.withCallerStack(Failures.translate(failure, request));
     }
-    return pages.isEmpty() ? null : pages.getFirst().changes().get(consumedOfFirstPage);
+    return pages.isEmpty()
+        ? null
+        : new Item(pages.getFirst().read(), consumedOfFirstPage, position);
   }
 
-  /** Blocks for up to {@code nanos}, until there is a change or the watch has ended. */
-  synchronized void await(long nanos) {
+  /**
+   * Blocks for up to {@code nanos}, until there is a change or the watch has ended.
+   *
+   * @param untilScanned whether the end of the initial scan also ends the wait
+   */
+  synchronized void await(long nanos, boolean untilScanned) {
     long start = Ticker.system().nanos();
     try {
       if (!closed && Thread.interrupted()) {
         throw new InterruptedException();
       }
       for (long left = nanos;
-          left > 0 && !closed && failure == null && pages.isEmpty();
+          left > 0 && !closed && failure == null && pages.isEmpty() && (scanning || !untilScanned);
           left = nanos - (Ticker.system().nanos() - start)) {
         TimeUnit.NANOSECONDS.timedWait(this, left);
       }
@@ -170,20 +215,21 @@ final class WatchBuffer implements Flow.Subscriber<Watches.Page> {
 
   /** Returns true if the buffer has just stopped being full. */
   private synchronized boolean consume() {
-    if (++consumedOfFirstPage < pages.getFirst().changes().size()) {
+    if (++consumedOfFirstPage < pages.getFirst().read().changes().size()) {
       return false;
     }
     boolean wasFull = bytes >= BYTES_MAX;
     Page page = pages.remove();
     consumedOfFirstPage = 0;
-    position = page.next();
+    moveTo(page.next());
     bytes -= page.bytes();
     return wasFull && bytes < BYTES_MAX;
   }
 
-  /** Returns the position after the last page that was consumed completely. */
+  /** Returns the position before all changes that are not consumed. */
   synchronized Bookmark bookmark() {
-    return new Bookmark(position);
+    return new Bookmark(
+        pages.isEmpty() ? position : pages.getFirst().read().after(consumedOfFirstPage, position));
   }
 
   synchronized boolean isClosed() {

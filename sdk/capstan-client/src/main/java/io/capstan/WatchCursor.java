@@ -30,17 +30,24 @@ import org.jspecify.annotations.Nullable;
  */
 public final class WatchCursor<K, V> implements Iterable<Change<K, V>>, AutoCloseable {
   private final WatchBuffer buffer;
-  private final Function<io.capstan.v1.Change, Change<K, V>> decode;
-  private @Nullable Change<K, V> peeked;
+  private final Function<WatchBuffer.Item, ChangeEvent<K, V>> decode;
+  private @Nullable ChangeEvent<K, V> peeked;
 
-  WatchCursor(WatchBuffer buffer, Function<io.capstan.v1.Change, Change<K, V>> decode) {
+  WatchCursor(WatchBuffer buffer, Function<WatchBuffer.Item, ChangeEvent<K, V>> decode) {
     this.buffer = buffer;
     this.decode = decode;
   }
 
   /** Returns the next change, or empty if none arrives in time or this cursor is closed. */
   public Optional<Change<K, V>> poll(Duration timeout) {
-    return peek(TimeUnit.NANOSECONDS.convert(timeout)) ? Optional.of(take()) : Optional.empty();
+    return pollEvent(timeout).map(ChangeEvent::change);
+  }
+
+  /** Like {@link #poll}, but returns the change with its details. */
+  public Optional<ChangeEvent<K, V>> pollEvent(Duration timeout) {
+    return peek(TimeUnit.NANOSECONDS.convert(timeout), false)
+        ? Optional.of(take())
+        : Optional.empty();
   }
 
   /**
@@ -48,42 +55,66 @@ public final class WatchCursor<K, V> implements Iterable<Change<K, V>>, AutoClos
    */
   @Override
   public Iterator<Change<K, V>> iterator() {
+    return iterate(ChangeEvent::change, false);
+  }
+
+  /** Returns the unread changes with their details. Iteration blocks as for {@link #iterator}. */
+  public Iterable<ChangeEvent<K, V>> events() {
+    return () -> iterate(event -> event, false);
+  }
+
+  /**
+   * Like {@link #events}, but ends once the {@linkplain Watch#fromScan initial scan} is complete.
+   * The events can include changes that were made during the scan.
+   */
+  public Iterable<ChangeEvent<K, V>> initialEvents() {
+    return () -> iterate(event -> event, true);
+  }
+
+  private <T> Iterator<T> iterate(Function<ChangeEvent<K, V>, T> element, boolean untilScanned) {
     return new Iterator<>() {
       @Override
       public boolean hasNext() {
-        return peek(Long.MAX_VALUE);
+        return peek(Long.MAX_VALUE, untilScanned);
       }
 
       @Override
-      public Change<K, V> next() {
+      public T next() {
         if (!hasNext()) {
-          throw new NoSuchElementException("the watch is closed");
+          throw new NoSuchElementException(
+              isOpen() ? "the scan is complete" : "the watch is closed");
         }
-        return take();
+        return element.apply(take());
       }
     };
   }
 
-  private boolean peek(long nanos) {
+  private boolean peek(long nanos, boolean untilScanned) {
     if (peeked == null) {
       Call.checkMayBlock();
-      buffer.await(nanos);
-      io.capstan.v1.Change change = buffer.peek();
-      peeked = change == null ? null : decode.apply(change);
+      buffer.await(nanos, untilScanned);
+    }
+    if (untilScanned && !buffer.isScanning()) {
+      return false;
+    }
+    if (peeked == null) {
+      WatchBuffer.Item item = buffer.peek();
+      peeked = item == null ? null : decode.apply(item);
     }
     return peeked != null;
   }
 
-  private Change<K, V> take() {
-    Change<K, V> change = Objects.requireNonNull(peeked);
+  private ChangeEvent<K, V> take() {
+    ChangeEvent<K, V> event = Objects.requireNonNull(peeked);
     peeked = null;
     buffer.advance();
-    return change;
+    return event;
   }
 
   /**
    * Returns a bookmark before all unread changes, so save it only after processing those that were
-   * read. It advances by pages: a watch that resumes from it may repeat some changes.
+   * read. In a change feed it is exact. Elsewhere it advances by pages, so a watch that resumes
+   * from it may repeat some changes.
    */
   public Bookmark bookmark() {
     return buffer.bookmark();

@@ -16,8 +16,9 @@ public final class WatchHandle implements AutoCloseable {
   private static final int CHANGES_PER_TASK = 256;
 
   private final WatchBuffer buffer;
-  private final Consumer<io.capstan.v1.Change> handler;
+  private final Consumer<WatchBuffer.Item> handler;
   private final Callbacks callbacks;
+  private final CompletableFuture<Void> scanned = new CompletableFuture<>();
   private final CompletableFuture<Void> ended = new CompletableFuture<>();
 
   /** The events since the delivery task was scheduled. It stays positive once the watch ends. */
@@ -25,26 +26,34 @@ public final class WatchHandle implements AutoCloseable {
 
   private volatile @Nullable Throwable failure;
 
-  private WatchHandle(
-      WatchBuffer buffer, Consumer<io.capstan.v1.Change> handler, Callbacks callbacks) {
+  private WatchHandle(WatchBuffer buffer, Consumer<WatchBuffer.Item> handler, Callbacks callbacks) {
     this.buffer = buffer;
     this.handler = handler;
     this.callbacks = callbacks;
   }
 
   static WatchHandle start(
-      WatchBuffer buffer, Consumer<io.capstan.v1.Change> handler, Callbacks callbacks) {
+      WatchBuffer buffer, Consumer<WatchBuffer.Item> handler, Callbacks callbacks) {
     WatchHandle handle = new WatchHandle(buffer, handler, callbacks);
     buffer.onEvent(handle::schedule);
     return handle;
   }
 
   /**
-   * Returns a bookmark before all changes for which the handler has not returned normally. It
-   * advances by pages: a watch that resumes from it may repeat some changes.
+   * Returns a bookmark before all changes for which the handler has not returned normally. In a
+   * change feed it is exact. Elsewhere it advances by pages, so a watch that resumes from it may
+   * repeat some changes.
    */
   public Bookmark bookmark() {
     return buffer.bookmark();
+  }
+
+  /**
+   * Returns a stage that completes once the handler has processed all rows of the {@linkplain
+   * Watch#fromScan initial scan}, if there is one. It fails if the watch ends first.
+   */
+  public CompletionStage<Void> scanned() {
+    return scanned.copy();
   }
 
   /**
@@ -82,11 +91,15 @@ public final class WatchHandle implements AutoCloseable {
     try {
       for (int i = 0; i < CHANGES_PER_TASK; i++) {
         long seen = events.get();
-        io.capstan.v1.Change change = buffer.peek();
+        if (!scanned.isDone() && !buffer.isScanning()) {
+          scanned.complete(null);
+        }
+        WatchBuffer.Item change = buffer.peek();
         if (change != null) {
           handler.accept(change);
           buffer.advance();
         } else if (buffer.isClosed()) {
+          scanned.cancel(false);
           ended.complete(null);
           return;
         } else if (events.compareAndSet(seen, 0)) {
@@ -108,6 +121,7 @@ public final class WatchHandle implements AutoCloseable {
           buffer + " failed and has stopped at bookmark " + bookmark(),
           cause);
     }
+    scanned.completeExceptionally(cause);
     ended.completeExceptionally(cause);
   }
 }

@@ -5,18 +5,23 @@ import io.capstan.client.Keyspace;
 import io.capstan.client.Watches;
 import io.capstan.client.shell.CommandFailed;
 import io.capstan.client.shell.Exit;
+import io.capstan.client.shell.StopSignal;
 import io.capstan.client.shell.Terminal;
-import io.capstan.client.shell.output.Bytes;
 import io.capstan.error.CapstanException;
 import io.capstan.ring.KeyRanges;
 import io.capstan.util.JsonWriter;
 import io.capstan.v1.Change;
 import io.capstan.v1.KeyRange;
-import java.util.HexFormat;
+import io.capstan.v1.WatchPosition;
+import io.capstan.watch.WatchPositions;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.Callable;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Flow;
 import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -32,11 +37,15 @@ import picocli.CommandLine.Parameters;
       "  kv watch -k config                   every change",
       "  kv watch -k config flags/ --prefix   those of keys that begin with flags/",
       "  kv watch -k config leader --from 1   the retained history of one key",
-      "%nEach line is REVISION, put or delete, KEY and VALUE, with tabs between them. A STRONG",
-      "keyspace needs --history; each shard counts its own revisions, and keeps their order. An",
-      "EVENTUAL keyspace reports changes as replicas merge them, with the version as REVISION."
+      "  kv watch -k orders --scan --json     the existing rows, and then their changes",
+      "%nA STRONG keyspace needs --feed or --history. With a feed, each line is TIME, CAUSE, KEY, VALUE",
+      "and TRANSACTION, with tabs between them. CAUSE is put, delete, expiry, touch or existing.",
+      "With history, lines begin with the shard's revision instead. An EVENTUAL keyspace reports",
+      "changes as replicas merge them, and lines begin with the version."
     })
 public final class WatchCommand implements Callable<Integer> {
+  private static final long STOP_CHECK_MILLIS = 200;
+
   @Mixin private RequestFlags request = new RequestFlags();
   @Mixin private KeyForm form = new KeyForm();
 
@@ -52,6 +61,18 @@ public final class WatchCommand implements Callable<Integer> {
       description = "The first revision to print, in a keyspace with history; default: the next.")
   private @Nullable Long from;
 
+  @Option(names = "--scan", description = "Prints the existing rows first.")
+  private boolean scan;
+
+  @Option(names = "--oldest", description = "Starts at the oldest retained change.")
+  private boolean oldest;
+
+  @Option(
+      names = "--bookmark",
+      paramLabel = "BOOKMARK",
+      description = "Resumes an earlier watch. With --json, each line has a bookmark.")
+  private @Nullable String bookmark;
+
   @Option(
       names = "--limit",
       paramLabel = "N",
@@ -63,6 +84,7 @@ public final class WatchCommand implements Callable<Integer> {
   /** Callbacks from the per-shard watches, to be run on the command's thread. */
   private final BlockingQueue<Runnable> tasks = new LinkedBlockingQueue<>();
 
+  private WatchPosition reached = WatchPosition.getDefaultInstance();
   private long printed;
   private @Nullable CapstanException failure;
 
@@ -76,6 +98,21 @@ public final class WatchCommand implements Callable<Integer> {
       throw CommandFailed.usage(
           "--from must be at least 1, and --limit must not be negative", "give a higher number");
     }
+    if (Stream.of(from != null, scan, oldest, bookmark != null).filter(given -> given).count()
+        > 1) {
+      throw CommandFailed.usage(
+          "--from, --scan, --oldest and --bookmark exclude each other",
+          "give only one; a bookmark also resumes an unfinished scan");
+    }
+    if (bookmark != null) {
+      reached =
+          WatchPositions.parse(bookmark)
+              .orElseThrow(
+                  () ->
+                      CommandFailed.usage(
+                          "--bookmark is malformed",
+                          "pass the whole bookmark that an earlier watch printed"));
+    }
     return request.run(terminal, this::watch);
   }
 
@@ -83,19 +120,10 @@ public final class WatchCommand implements Callable<Integer> {
     ByteString start = key == null ? ByteString.EMPTY : ByteString.copyFrom(form.bytes(key));
     KeyRange keys = key == null || prefix ? KeyRanges.prefix(start) : KeyRanges.one(start);
     Watches watches = rows.async().watches();
-    Long first = from;
-    watches
-        .watch(
-            keys, () -> first == null ? watches.now(keys) : watches.before(keys, first), tasks::add)
-        .subscribe(new Printer());
-    try {
-      while (wantsMore() && !terminal.out().checkError()) {
-        tasks.take().run();
-      }
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-    } finally {
-      var unused = terminal.out().checkError(); // flushes
+    try (StopSignal signal = new StopSignal()) {
+      Printer printer = new Printer(signal);
+      watches.watch(keys, () -> start(watches, keys), tasks::add).subscribe(printer);
+      printer.run();
     }
     if (failure != null) {
       throw failure;
@@ -103,46 +131,73 @@ public final class WatchCommand implements Callable<Integer> {
     return Exit.OK.code();
   }
 
-  private boolean wantsMore() {
-    return failure == null && (limit == 0 || printed < limit);
+  private CompletionStage<WatchPosition> start(Watches watches, KeyRange keys) {
+    if (bookmark != null) {
+      return CompletableFuture.completedFuture(reached);
+    }
+    if (from != null) {
+      return watches.before(keys, from);
+    }
+    if (scan) {
+      return watches.scan(keys);
+    }
+    return oldest ? watches.oldest(keys) : watches.now(keys);
   }
 
-  private void print(int shard, Change change) {
-    String kind = change.hasAfter() ? "put" : "delete";
-    byte[] changed = change.getKey().toByteArray();
-    byte[] value = change.getAfter().getValue().toByteArray();
-    String version = HexFormat.of().formatHex(change.getVersion().toByteArray());
-    if (!request.json()) {
-      terminal
-          .out()
-          .print(
-              "%s\t%s\t%s%s\n"
-                  .formatted(
-                      version.isEmpty() ? Long.toString(change.getRevision()) : version,
-                      kind,
-                      Bytes.visible(changed),
-                      change.hasAfter() ? "\t" + Bytes.visible(value) : ""));
-      return;
+  private void print(Watches.Page page, int index) {
+    Change change = page.changes().get(index);
+    if (request.json()) {
+      WatchPosition after = page.after(index + 1, reached);
+      JsonWriter.print(terminal.out(), json -> ChangeLines.json(json, page.shard(), change, after));
+    } else {
+      terminal.out().print(ChangeLines.text(change));
     }
-    JsonWriter.print(
-        terminal.out(),
-        json -> {
-          if (version.isEmpty()) {
-            json.field("shard", shard).field("revision", change.getRevision());
-          } else {
-            json.field("version", version);
-          }
-          json.field("change", kind).bytes("key", changed);
-          if (change.hasAfter()) {
-            json.bytes("value", value);
-          }
-        });
+    printed++;
+  }
+
+  private void moveTo(WatchPosition next) {
+    if (WatchPositions.isScanning(reached) && !WatchPositions.isScanning(next)) {
+      if (request.json()) {
+        JsonWriter.print(
+            terminal.out(),
+            json -> json.field("scanned", true).field("bookmark", WatchPositions.format(next)));
+      } else if (!terminal.out().checkError()) { // flushes
+        terminal.say("the scan is complete; changes follow");
+      }
+    }
+    reached = next;
   }
 
   /** A subscriber that prints changes. Runs on the command's thread. */
   private final class Printer implements Flow.Subscriber<Watches.Page> {
+    private final StopSignal signal;
     private Flow.@Nullable Subscription subscription;
     private boolean receivedPage;
+
+    Printer(StopSignal signal) {
+      this.signal = signal;
+    }
+
+    void run() {
+      try {
+        while (wantsMore() && !terminal.out().checkError()) {
+          Runnable task = tasks.poll(STOP_CHECK_MILLIS, TimeUnit.MILLISECONDS);
+          if (task != null) {
+            task.run();
+          }
+        }
+      } catch (InterruptedException e) {
+        Thread.currentThread().interrupt();
+      }
+      boolean flushed = !terminal.out().checkError();
+      if (flushed && failure == null && reached.hasFeed() && !request.json()) {
+        terminal.say("to resume: --bookmark " + WatchPositions.format(reached));
+      }
+    }
+
+    private boolean wantsMore() {
+      return failure == null && (limit == 0 || printed < limit) && !signal.asked();
+    }
 
     @Override
     public void onSubscribe(Flow.Subscription given) {
@@ -158,12 +213,11 @@ public final class WatchCommand implements Callable<Integer> {
                 + " overwritten first may be skipped");
       }
       receivedPage = true;
-      for (Change change : page.changes()) {
-        if (wantsMore()) {
-          print(page.shard(), change);
-          printed++;
-        }
+      int count = 0;
+      while (count < page.changes().size() && wantsMore()) {
+        print(page, count++);
       }
+      moveTo(page.after(count, reached));
       if ((terminal.out().checkError() || !wantsMore()) && subscription != null) {
         subscription.cancel();
       }
