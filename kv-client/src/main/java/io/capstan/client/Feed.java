@@ -22,6 +22,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
 import java.util.concurrent.Flow;
+import java.util.function.Function;
 
 /**
  * The change feed of a STRONG keyspace, at the level of the protocol. Applications usually want
@@ -194,12 +195,33 @@ public final class Feed {
    */
   public Flow.Publisher<Page> follow(ReadChanges template, Executor signals) {
     Watch.Source<Page> start =
-        () ->
-            keyspace
-                .view()
-                .thenApply(
-                    view ->
-                        new FeedWatch<>(keyspace, boundIn(view), template, page -> page).plan());
+        () -> keyspace.view().thenApply(view -> boundIn(view).watch(template).plan());
     return Watch.publisher(() -> start, signals, keyspace.watchCalls().timers());
+  }
+
+  /** Returns a watch with requests of its own, so that each page's send time is known. */
+  private FeedWatch<Page> watch(ReadChanges template) {
+    ChangeReader own =
+        new ChangeReader() {
+          @Override
+          public <T> CompletionStage<T> read(
+              ReadChanges request, Function<ChangesResult, T> result) {
+            return Feed.this.read(request).thenApply(result);
+          }
+        };
+    return new FeedWatch<>(keyspace, this, own, template, page -> page);
+  }
+
+  /** Returns a watch that shares requests with the client's others. Requires a bound feed. */
+  <T> FeedWatch<T> sharedWatch(
+      KeyRange keys, FeedBookmark from, boolean quiet, Function<Page, T> toPage) {
+    ReadChanges template =
+        ReadChanges.newBuilder()
+            .setKeys(keys)
+            .setWaitMillis(Watch.WAIT_MILLIS)
+            .setFeed(FeedRead.newBuilder().setFrom(from))
+            .build();
+    ChangeReader shared = keyspace.watchCalls().polls().reader(keyspace, incarnation, quiet);
+    return new FeedWatch<>(keyspace, this, shared, template, toPage);
   }
 }

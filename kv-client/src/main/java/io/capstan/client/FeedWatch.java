@@ -25,6 +25,7 @@ import org.jspecify.annotations.Nullable;
 final class FeedWatch<T> {
   private final AsyncKeyspace keyspace;
   private final Feed feed;
+  private final ChangeReader pages;
   private final ReadChanges template;
   private final Function<Feed.Page, T> toPage;
   private final List<Reader> readers = new ArrayList<>();
@@ -32,9 +33,14 @@ final class FeedWatch<T> {
   private long plannedEpoch;
 
   FeedWatch(
-      AsyncKeyspace keyspace, Feed feed, ReadChanges template, Function<Feed.Page, T> toPage) {
+      AsyncKeyspace keyspace,
+      Feed feed,
+      ChangeReader pages,
+      ReadChanges template,
+      Function<Feed.Page, T> toPage) {
     this.keyspace = keyspace;
     this.feed = feed;
+    this.pages = pages;
     this.template = template;
     this.toPage = toPage;
     this.reached = template.getFeed().getFrom();
@@ -68,6 +74,7 @@ final class FeedWatch<T> {
 
   private final class Reader implements Watch.Source<T> {
     private SliceRange slices;
+    private boolean continues;
 
     Reader(SliceRange slices) {
       this.slices = slices;
@@ -85,16 +92,17 @@ final class FeedWatch<T> {
               return plan().page(next);
             });
       }
-      ReadChanges.Builder request = template.toBuilder().clearMaxBytes();
+      ReadChanges.Builder request = template.toBuilder().clearMaxBytes().setContinues(continues);
       request.getFeedBuilder().clearNow().setFrom(FeedBookmarks.within(reached, slices));
       long sentNanos = keyspace.watchCalls().ticker().nanos();
-      return feed.read(request.build()).thenApply(page -> next -> accept(page, sentNanos, next));
+      return pages.read(request.build(), page -> next -> accept(page, sentNanos, next));
     }
 
     private @Nullable T accept(ChangesResult page, long sentNanos, Consumer<Watch.Source<T>> next) {
       if (!readers.contains(this)) {
         return null;
       }
+      continues = true;
       SliceRange covered = FeedBookmarks.span(page.getFeed().getNext());
       FeedBookmark from = FeedBookmarks.within(reached, covered);
       reached = FeedBookmarks.update(reached, page.getFeed().getNext());

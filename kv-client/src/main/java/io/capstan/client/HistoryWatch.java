@@ -23,9 +23,11 @@ import java.util.List;
  */
 final class HistoryWatch {
   private final KeyRange keys;
+  private final boolean quiet;
   private final WatchPosition.Builder reached;
 
-  HistoryWatch(KeyRange keys, WatchPosition from) {
+  HistoryWatch(KeyRange keys, WatchPosition from, boolean quiet) {
+    this.quiet = quiet;
     this.keys = keys;
     this.reached = from.toBuilder();
   }
@@ -51,6 +53,7 @@ final class HistoryWatch {
     if (!reached.containsScans(id)) {
       return shard.source(
           ReadChanges.newBuilder().setKeys(keys).setFrom(from).build(),
+          quiet,
           page ->
               new Page(id, page.getChangesList(), reached.putShards(id, page.getNext()).build()));
     }

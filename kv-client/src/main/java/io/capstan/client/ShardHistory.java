@@ -2,7 +2,6 @@ package io.capstan.client;
 
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
-import io.capstan.history.ChangeSource;
 import io.capstan.history.HistoryRequests;
 import io.capstan.limits.Limits;
 import io.capstan.v1.ChangesResult;
@@ -35,7 +34,6 @@ public final class ShardHistory implements HistoryOperations {
   private final int incarnation;
   private final int shard;
   private final HistoryRequests requests;
-  private final ChangeSource source = this::send;
 
   ShardHistory(AsyncKeyspace keyspace, int incarnation, int shard) {
     this.incarnation = incarnation;
@@ -119,17 +117,21 @@ public final class ShardHistory implements HistoryOperations {
     return read(requests.leases(start));
   }
 
-  /** Returns one page of changes. Identical long polls of one client share a single request. */
+  /** Returns one page of changes. The long polls of one client share requests. */
   @Override
   public CompletionStage<ChangesResult> changes(ReadChanges request) {
-    return keyspace
-        .watchCalls()
-        .dispatcher()
-        .read(keyspace.header(incarnation), request.toBuilder().setShard(shard).build(), source);
+    ReadChanges own = request.toBuilder().setShard(shard).build();
+    return own.hasFrom() && own.getWaitMillis() >= Watch.WAIT_MILLIS
+        ? sharedReader(/* quiet= */ false).read(own, page -> page)
+        : send(own);
   }
 
-  private CompletionStage<ChangesResult> send(ReadChanges request) {
+  CompletionStage<ChangesResult> send(ReadChanges request) {
     return submit(Operation.newBuilder().setReadChanges(request).build(), Outcome::getReadChanges);
+  }
+
+  private ChangeReader sharedReader(boolean quiet) {
+    return keyspace.watchCalls().polls().reader(keyspace, incarnation, quiet);
   }
 
   /**
@@ -145,20 +147,36 @@ public final class ShardHistory implements HistoryOperations {
    */
   public Flow.Publisher<ChangesResult> watch(ReadChanges first, Executor signals) {
     return Watch.publisher(
-        () -> source(first, page -> page), signals, keyspace.watchCalls().timers());
+        () -> source(first, /* quiet= */ false, page -> page),
+        signals,
+        keyspace.watchCalls().timers());
   }
 
-  <T> Watch.Source<T> source(ReadChanges request, Function<ChangesResult, T> toPage) {
-    ReadChanges waiting = request.toBuilder().setWaitMillis(Watch.WAIT_MILLIS).build();
-    return () ->
-        changes(waiting)
-            .thenApply(
-                page ->
-                    next -> {
-                      var rest = waiting.toBuilder().setFrom(page.getNext()).setContinues(true);
-                      next.accept(source(rest.build(), toPage));
-                      return toPage.apply(page);
-                    });
+  <T> Watch.Source<T> source(ReadChanges first, boolean quiet, Function<ChangesResult, T> toPage) {
+    ReadChanges request =
+        first.toBuilder().setShard(shard).setWaitMillis(Watch.WAIT_MILLIS).build();
+    ChangeReader reader = sharedReader(quiet);
+    // Without a position, the start depends on the floors of the caller's own session.
+    return request.hasFrom()
+        ? source(reader, request, toPage)
+        : () -> send(request).thenApply(page -> arrival(reader, request, page, toPage));
+  }
+
+  private static <T> Watch.Source<T> source(
+      ChangeReader reader, ReadChanges request, Function<ChangesResult, T> toPage) {
+    return () -> reader.read(request, page -> arrival(reader, request, page, toPage));
+  }
+
+  private static <T> Watch.Arrival<T> arrival(
+      ChangeReader reader,
+      ReadChanges request,
+      ChangesResult page,
+      Function<ChangesResult, T> toPage) {
+    ReadChanges following = request.toBuilder().setFrom(page.getNext()).setContinues(true).build();
+    return next -> {
+      next.accept(source(reader, following, toPage));
+      return toPage.apply(page);
+    };
   }
 
   private CompletionStage<HistoryResult> write(Operation operation) {

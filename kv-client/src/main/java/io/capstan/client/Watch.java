@@ -2,10 +2,11 @@ package io.capstan.client;
 
 import io.capstan.error.CapstanException;
 import io.capstan.runtime.Futures;
-import io.capstan.runtime.Threads;
 import io.capstan.runtime.Timers;
 import java.time.Duration;
 import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -29,12 +30,6 @@ final class Watch<T> implements Flow.Subscription {
 
   private static final Duration PAUSE = Duration.ofMillis(200);
 
-  /**
-   * Static, because a watch must keep running to notice that its client was closed. Separate from
-   * the system's timers, because it can run subscribers.
-   */
-  private static final Timers PAUSES = Timers.on(Threads.scheduler("capstan-watch-time"));
-
   private final Flow.Subscriber<? super T> subscriber;
   private final Executor signals;
   private final Timers timers;
@@ -42,12 +37,13 @@ final class Watch<T> implements Flow.Subscription {
   // Guarded by this.
   private final Queue<Source<T>> unread = new ArrayDeque<>();
   private final Queue<Arrival<T>> arrived = new ArrayDeque<>();
+  private final List<CompletableFuture<?>> reading = new ArrayList<>();
   private long demand;
   private boolean running = true;
   private boolean ended;
   private @Nullable Throwable failure;
 
-  /** The next read from one shard or node. */
+  /** The next read from one shard or node. Its stage is canceled when the watch ends. */
   interface Source<T> {
     CompletionStage<Arrival<T>> read();
 
@@ -98,9 +94,14 @@ final class Watch<T> implements Flow.Subscription {
   }
 
   @Override
-  public synchronized void cancel() {
-    ended = true;
-    arrived.clear();
+  public void cancel() {
+    List<CompletableFuture<?>> abandoned;
+    synchronized (this) {
+      ended = true;
+      arrived.clear();
+      abandoned = List.copyOf(reading);
+    }
+    abandoned.forEach(read -> read.cancel(false));
   }
 
   private synchronized void add(Source<T> source) {
@@ -140,8 +141,10 @@ final class Watch<T> implements Flow.Subscription {
   private synchronized @Nullable Runnable nextStep() {
     Throwable cause = failure;
     if (!ended && cause != null) {
-      cancel();
-      return () -> subscriber.onError(cause);
+      return () -> {
+        cancel();
+        subscriber.onError(cause);
+      };
     }
     if (!ended && demand > 0 && !arrived.isEmpty()) {
       Arrival<T> arrival = arrived.remove();
@@ -174,20 +177,33 @@ final class Watch<T> implements Flow.Subscription {
   }
 
   private void read(Source<T> source) {
+    CompletableFuture<Arrival<T>> read = source.read().toCompletableFuture();
+    if (!track(read)) {
+      read.cancel(false);
+    }
     Futures.onCompletion(
-        source.read(),
+        read,
         (arrival, thrown) -> {
-          if (thrown == null) {
-            enqueue(arrival);
-          } else {
+          if (finish(read, arrival) && thrown != null) {
             failed(source, CapstanException.from(thrown));
           }
           resume();
         });
   }
 
-  private synchronized void enqueue(Arrival<T> arrival) {
-    arrived.add(arrival);
+  /** Registers a read for cancellation, or returns false if the watch has ended. */
+  private synchronized boolean track(CompletableFuture<?> read) {
+    return !ended && reading.add(read);
+  }
+
+  /** Queues the result of a read, if any, or returns false if the watch has ended. */
+  @SuppressWarnings("CollectionUndefinedEquality") // identity is intended
+  private synchronized boolean finish(CompletableFuture<?> read, @Nullable Arrival<T> arrival) {
+    reading.remove(read);
+    if (!ended && arrival != null) {
+      arrived.add(arrival);
+    }
+    return !ended;
   }
 
   private void failed(Source<T> source, CapstanException cause) {
@@ -201,10 +217,5 @@ final class Watch<T> implements Flow.Subscription {
           add(source);
           resume();
         });
-  }
-
-  /** Completes after a delay, on a client thread so that blocking calls are rejected. */
-  static CompletableFuture<?> pause(long millis) {
-    return PAUSES.delay(Duration.ofMillis(millis));
   }
 }

@@ -1,10 +1,10 @@
 package io.capstan.client;
 
 import io.capstan.client.routing.ClusterView;
+import io.capstan.client.session.HeldToken;
 import io.capstan.client.transport.AdminCalls;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
-import io.capstan.history.ChangeDispatcher;
 import io.capstan.runtime.Ticker;
 import io.capstan.runtime.Timers;
 import io.capstan.v1.Node;
@@ -18,14 +18,13 @@ import java.util.concurrent.CompletionStage;
 final class WatchCalls {
   private final AdminCalls nodes;
   private final FreshViews fresh;
-  private final ChangeDispatcher dispatcher;
+  private final WatchPolls polls;
   private volatile boolean closed;
 
-  WatchCalls(AdminCalls nodes, FreshViews fresh) {
+  WatchCalls(AdminCalls nodes, FreshViews fresh, HeldToken defaultSession) {
     this.nodes = nodes;
     this.fresh = fresh;
-    this.dispatcher =
-        new ChangeDispatcher(fresh.ticker(), fresh.timeouts(), ChangeDispatcher.REMOTE);
+    this.polls = new WatchPolls(defaultSession, fresh.ticker(), fresh.timeouts());
   }
 
   /** Reads a page of a node's merge feed. */
@@ -55,7 +54,7 @@ final class WatchCalls {
     return fresh.ticker();
   }
 
-  ChangeDispatcher dispatcher() {
-    return dispatcher;
+  WatchPolls polls() {
+    return polls;
   }
 }

@@ -9,7 +9,6 @@ import io.capstan.v1.HistoryResult;
 import io.capstan.v1.KeyRange;
 import io.capstan.v1.Mode;
 import io.capstan.v1.Position;
-import io.capstan.v1.ReadChanges;
 import io.capstan.v1.WatchPosition;
 import io.capstan.watch.FeedBookmarks;
 import io.capstan.watch.WatchPositions;
@@ -36,6 +35,7 @@ import java.util.stream.IntStream;
  */
 public final class Watches {
   private final AsyncKeyspace keyspace;
+  private final boolean quiet;
 
   /**
    * A page of changes. An empty page only reports progress.
@@ -65,7 +65,20 @@ public final class Watches {
   }
 
   Watches(AsyncKeyspace keyspace) {
+    this(keyspace, /* quiet= */ false);
+  }
+
+  private Watches(AsyncKeyspace keyspace, boolean quiet) {
     this.keyspace = keyspace;
+    this.quiet = quiet;
+  }
+
+  /**
+   * Returns a factory of watches that cost almost nothing while idle. Once a client has hundreds of
+   * them, their empty pages become less frequent than one per second. Changes are not delayed.
+   */
+  public Watches quiet() {
+    return new Watches(keyspace, /* quiet= */ true);
   }
 
   /** Returns the position after all changes made so far to {@code keys}. */
@@ -228,18 +241,18 @@ public final class Watches {
       return from;
     }
     if (described(view).hasHistory()) {
-      new HistoryWatch(keys, from).sources(shards(view, keys)).forEach(next);
+      new HistoryWatch(keys, from, quiet).sources(shards(view, keys)).forEach(next);
       return from;
     }
     WatchPosition start =
         WatchPositions.inFeed(from, keys, WatchPositions.feedOf(from, described(view), keys));
-    ReadChanges.Builder template =
-        ReadChanges.newBuilder().setKeys(keys).setWaitMillis(Watch.WAIT_MILLIS);
-    template.getFeedBuilder().setFrom(start.getFeed());
-    new FeedWatch<>(
-            keyspace,
-            keyspace.feed().boundIn(view),
-            template.build(),
+    keyspace
+        .feed()
+        .boundIn(view)
+        .sharedWatch(
+            keys,
+            start.getFeed(),
+            quiet,
             page -> new Page(-1, page.changes(), start.toBuilder().setFeed(page.next()).build()))
         .assignReaders(next);
     return start;

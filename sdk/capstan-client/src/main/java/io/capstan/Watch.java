@@ -143,7 +143,7 @@ public final class Watch<K, V> implements Flow.Publisher<Changes<K, V>> {
     keyspace.caller().guard().requireOutside("watch");
     WatchBuffer buffer =
         new WatchBuffer("watch of " + keyspace.name(), keyspace.caller().threads());
-    buffer.start(watches.watch(keys, start, Runnable::run));
+    buffer.start(watches.quiet().watch(keys, start, Runnable::run));
     return buffer;
   }
 
