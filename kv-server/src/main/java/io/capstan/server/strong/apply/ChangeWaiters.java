@@ -8,7 +8,8 @@ import io.capstan.v1.KeyRange;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
-import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -35,7 +36,8 @@ public final class ChangeWaiters {
 
   private static final class OfKeyspace {
     private final Map<ByteString, Set<Waiter>> byKey = new HashMap<>();
-    private final Map<KeyRange, Set<Waiter>> byRange = new HashMap<>();
+    // Waiters wake in a reproducible order, on which simulations depend.
+    private final Map<KeyRange, Set<Waiter>> byRange = new LinkedHashMap<>();
 
     /** The last revision reported, or 0 if none. */
     private long revision;
@@ -69,8 +71,8 @@ public final class ChangeWaiters {
       }
       Set<Waiter> waiting =
           KeyRanges.isOne(keys)
-              ? state.byKey.computeIfAbsent(keys.getStart(), unused -> new HashSet<>())
-              : state.byRange.computeIfAbsent(keys, unused -> new HashSet<>());
+              ? state.byKey.computeIfAbsent(keys.getStart(), unused -> new LinkedHashSet<>())
+              : state.byRange.computeIfAbsent(keys, unused -> new LinkedHashSet<>());
       waiting.add(waiter);
       count.incrementAndGet();
     }
