@@ -383,3 +383,20 @@ tests:
         exp_samples:
           - { labels: '{alertname="CapstanSyncsSlow", instance="ill"}', value: 1 }
           - { labels: '{alertname="CapstanSyncsSlow", instance="ill too"}', value: 1 }
+
+  - name: CapstanArchiveLags, also if the follower is dead
+    interval: 1m
+    input_series:
+      - { series: 'up{job="capstan-backup", instance="well"}', values: "1 1 0 0 1x10" }
+      - { series: 'capstan_backup_archive_lag_seconds{instance="well"}', values: "5 5 stale _ 130 5x9" }
+      - { series: 'up{job="capstan-backup", instance="ill"}', values: "1x14" }
+      - { series: 'capstan_backup_archive_lag_seconds{instance="ill"}', values: "5+60x14" }
+      - { series: 'up{job="capstan-backup", instance="dead"}', values: "1 1 0x12" }
+      - { series: 'capstan_backup_archive_lag_seconds{instance="dead"}', values: "5 5 stale" }
+    promql_expr_test:
+      - { expr: 'count(ALERTS{alertstate="firing"}) or vector(0)', eval_time: 6m, exp_samples: [{ value: 0 }] }
+      - expr: sum by (alertname, instance) (ALERTS{alertstate="firing"})
+        eval_time: 9m
+        exp_samples:
+          - { labels: '{alertname="CapstanArchiveLags", instance="ill"}', value: 1 }
+          - { labels: '{alertname="CapstanArchiveLags", instance="dead"}', value: 1 }

@@ -278,3 +278,13 @@ groups:
         annotations:
           summary: "A log sync on {{ $labels.instance }} takes {{ $value | humanizeDuration }} on average"
           description: "Check the device and its other users, or lower storage-background-rate."
+
+      - alert: CapstanArchiveLags
+        expr: capstan_backup_archive_lag_seconds > 120 or up{job="capstan-backup"} == 0
+        for: 5m
+        labels: { severity: critical }
+        annotations:
+          summary: "kv backup follow on {{ $labels.instance }} is behind or not running"
+          description: >-
+            Recent times cannot be restored, and become a gap once the change feed drops them. Read the
+            command's output, or start it again.

@@ -10,3 +10,6 @@ scrape_configs:
   - job_name: capstan
     file_sd_configs:
       - files: [nodes.yml]
+  - job_name: capstan-backup
+    file_sd_configs:
+      - files: [followers.yml]

@@ -23,7 +23,8 @@ import picocli.CommandLine.Command;
       "  kv backup list /mnt/backups",
       "  kv backup verify /mnt/backups             check for corrupt files",
       "  kv backup restore /mnt/backups            the latest one, to an empty cluster",
-      "  kv backup restore /mnt/backups --replace  roll back a live cluster's keyspaces"
+      "  kv backup restore /mnt/backups --replace  roll back a live cluster's keyspaces",
+      "  kv backup follow /mnt/backups             archive changes, for restore --at"
     })
 final class BackupCommand extends CommandGroup {
   private BackupCommand() {}
@@ -31,6 +32,7 @@ final class BackupCommand extends CommandGroup {
   static CommandLine create(Terminal terminal) {
     return new CommandLine(new BackupCommand())
         .addSubcommand(new CreateCommand(terminal))
+        .addSubcommand(new FollowCommand(terminal))
         .addSubcommand(new ListCommand(terminal))
         .addSubcommand(new VerifyCommand(terminal))
         .addSubcommand(new RestoreCommand(terminal))

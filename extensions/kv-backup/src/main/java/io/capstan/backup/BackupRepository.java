@@ -1,12 +1,19 @@
 package io.capstan.backup;
 
+import io.capstan.backup.archive.Archive;
+import io.capstan.backup.archive.Window;
 import io.capstan.backup.storage.BackupStorage;
 import io.capstan.backup.v1.BackupManifest;
 import io.capstan.backup.v1.StoredFile;
+import io.capstan.client.routing.ClusterView;
 import io.capstan.client.shell.CommandFailed;
+import io.capstan.client.shell.Terminal;
 import io.capstan.client.shell.output.FileErrors;
+import io.capstan.runtime.Poll;
+import io.capstan.runtime.Ticker;
 import java.io.IOException;
 import java.io.InputStream;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -24,12 +31,14 @@ import java.util.stream.Collectors;
  * <pre>
  *   ID.backup         the manifest of the backup ID ({@link Manifests})
  *   files/SHA256      a content-addressed file, shared by all backups
+ *   archive/          the archived change feeds ({@link Archive})
  *   lock, locks/      the lock of a directory, and the locks of a bucket
  * </pre>
  *
  * <p>Not thread-safe.
  */
 final class BackupRepository {
+  private static final Duration LOCK_WAIT = Duration.ofMinutes(1);
   private static final String SUFFIX = ".backup";
   private static final Pattern MANIFEST = Pattern.compile("\\d{8}T\\d{6}Z\\.backup");
 
@@ -55,6 +64,7 @@ final class BackupRepository {
     Set<String> names = storage.list(BackupStorage.ROOT).keySet();
     if (!names.isEmpty()
         && !names.contains(BackupStorage.FILES)
+        && (!names.contains(Archive.FOLDER) || new Archive(storage).chainNames("").isEmpty())
         && names.stream().noneMatch(MANIFEST.asMatchPredicate())) {
       throw CommandFailed.usage(
           storage + " is not empty and is not a backup directory",
@@ -71,6 +81,72 @@ final class BackupRepository {
 
   BackupStorage storage() {
     return storage;
+  }
+
+  Archive archive() {
+    return new Archive(storage);
+  }
+
+  /** Acquires the exclusive lock until the storage is closed. */
+  void lock(Terminal terminal) throws IOException {
+    acquire(storage::lock, terminal);
+  }
+
+  void lockToRead(Terminal terminal) throws IOException {
+    acquire(storage::lockToRead, terminal);
+  }
+
+  /** Waits in a location with an archive, where a follower can start a backup at any time. */
+  private void acquire(Workers.Task attempt, Terminal terminal) throws IOException {
+    long deadline = Ticker.system().nanos() + LOCK_WAIT.toNanos();
+    for (boolean first = true; ; first = false) {
+      try {
+        attempt.run();
+        return;
+      } catch (CommandFailed e) {
+        if (!storage.isInUse(e)
+            || archive().chainNames("").isEmpty()
+            || Ticker.system().nanos() - deadline >= 0
+            || !Poll.system().pause()) {
+          throw e;
+        }
+        if (first) {
+          terminal.say(e.getMessage() + "; waiting up to a minute");
+        }
+      }
+    }
+  }
+
+  /** Returns the complete backups that have change feeds and all their files, oldest first. */
+  List<BackupManifest> bases() throws IOException {
+    List<BackupManifest> marked =
+        readable().stream()
+            .filter(backup -> !backup.getEnded().isEmpty() && backup.getFeedsCount() > 0)
+            .toList();
+    return marked.isEmpty() ? marked : marked.stream().filter(inventory()::hasAllFiles).toList();
+  }
+
+  /** Returns the windows of all keyspaces, including empty ones. */
+  List<Window> windows() throws IOException {
+    return archive().chainNames("").isEmpty() ? List.of() : archive().windows(bases());
+  }
+
+  /** Rejects a location that belongs to a cluster with another name. */
+  void requireCluster(BackupManifest backup, ClusterView cluster) {
+    if (!backup.getCluster().getClusterId().equals(cluster.clusterId())) {
+      throw CommandFailed.usage(
+          "%s has backups of cluster %s, and this is cluster %s"
+              .formatted(this, backup.getCluster().getClusterId(), cluster.clusterId()),
+          "use a separate directory or prefix for each cluster");
+    }
+  }
+
+  /** Deletes the archived changes that no backup needs, unless a manifest is unreadable. */
+  void pruneArchive() throws IOException {
+    List<BackupManifest> all = readable();
+    if (all.size() == ids().size()) {
+      archive().prune(all.stream().filter(backup -> !backup.getEnded().isEmpty()).toList());
+    }
   }
 
   /** Returns the ids of all backups, including interrupted ones, oldest first. */

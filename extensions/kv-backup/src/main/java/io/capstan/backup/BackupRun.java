@@ -24,6 +24,7 @@ import io.capstan.v1.Mode;
 import io.capstan.v1.Node;
 import io.capstan.v1.Slice;
 import io.capstan.v1.Store;
+import io.capstan.watch.FeedBookmarks;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
@@ -165,7 +166,9 @@ final class BackupRun {
             "keyspace \"%s\" is being restored, so this backup omits it"
                 .formatted(keyspace.getName()));
       } else {
-        complete.addKeyspaces(keyspace);
+        // Formats 1 and 2 have no field for a feed that was turned off, or for a swap in progress.
+        var recorded = keyspace.toBuilder().clearReplacingEpoch();
+        complete.addKeyspaces(FeedBookmarks.hasFeed(keyspace) ? recorded : recorded.clearFeed());
       }
     }
     return complete.build();
@@ -229,12 +232,7 @@ final class BackupRun {
     BackupRepository.Inventory inventory = repository.inventory();
     Set<String> unfinished = new HashSet<>();
     for (BackupManifest backup : earlier) {
-      if (!backup.getCluster().getClusterId().equals(cluster.clusterId())) {
-        throw CommandFailed.usage(
-            "%s has backups of cluster %s, and this is cluster %s"
-                .formatted(repository, backup.getCluster().getClusterId(), cluster.clusterId()),
-            "use a separate directory or prefix for each cluster");
-      }
+      repository.requireCluster(backup, cluster);
       if (backup.getEnded().isEmpty()
           && Manifests.cluster(backup).equals(Manifests.cluster(cluster))) {
         unfinished.add(backup.getId());
@@ -278,6 +276,7 @@ final class BackupRun {
       cluster = await(client.admin().latestCluster());
       manifest
           .clearCheckpoints()
+          .clearFeeds()
           .setFormat(Manifests.formatOf(cluster))
           .setCluster(withoutLoads(cluster));
     }
@@ -291,8 +290,11 @@ final class BackupRun {
   }
 
   private void copyShards(ClusterView cluster, Duration pauseMax) throws IOException {
+    var marks = new FeedMarks(client, cluster, watcher::warn);
+    marks.beforeCheckpoints(repository.archive());
     try (var checkpoints = new StrongCheckpoints(client.admin(), cluster, watcher, slow)) {
       Map<String, NodeCheckpoint> byNode = checkpoints.take(skipped, pauseMax);
+      manifest.addAllFeeds(marks.afterCheckpoints());
       for (Map.Entry<String, NodeCheckpoint> each : byNode.entrySet()) {
         copyShards(cluster, each.getKey(), each.getValue());
       }

@@ -1,5 +1,7 @@
 package io.capstan.backup;
 
+import io.capstan.backup.archive.Window;
+import io.capstan.backup.archive.WindowRetention;
 import io.capstan.backup.storage.BackupStorage;
 import io.capstan.backup.v1.BackupManifest;
 import io.capstan.client.CapstanClient;
@@ -9,19 +11,26 @@ import io.capstan.client.shell.StopSignal;
 import io.capstan.client.shell.Terminal;
 import io.capstan.client.shell.data.ConnectionFlags;
 import io.capstan.client.shell.output.ByteSizes;
+import io.capstan.client.shell.output.Durations;
 import io.capstan.error.CapstanException;
 import io.capstan.runtime.Clocks;
 import io.capstan.runtime.Ticker;
 import io.capstan.util.JsonWriter;
 import java.io.IOException;
+import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.Callable;
+import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.ITypeConverter;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
@@ -50,8 +59,24 @@ final class CreateCommand implements Callable<Integer> {
   @Option(
       names = "--keep",
       paramLabel = "N",
-      description = "Afterward, removes all but this cluster's latest N backups.")
+      description =
+          "Afterward, removes all but this cluster's latest N backups, and those that --keep-window needs.")
   private @Nullable Integer keep;
+
+  @Option(
+      names = "--keep-window",
+      paramLabel = "TIME",
+      converter = WindowLength.class,
+      description =
+          "With --keep, how far back restore --at must still reach; default: each feed's retention.")
+  private @Nullable Duration keepWindow;
+
+  static final class WindowLength implements ITypeConverter<Duration> {
+    @Override
+    public Duration convert(String text) {
+      return Durations.parse(text, Duration.ofDays(36_500));
+    }
+  }
 
   @Option(
       names = "--without",
@@ -72,13 +97,15 @@ final class CreateCommand implements Callable<Integer> {
   public Integer call() throws Exception {
     if (keep != null) {
       CommandFailed.requireRange("--keep", keep, 1, Integer.MAX_VALUE, "give at least 1");
+    } else if (keepWindow != null) {
+      throw CommandFailed.usage("--keep-window only limits what --keep removes", "add --keep N");
     }
     BackupStorage storage = location.open(terminal);
     // The stop signal is closed last, so that an interrupted command still releases its lock.
     try (StopSignal stop = new StopSignal();
         storage) {
       BackupRepository backups = BackupRepository.openOrMake(storage);
-      storage.lock();
+      backups.lock(terminal);
       return create(backups, stop);
     } catch (IOException e) {
       throw storage.failure(e);
@@ -161,7 +188,34 @@ final class CreateCommand implements Callable<Integer> {
       }
     }
     if (!expired.isEmpty()) {
+      keepWindows(backups, created, expired);
+    }
+    if (!expired.isEmpty()) {
       RemoveCommand.remove(terminal, backups, expired);
+    }
+  }
+
+  /** Takes the backups that the retained part of a window needs out of {@code expired}. */
+  private void keepWindows(BackupRepository backups, BackupManifest created, List<String> expired)
+      throws IOException {
+    long now = Instant.parse(created.getEnded()).toEpochMilli();
+    List<Window> windows = backups.windows();
+    Map<String, Long> retention = new HashMap<>();
+    windows.forEach(
+        window ->
+            retention.merge(
+                window.feed(), window.keyspace().getFeed().getRetentionMillis(), Math::max));
+    ToLongFunction<Window> horizon =
+        window ->
+            now
+                - (keepWindow != null
+                    ? keepWindow.toMillis()
+                    : retention.getOrDefault(window.feed(), 0L));
+    for (Window window : WindowRetention.needed(windows, expired, horizon)) {
+      expired.remove(window.backup().getId());
+      terminal.say(
+          "backup %s is kept for the restorable window of keyspace %s"
+              .formatted(window.backup().getId(), window.keyspace().getName()));
     }
   }
 

@@ -16,12 +16,14 @@ import io.capstan.v1.Mode;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.Instant;
 import java.time.InstantSource;
 import java.util.Collection;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
@@ -58,16 +60,22 @@ final class FileRestore implements AutoCloseable {
   }
 
   /** Returns the text that identifies a keyspace of a backup in the cluster's metadata. */
-  static String sourceOf(BackupManifest backup, Keyspace keyspace) {
+  static String sourceOf(BackupManifest backup, Keyspace keyspace, Optional<Instant> time) {
     return "keyspace %s in backup %s of cluster %s"
-        .formatted(keyspace.getName(), backup.getId(), Manifests.cluster(backup));
+            .formatted(keyspace.getName(), backup.getId(), Manifests.cluster(backup))
+        + time.map(at -> " at " + at).orElse("");
   }
 
   /** Returns true if a keyspace is closed for a restore from this backup. */
   static boolean isSourceOf(BackupManifest backup, Keyspace target) {
     return target.hasLoad()
         && backup.getCluster().getKeyspacesList().stream()
-            .anyMatch(source -> sourceOf(backup, source).equals(target.getLoad().getSource()));
+            .anyMatch(
+                source ->
+                    target
+                        .getLoad()
+                        .getSource()
+                        .startsWith(sourceOf(backup, source, Optional.empty())));
   }
 
   /** Returns true if an earlier command began to restore {@code source} under this name. */
@@ -75,7 +83,12 @@ final class FileRestore implements AutoCloseable {
     return calls
         .view()
         .keyspace(name)
-        .filter(target -> target.getLoad().getSource().equals(sourceOf(backup.manifest(), source)))
+        .filter(
+            target ->
+                target
+                    .getLoad()
+                    .getSource()
+                    .equals(sourceOf(backup.manifest(), source, backup.time())))
         .isPresent();
   }
 
@@ -127,7 +140,7 @@ final class FileRestore implements AutoCloseable {
     request
         .getFileBuilder()
         .setKeyspaceIncarnation(view.keyspace(name).map(Keyspace::getIncarnation).orElse(0));
-    request.getBeginBuilder().setSource(sourceOf(backup.manifest(), source));
+    request.getBeginBuilder().setSource(sourceOf(backup.manifest(), source, backup.time()));
     // The node that has just responded is asked, because a timeout would make the elapsed time too
     // short.
     request

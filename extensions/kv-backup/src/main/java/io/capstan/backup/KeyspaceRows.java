@@ -31,8 +31,9 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A merging iterator over the live rows of one keyspace in a backup. If replicas differ, the last
- * write wins. Deleted and expired rows are skipped. A row with a lease counts as expired, because
- * no client renews that lease in another cluster. Not thread-safe.
+ * write wins, and in a STRONG keyspace the first source. Deleted and expired rows are skipped. A
+ * row with a lease counts as expired, because no client renews that lease in another cluster. Not
+ * thread-safe.
  */
 final class KeyspaceRows implements RowLoad.Rows {
   static final Comparator<ByteString> KEY_ORDER = ByteString.unsignedLexicographicalComparator();
@@ -67,7 +68,9 @@ final class KeyspaceRows implements RowLoad.Rows {
     this.strong = keyspace.getMode() == Mode.MODE_STRONG;
     this.clock = clock;
     this.crdts = keyspace.getSiblings() ? new CrdtParts(hasCrdtStates) : null;
-    sources.forEach(source -> advance(new Cursor(source)));
+    for (int rank = 0; rank < sources.size(); rank++) {
+      advance(new Cursor(sources.get(rank), rank));
+    }
   }
 
   private void advance(Cursor cursor) {
@@ -149,14 +152,20 @@ final class KeyspaceRows implements RowLoad.Rows {
     ShardTime time = first.time;
     advance(first);
     Cursor same = cursors.peek();
-    while (same != null && Arrays.equals(same.entry().key(), key)) {
-      if (!Arrays.equals(value, same.entry().value())) {
+    while (same != null && compareKeys(same.entry().key(), key) == 0) {
+      if (!strong && !Arrays.equals(value, same.entry().value())) {
         row = LastWriteWins.merge(row, same.row()).row();
       }
       advance(cursors.remove());
       same = cursors.peek();
     }
     return new Merged(key, row, time, first);
+  }
+
+  private int compareKeys(byte[] a, byte[] b) {
+    // Shards are merged by user key, because the target may divide the keys differently.
+    int from = strong ? RowKey.PREFIX_BYTES : 0;
+    return Arrays.compareUnsigned(a, from, a.length, b, from, b.length);
   }
 
   private static Row toClientRow(ByteString key, io.capstan.server.core.Row row) {
@@ -169,6 +178,7 @@ final class KeyspaceRows implements RowLoad.Rows {
 
   /** A cursor over the rows of one store, in on-disk key order. */
   private final class Cursor implements Comparable<Cursor> {
+    private final int rank;
     private final RowStore.View view;
     private final Iterator<Integer> parts;
     private final Predicate<byte[]> counts;
@@ -182,7 +192,8 @@ final class KeyspaceRows implements RowLoad.Rows {
      */
     private ShardTime time = ShardTime.ZERO;
 
-    Cursor(Source source) {
+    Cursor(Source source, int rank) {
+      this.rank = rank;
       this.view = source.view();
       this.counts = source.counts();
       this.start = source.start();
@@ -225,11 +236,8 @@ final class KeyspaceRows implements RowLoad.Rows {
 
     @Override
     public int compareTo(Cursor other) {
-      // Shards are merged by user key, because the target may divide the keys differently.
-      int from = strong ? RowKey.PREFIX_BYTES : 0;
-      byte[] key = entry().key();
-      byte[] otherKey = other.entry().key();
-      return Arrays.compareUnsigned(key, from, key.length, otherKey, from, otherKey.length);
+      int order = compareKeys(entry().key(), other.entry().key());
+      return order != 0 ? order : Integer.compare(rank, other.rank);
     }
   }
 }

@@ -1,5 +1,6 @@
 package io.capstan.backup;
 
+import io.capstan.backup.archive.Window;
 import io.capstan.backup.storage.BackupStorage;
 import io.capstan.backup.v1.BackupManifest;
 import io.capstan.client.routing.ClusterView;
@@ -11,6 +12,8 @@ import io.capstan.client.shell.output.Table;
 import io.capstan.util.JsonWriter;
 import io.capstan.v1.Keyspace;
 import java.io.IOException;
+import java.time.Instant;
+import java.util.List;
 import java.util.concurrent.Callable;
 import java.util.stream.Collectors;
 import picocli.CommandLine.Command;
@@ -20,7 +23,8 @@ import picocli.CommandLine.Option;
 /** The {@code kv backup list} command. */
 @Command(
     name = "list",
-    description = "Lists the backups in a directory or bucket, the oldest first.",
+    description =
+        "Lists the backups in a directory or bucket, the oldest first, and the times that restore --at accepts.",
     footer = {"%nExamples:", "  kv backup list /mnt/backups"})
 final class ListCommand implements Callable<Integer> {
   @Mixin private Location location = new Location();
@@ -35,9 +39,14 @@ final class ListCommand implements Callable<Integer> {
   }
 
   @Override
-  public Integer call() throws IOException {
-    try (BackupStorage storage = location.open(terminal)) {
-      print(BackupRepository.open(storage));
+  public Integer call() {
+    BackupStorage storage = location.open(terminal);
+    try (storage) {
+      BackupRepository backups = BackupRepository.open(storage);
+      print(backups);
+      printWindows(Window.widest(backups.windows()));
+    } catch (IOException e) {
+      throw storage.failure(e);
     }
     return Exit.OK.code();
   }
@@ -64,6 +73,32 @@ final class ListCommand implements Callable<Integer> {
       }
     }
     if (!json) {
+      table.print(terminal.out());
+    }
+  }
+
+  private void printWindows(List<Window> windows) {
+    var table = new Table("KEYSPACE", "RESTORABLE FROM", "UNTIL", "FIRST BACKUP", "CHANGES");
+    for (Window window : windows) {
+      String keyspace = window.keyspace().getName();
+      String from = Instant.ofEpochMilli(window.fromMillis()).toString();
+      String until = Instant.ofEpochMilli(window.untilMillis()).toString();
+      long bytes = window.bytesUntil(window.untilMillis());
+      table.row(keyspace, from, until, window.backup().getId(), ByteSizes.text(bytes));
+      if (json) {
+        JsonWriter.print(
+            terminal.out(),
+            fields ->
+                fields
+                    .field("keyspace", keyspace)
+                    .field("restorable_from", from)
+                    .field("restorable_until", until)
+                    .field("first_backup", window.backup().getId())
+                    .field("change_bytes", bytes));
+      }
+    }
+    if (!json && !windows.isEmpty()) {
+      terminal.out().println();
       table.print(terminal.out());
     }
   }

@@ -10,6 +10,7 @@ import io.capstan.client.routing.ClusterView;
 import io.capstan.protocol.EventualTags;
 import io.capstan.ring.KeyspaceIncarnations;
 import io.capstan.util.Sha256;
+import io.capstan.watch.FeedBookmarks;
 import java.io.IOException;
 import java.util.regex.Pattern;
 
@@ -21,8 +22,11 @@ final class Manifests {
   /** The format in which a checkpoint may contain rows that belong to another shard. */
   private static final int FORMAT_WITH_SPLITS = 2;
 
-  /** Format 2 with EVENTUAL hash tags, which earlier releases cannot restore. */
-  private static final int FORMAT_WITH_EVENTUAL_TAGS = 3;
+  /**
+   * Format 2 with EVENTUAL hash tags or change feeds. Earlier releases can neither restore such a
+   * backup nor expire it.
+   */
+  private static final int FORMAT_WITH_TAGS_OR_FEEDS = 3;
 
   private static final String HASH = "# sha256 ";
   private static final Pattern PLAIN_NAME = Pattern.compile("\\w[\\w.-]*");
@@ -32,8 +36,11 @@ final class Manifests {
 
   static int formatOf(ClusterView cluster) {
     if (cluster.keyspaces().stream()
-        .anyMatch(each -> KeyspaceIncarnations.hasEventualTags(each.getIncarnation()))) {
-      return FORMAT_WITH_EVENTUAL_TAGS;
+        .anyMatch(
+            each ->
+                KeyspaceIncarnations.hasEventualTags(each.getIncarnation())
+                    || FeedBookmarks.hasFeed(each))) {
+      return FORMAT_WITH_TAGS_OR_FEEDS;
     }
     return cluster.layout().hasChanged() ? FORMAT_WITH_SPLITS : FORMAT;
   }
@@ -73,10 +80,10 @@ final class Manifests {
         .setAllowUnknownFields(true)
         .build()
         .merge(withFieldNames(text), manifest);
-    if (manifest.getFormat() < FORMAT || manifest.getFormat() > FORMAT_WITH_EVENTUAL_TAGS) {
+    if (manifest.getFormat() < FORMAT || manifest.getFormat() > FORMAT_WITH_TAGS_OR_FEEDS) {
       throw new IOException(
           "it has format %d, but this kv supports formats up to %d: use a later release"
-              .formatted(manifest.getFormat(), FORMAT_WITH_EVENTUAL_TAGS));
+              .formatted(manifest.getFormat(), FORMAT_WITH_TAGS_OR_FEEDS));
     }
     requirePlainNames(manifest);
     if (manifest.hasCluster()) {

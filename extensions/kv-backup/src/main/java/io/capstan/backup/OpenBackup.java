@@ -1,12 +1,16 @@
 package io.capstan.backup;
 
 import com.google.protobuf.ByteString;
+import io.capstan.backup.archive.Archive;
+import io.capstan.backup.archive.Overlay;
+import io.capstan.backup.archive.Window;
 import io.capstan.backup.storage.BackupStorage;
 import io.capstan.backup.storage.ScratchDirectory;
 import io.capstan.backup.v1.BackupManifest;
 import io.capstan.backup.v1.StoredCheckpoint;
 import io.capstan.backup.v1.StoredFile;
 import io.capstan.client.shell.output.FileErrors;
+import io.capstan.log.v1.AppliedRecord;
 import io.capstan.ring.ShardLayout;
 import io.capstan.server.core.history.HistoryView;
 import io.capstan.server.storage.RowKey;
@@ -26,7 +30,10 @@ import java.time.Instant;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
+import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The stores of a backup, opened for reading. They are assembled in a temporary directory, with
@@ -37,6 +44,9 @@ final class OpenBackup implements AutoCloseable {
   private final BackupManifest manifest;
   private final ShardLayout layout;
   private final List<OpenStore> stores = new ArrayList<>();
+
+  private @Nullable Overlay overlay;
+  private RowStore.@Nullable View overlaid;
 
   private record OpenStore(StoredCheckpoint checkpoint, RowStore store, RowStore.View view) {}
 
@@ -81,6 +91,41 @@ final class OpenBackup implements AutoCloseable {
     return manifest;
   }
 
+  /** Applies archived changes to the rows. Must precede all reads. */
+  void advanceTo(RestorePoint point, Archive archive, Progress progress, BooleanSupplier stopped)
+      throws IOException {
+    for (Window window : point.windows()) {
+      if (commitClockMillis(window.keyspace()) > point.millis()) {
+        throw Overlay.ambiguous(point.time(), window.keyspace().getName());
+      }
+    }
+    Overlay changes = new Overlay(point.millis(), temporary.path().resolve("changes"));
+    overlay = changes;
+    point.replay(archive, changes, progress, stopped);
+    overlaid = changes.finish();
+  }
+
+  /** Returns a time that no change in a keyspace's checkpoints exceeds. */
+  private long commitClockMillis(Keyspace keyspace) {
+    List<Integer> shards =
+        layout.parts(keyspace).stream().map(part -> part.shard().getId()).toList();
+    return storesOf(keyspace).stream()
+        .flatMap(
+            open ->
+                open.checkpoint().getShardsList().stream()
+                    .filter(shards::contains)
+                    .flatMap(
+                        shard -> AppliedRecords.read(open.view(), new ShardKeys(shard)).stream()))
+        .mapToLong(AppliedRecord::getCommitClockMillis)
+        .max()
+        .orElse(0);
+  }
+
+  /** Returns the time to which the rows were advanced, if any. */
+  Optional<Instant> time() {
+    return Optional.ofNullable(overlay).map(Overlay::time);
+  }
+
   /** Returns the live rows of a keyspace, for a target cluster with or without format 9. */
   KeyspaceRows rows(Keyspace keyspace, InstantSource clock, boolean hasCrdtStates) {
     return keyspace.getMode() == Mode.MODE_EVENTUAL
@@ -91,6 +136,10 @@ final class OpenBackup implements AutoCloseable {
   /** Returns the live rows of a STRONG keyspace from a key on, in key order. */
   KeyspaceRows rowsFrom(Keyspace keyspace, ByteString start, InstantSource clock) {
     List<KeyspaceRows.Source> sources = new ArrayList<>();
+    if (overlaid != null) {
+      sources.add(
+          new KeyspaceRows.Source(overlaid, List.of(Overlay.ROWS.shard()), key -> true, start));
+    }
     for (OpenStore open : storesOf(keyspace)) {
       for (int shard : open.checkpoint().getShardsList()) {
         sources.add(
@@ -130,10 +179,11 @@ final class OpenBackup implements AutoCloseable {
   /** Estimates the size on disk of one replica of a keyspace. */
   long bytes(Keyspace keyspace) {
     return storesOf(keyspace).stream()
-        .flatMap(open -> open.checkpoint().getShardsList().stream())
-        .distinct()
-        .mapToLong(part -> bytes(keyspace, part))
-        .sum();
+            .flatMap(open -> open.checkpoint().getShardsList().stream())
+            .distinct()
+            .mapToLong(part -> bytes(keyspace, part))
+            .sum()
+        + (overlay == null ? 0 : overlay.bytes(keyspace));
   }
 
   /** Estimates the size on disk of a keyspace's rows in one shard or slice. */
@@ -157,7 +207,7 @@ final class OpenBackup implements AutoCloseable {
 
   /** Returns the highest version index or revision that a STRONG keyspace had reached. */
   long highestVersion(Keyspace keyspace) {
-    long highest = 0;
+    long highest = overlay == null ? 0 : overlay.highestVersion();
     for (OpenStore open : stores) {
       if (open.checkpoint().getStore() == Store.STORE_STRONG) {
         for (int shard : open.checkpoint().getShardsList()) {
@@ -183,6 +233,10 @@ final class OpenBackup implements AutoCloseable {
       open.view().close();
       open.store().close();
     }
-    temporary.close();
+    try (temporary) {
+      if (overlay != null) {
+        overlay.close();
+      }
+    }
   }
 }

@@ -1,6 +1,9 @@
 package io.capstan.backup;
 
+import io.capstan.backup.archive.Window;
+import io.capstan.backup.archive.WindowRetention;
 import io.capstan.backup.storage.BackupStorage;
+import io.capstan.client.shell.CommandFailed;
 import io.capstan.client.shell.Exit;
 import io.capstan.client.shell.Terminal;
 import java.io.IOException;
@@ -9,12 +12,13 @@ import java.util.List;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
 /** The {@code kv backup remove} command. */
 @Command(
     name = "remove",
-    description = "Removes backups, and the files that no other backup uses.",
+    description = "Removes backups, and the files and archived changes that no other backup uses.",
     footer = {"%nExamples:", "  kv backup remove /mnt/backups 20261224T010000Z"})
 final class RemoveCommand implements Callable<Integer> {
   @Mixin private Location location = new Location();
@@ -25,6 +29,11 @@ final class RemoveCommand implements Callable<Integer> {
       paramLabel = "BACKUP",
       description = "The backups to remove; see kv backup list.")
   private List<String> chosen = new ArrayList<>();
+
+  @Option(
+      names = "--force",
+      description = "Removes backups even if a restorable window needs them.")
+  private boolean force;
 
   private final Terminal terminal;
 
@@ -38,7 +47,10 @@ final class RemoveCommand implements Callable<Integer> {
     try (storage) {
       BackupRepository backups = BackupRepository.open(storage);
       chosen.forEach(backups::requireId);
-      storage.lock();
+      backups.lock(terminal);
+      if (!force) {
+        requireUnneeded(backups);
+      }
       remove(terminal, backups, chosen);
     } catch (IOException e) {
       throw storage.failure(e);
@@ -46,10 +58,29 @@ final class RemoveCommand implements Callable<Integer> {
     return Exit.OK.code();
   }
 
+  private void requireUnneeded(BackupRepository backups) throws IOException {
+    List<Window> needed = WindowRetention.needed(backups.windows(), chosen, window -> 0);
+    if (!needed.isEmpty()) {
+      Window window = needed.get(0);
+      throw CommandFailed.refused(
+          "backup %s starts the restorable window of keyspace \"%s\", %s; nothing was removed"
+              .formatted(window.backup().getId(), window.keyspace().getName(), window),
+          "to give up the times until the next backup, add --force");
+    }
+  }
+
   /** Removes backups and reports the result on the terminal. */
   static void remove(Terminal terminal, BackupRepository backups, List<String> ids)
       throws IOException {
-    List<String> unreadable = backups.storage().whileLocked(() -> backups.remove(ids));
+    List<String> unreadable =
+        backups
+            .storage()
+            .whileLocked(
+                () -> {
+                  List<String> corrupt = backups.remove(ids);
+                  backups.pruneArchive();
+                  return corrupt;
+                });
     if (!ids.isEmpty()) {
       terminal.say("removed: " + String.join(", ", ids));
     }

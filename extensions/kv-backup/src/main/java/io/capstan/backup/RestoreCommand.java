@@ -1,5 +1,7 @@
 package io.capstan.backup;
 
+import static io.capstan.backup.Calls.await;
+
 import io.capstan.backup.storage.BackupStorage;
 import io.capstan.backup.v1.BackupManifest;
 import io.capstan.client.CapstanClient;
@@ -19,11 +21,16 @@ import io.capstan.v1.Keyspace;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
+import java.time.ZoneId;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.Set;
 import java.util.concurrent.Callable;
 import java.util.stream.Collectors;
@@ -54,7 +61,9 @@ import picocli.CommandLine.Parameters;
       "                                                         discards all later changes to"
           + " orders",
       "  kv backup restore /mnt/backups --keyspace orders --as orders_old",
-      "                                                         a copy next to the current keyspace"
+      "                                                         a copy next to the current keyspace",
+      "  kv backup restore /mnt/backups -k orders -k stock --at '5m ago' --replace",
+      "                                                         needs kv backup follow"
     })
 final class RestoreCommand implements Callable<Integer> {
   @Mixin private ConnectionFlags connection = new ConnectionFlags();
@@ -77,8 +86,15 @@ final class RestoreCommand implements Callable<Integer> {
   @Option(
       names = "--as",
       paramLabel = "NAME",
-      description = "Restores a single keyspace under this name.")
-  private @Nullable String as;
+      description = "Restores a keyspace under this name; give one for each --keyspace, in order.")
+  private List<String> as = new ArrayList<>();
+
+  @Option(
+      names = "--at",
+      paramLabel = "TIME",
+      description =
+          "Restores the state at a time that kv backup follow has archived: 2026-12-24T13:05:00Z, '2026-12-24 14:05 +01:00', '5m ago' or latest. Commit times are within 500 ms of the nodes' median clock.")
+  private @Nullable String at;
 
   @Option(
       names = "--overwrite",
@@ -90,7 +106,7 @@ final class RestoreCommand implements Callable<Integer> {
   @Option(
       names = "--replace",
       description =
-          "Returns keyspaces to the backup's state. Each is loaded under a temporary name, and then"
+          "Returns keyspaces to the backup's state. They are loaded under temporary names, and then"
               + " swapped in atomically. All writes until then are lost.")
   private boolean replace;
 
@@ -124,27 +140,36 @@ final class RestoreCommand implements Callable<Integer> {
   @Override
   public Integer call() throws Exception {
     checkFlags();
+    OptionalLong time =
+        at == null
+            ? OptionalLong.empty()
+            : RestoreTimes.parse(at, Clocks.system().instant(), ZoneId.systemDefault());
     BackupStorage storage = location.open(terminal);
     // The stop signal is closed last, so that an interrupted command still releases its lock.
     try (StopSignal stop = new StopSignal();
         storage) {
       BackupRepository backups = BackupRepository.open(storage);
-      storage.lockToRead();
-      return restore(backups, stop);
+      backups.lockToRead(terminal);
+      return restore(backups, time, stop);
     } catch (IOException e) {
       throw storage.failure(e);
     }
   }
 
-  private int restore(BackupRepository backups, StopSignal stop)
+  private int restore(BackupRepository backups, OptionalLong time, StopSignal stop)
       throws IOException, InterruptedException {
     long startNanos = Ticker.system().nanos();
     try (CapstanClient client = connection.open(terminal)) {
-      BackupManifest backup = choose(backups);
-      Map<Keyspace, String> names = names(backup);
+      RestorePoint point =
+          at == null
+              ? null
+              : new RestorePoints(backups, id, terminal)
+                  .choose(time, wanted, await(client.cluster()), timeout);
+      BackupManifest backup = choose(backups, point);
+      Map<Keyspace, String> names = names(backup, point == null ? wanted : point.keyspaces());
       requireComplete(backup);
       ClusterView cluster = client.cluster().toCompletableFuture().join();
-      if (id == null && wanted.isEmpty() && as == null) {
+      if (id == null && wanted.isEmpty() && as.isEmpty()) {
         requireNoOmittedRestore(cluster, backup);
       }
       var retries = new Retries(timeout, terminal, stop::asked);
@@ -154,17 +179,32 @@ final class RestoreCommand implements Callable<Integer> {
       } else {
         names.forEach(
             (keyspace, name) ->
-                retries.run(() -> requireUsableTarget(client, backup, keyspace, name)));
+                retries.run(
+                    () ->
+                        requireUsableTarget(
+                            client,
+                            FileRestore.sourceOf(
+                                backup,
+                                keyspace,
+                                Optional.ofNullable(point).map(RestorePoint::time)),
+                            keyspace,
+                            name)));
       }
+      OmittedKeyspaces.warn(backups, backup, names.keySet(), cluster, terminal);
       requireIntact(backups, backup, stop);
       boolean sameCluster = Manifests.cluster(backup).equals(Manifests.cluster(cluster));
       LoadCalls calls = retries.get(() -> new LoadCalls(client.admin(), timeout, stop::asked));
       try (OpenBackup open = new OpenBackup(backups.storage(), backup, location.temporary());
           FileRestore files =
               new FileRestore(calls, open, location.uploads(), terminal, startNanos)) {
+        if (point != null) {
+          try (Progress progress = Progress.logging(terminal, Ticker.system())) {
+            open.advanceTo(point, backups.archive(), progress, stop::asked);
+          }
+        }
         if (!sameCluster) {
           retries.run(
-              () -> settings.applyToCluster(names.keySet(), wanted.isEmpty() && as == null));
+              () -> settings.applyToCluster(names.keySet(), wanted.isEmpty() && as.isEmpty()));
         }
         if (!replace) {
           // The backup's own cluster has running clients, and --overwrite promises to keep rows.
@@ -189,23 +229,32 @@ final class RestoreCommand implements Callable<Integer> {
   }
 
   private void checkFlags() {
+    if (as.size() > 1 && (as.size() != wanted.size() || Set.copyOf(as).size() < as.size())) {
+      throw CommandFailed.usage(
+          "each --as needs its own --keyspace, and a different name",
+          "write for example: -k orders --as orders_old -k stock --as stock_old");
+    }
     if (replace && overwrite) {
       throw CommandFailed.usage(
           "--overwrite merges rows, and --replace discards them", "give one of the two");
     }
-    if ("".equals(id) || "".equals(as)) {
+    if ("".equals(id) || as.contains("")) {
       throw CommandFailed.usage(
           "the name of the %s is empty".formatted("".equals(id) ? "backup" : "keyspace for --as"),
           "check for an unset variable");
     }
   }
 
-  private BackupManifest choose(BackupRepository backups) {
+  private BackupManifest choose(BackupRepository backups, @Nullable RestorePoint point) {
     Instant now = Clocks.system().instant();
-    BackupManifest backup = backups.choose(id == null ? "" : id, now);
+    BackupManifest backup =
+        point != null ? point.backup() : backups.choose(id == null ? "" : id, now);
     terminal.say(
         "backup %s of %s, cluster %s"
             .formatted(backup.getId(), backup.getBegun(), Manifests.cluster(backup)));
+    if (point != null) {
+      terminal.say("with the changes up to " + point.time());
+    }
     if (BackupIds.isInFuture(backup.getId(), now)) {
       terminal.warn("this backup is dated in the future; this machine's clock reads " + now);
     }
@@ -241,10 +290,10 @@ final class RestoreCommand implements Callable<Integer> {
   }
 
   /** Returns the keyspaces to restore, each with its target name. */
-  private Map<Keyspace, String> names(BackupManifest backup) {
+  private Map<Keyspace, String> names(BackupManifest backup, Collection<String> selected) {
     Map<Keyspace, String> names = new LinkedHashMap<>();
     List<Keyspace> all = backup.getCluster().getKeyspacesList();
-    for (String name : wanted) {
+    for (String name : selected) {
       Keyspace keyspace =
           all.stream()
               .filter(each -> each.getName().equals(name))
@@ -257,17 +306,17 @@ final class RestoreCommand implements Callable<Integer> {
                               + String.join(", ", all.stream().map(Keyspace::getName).toList())));
       names.put(keyspace, name);
     }
-    if (wanted.isEmpty()) {
+    if (selected.isEmpty()) {
       all.forEach(keyspace -> names.put(keyspace, keyspace.getName()));
     }
-    String renamed = as;
-    if (renamed != null) {
-      if (names.size() != 1) {
+    if (!as.isEmpty()) {
+      if (names.size() != as.size()) {
         throw CommandFailed.usage(
             "--as requires a single keyspace, but %d are selected".formatted(names.size()),
-            "select one with --keyspace");
+            "select one with --keyspace, or give one --as for each");
       }
-      names.replaceAll((keyspace, before) -> renamed);
+      Iterator<String> renamed = as.iterator();
+      names.replaceAll((keyspace, before) -> renamed.next());
     }
     return names;
   }
@@ -287,7 +336,7 @@ final class RestoreCommand implements Callable<Integer> {
 
   /** Rejects a target keyspace of another kind or, without {@code --overwrite}, one with rows. */
   private void requireUsableTarget(
-      CapstanClient client, BackupManifest backup, Keyspace keyspace, String name) {
+      CapstanClient client, String origin, Keyspace keyspace, String name) {
     ClusterView cluster = client.cluster().toCompletableFuture().join();
     Optional<Keyspace> present = cluster.keyspace(name);
     if (present.isEmpty()) {
@@ -301,10 +350,10 @@ final class RestoreCommand implements Callable<Integer> {
     }
     if (present.get().hasLoad()) {
       String source = present.get().getLoad().getSource();
-      if (!source.equals(FileRestore.sourceOf(backup, keyspace))) {
+      if (!source.equals(origin)) {
         throw CommandFailed.usage(
             "keyspace \"%s\" is partially restored from %s".formatted(name, source),
-            "to resume, name that backup; to discard its rows, add --replace");
+            "to resume, name that backup, and its time if it has one; to discard its rows, add --replace");
       }
     } else if (!overwrite && TargetKeyspaces.hasRows(client, name)) {
       throw CommandFailed.usage(
@@ -336,7 +385,7 @@ final class RestoreCommand implements Callable<Integer> {
    */
   private void restoreUsers(
       CapstanClient client, BackupManifest backup, boolean sameCluster, Retries retries) {
-    boolean fullRestore = !sameCluster && !replace && wanted.isEmpty() && as == null;
+    boolean fullRestore = !sameCluster && !replace && wanted.isEmpty() && as.isEmpty();
     if (backup.getUsersCount() == 0 || !(users == null ? fullRestore : users)) {
       return;
     }

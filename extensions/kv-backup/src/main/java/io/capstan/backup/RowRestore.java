@@ -3,6 +3,7 @@ package io.capstan.backup;
 import static io.capstan.backup.Calls.await;
 
 import io.capstan.client.CapstanClient;
+import io.capstan.client.routing.ClusterView;
 import io.capstan.client.shell.Terminal;
 import io.capstan.client.shell.bulk.load.RowLoad;
 import io.capstan.client.shell.bulk.load.RowLoad.Loaded;
@@ -19,7 +20,9 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.CompletionStage;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
 
 /** The step of a restore that writes the rows, into the target keyspaces or their replacements. */
 final class RowRestore {
@@ -116,7 +119,7 @@ final class RowRestore {
       throws IOException, InterruptedException {
     String retry = "run the same command again with --overwrite";
     terminal.say("restoring " + name);
-    Optional<Restored> restored = put(source, name, retry);
+    Optional<Restored> restored = put(source, name, name, retry);
     if (restored.isEmpty()) {
       terminal.say("kv: interrupted: keyspace \"%s\" is partially restored".formatted(name));
       terminal.say("    " + retry);
@@ -156,7 +159,7 @@ final class RowRestore {
         replacements.add(filled.get());
       }
       files.finish();
-      replacements.forEach(this::swap);
+      swap(replacements);
       return true;
     } finally {
       TargetKeyspaces.dropTemporary(client, temporary, left -> !isResumable(left), terminal);
@@ -186,32 +189,58 @@ final class RowRestore {
     Optional<Restored> restored =
         files.isClosed(staging)
             ? Optional.of(ingest(source, staging, name))
-            : put(source, staging, "run the same command again");
+            : put(source, staging, name, "run the same command again");
     return restored.map(rows -> new Replacement(source, made, name, rows));
   }
 
-  private void swap(Replacement replacement) {
-    String name = replacement.name();
-    Keyspace staging = replacement.staging();
-    // Raise the versions again, above any that the live keyspace issued during the load.
+  /** Swaps all keyspaces in at once or, until an upgrade from release 3 is finished, one by one. */
+  private void swap(List<Replacement> replacements) {
+    if (replacements.size() > 1
+        && Feature.FENCED_REPLACEMENT.isIn(
+            retries.get(() -> await(client.admin().latestCluster())).toProto())) {
+      Map<String, Keyspace> staged = new LinkedHashMap<>();
+      replacements.forEach(each -> staged.put(each.name(), each.staging()));
+      swap(replacements, () -> client.admin().replaceKeyspaces(staged));
+      return;
+    }
+    if (replacements.size() > 1) {
+      terminal.warn("keyspaces are swapped in one by one until you run: kv admin upgrade --finish");
+    }
+    for (Replacement each : replacements) {
+      swap(List.of(each), () -> client.admin().replaceKeyspace(each.name(), each.staging()));
+    }
+  }
+
+  private void swap(List<Replacement> replacements, Supplier<CompletionStage<?>> request) {
+    // Raise the versions again, above any that the live keyspaces issued during the load.
     // A retry repeats that, unless the swap that timed out has taken effect.
     retries.run(
         () -> {
-          if (await(client.admin().latestCluster()).keyspace(staging.getName()).isPresent()) {
-            versions.raiseReplacement(replacement.source(), staging.getName(), name);
+          ClusterView cluster = await(client.admin().latestCluster());
+          for (Replacement each : replacements) {
+            String staging = each.staging().getName();
+            if (cluster.keyspace(staging).isPresent()) {
+              versions.raiseReplacement(each.source(), staging, each.name());
+            }
           }
-          var unused = await(client.admin().replaceKeyspace(name, staging));
+          var unused = await(request.get());
         });
-    print(name, replacement.restored());
+    replacements.forEach(each -> print(each.name(), each.restored()));
+  }
+
+  /** Applies the settings that must wait for the rows. */
+  private void configure(Keyspace source, String name, String finalName) {
+    retries.run(() -> TargetKeyspaces.alter(client, name, source.getOptions()));
+    retries.run(() -> TargetKeyspaces.startFeed(client, source, name, finalName, terminal));
   }
 
   private Restored ingest(Keyspace source, String name, String finalName) throws IOException {
     Restored restored = files.fill(name, finalName);
-    retries.run(() -> TargetKeyspaces.alter(client, name, source.getOptions()));
+    configure(source, name, finalName);
     return restored;
   }
 
-  private Optional<Restored> put(Keyspace keyspace, String name, String retry)
+  private Optional<Restored> put(Keyspace keyspace, String name, String finalName, String retry)
       throws IOException, InterruptedException {
     int format = retries.get(() -> await(client.cluster()).toProto().getFormat());
     KeyspaceRows rows =
@@ -224,7 +253,7 @@ final class RowRestore {
     if (!loaded.complete()) {
       return Optional.empty();
     }
-    retries.run(() -> TargetKeyspaces.alter(client, name, keyspace.getOptions()));
+    configure(keyspace, name, finalName);
     return Optional.of(new Restored(loaded.rows(), rows.expired()));
   }
 

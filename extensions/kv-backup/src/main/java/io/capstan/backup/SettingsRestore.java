@@ -88,8 +88,12 @@ final class SettingsRestore {
               .admin()
               .createPinnedKeyspace(
                   staging, keyspace.getHashTags(), KeyspaceOptions.getDefaultInstance());
+      if (refusalOf(created).isPresent()) {
+        return false;
+      }
+      TargetKeyspaces.startFeed(client, await(created), staging, name, terminal);
       // The swap is unconditional, so the check for rows comes immediately before it.
-      if (refusalOf(created).isPresent() || TargetKeyspaces.hasRows(client, name)) {
+      if (TargetKeyspaces.hasRows(client, name)) {
         return false;
       }
       var unused = await(client.admin().replaceKeyspace(name, await(created)));
@@ -183,7 +187,7 @@ final class SettingsRestore {
   }
 
   /** Waits for a change, and returns the reason if the cluster does not allow it. */
-  private static Optional<String> refusalOf(CompletionStage<?> change) {
+  static Optional<String> refusalOf(CompletionStage<?> change) {
     try {
       var unused = await(change);
       return Optional.empty();

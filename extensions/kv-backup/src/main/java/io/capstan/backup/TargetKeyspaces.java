@@ -1,5 +1,6 @@
 package io.capstan.backup;
 
+import static io.capstan.backup.Calls.await;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.capstan.client.Admin;
@@ -16,6 +17,7 @@ import io.capstan.v1.AlterKeyspaceRequest;
 import io.capstan.v1.Keyspace;
 import io.capstan.v1.KeyspaceOptions;
 import io.capstan.v1.Mode;
+import io.capstan.watch.FeedBookmarks;
 import java.util.List;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
@@ -46,7 +48,7 @@ final class TargetKeyspaces {
   /**
    * Creates a keyspace like the one in the backup, unless it exists. The value size limit is left
    * unset, because it may have been lowered after the rows were written. So is the conflict
-   * journal, which a new keyspace never has.
+   * journal, which a new keyspace never has, and the change feed, which would record every row.
    */
   static void make(CapstanClient client, Keyspace keyspace, String name) {
     KeyspaceOptions unlimited =
@@ -74,6 +76,38 @@ final class TargetKeyspaces {
     return "restoring-" + Sha256.hex(name.getBytes(UTF_8)).substring(0, 16);
   }
 
+  static boolean isTemporary(String name) {
+    return name.matches("restoring-\\p{XDigit}{16}");
+  }
+
+  /**
+   * Gives a filled keyspace the change feed of the live one whose name it has or will take, or else
+   * that of the backup.
+   */
+  static void startFeed(
+      CapstanClient client, Keyspace source, String name, String live, Terminal terminal) {
+    if (source.getMode() != Mode.MODE_STRONG || source.hasHistory()) {
+      return;
+    }
+    ClusterView cluster = await(client.admin().latestCluster());
+    Keyspace model = cluster.keyspace(live).filter(FeedBookmarks::hasFeed).orElse(source);
+    if (!FeedBookmarks.hasFeed(model)
+        || cluster.keyspace(name).filter(FeedBookmarks::hasFeed).isPresent()) {
+      return;
+    }
+    var request =
+        AlterKeyspaceRequest.newBuilder()
+            .setName(name)
+            .setFeedRetentionMillis(model.getFeed().getRetentionMillis())
+            .setFeedMaxBytes(model.getFeed().getMaxBytes());
+    SettingsRestore.refusalOf(client.admin().alterKeyspace(request.build()))
+        .ifPresent(
+            reason ->
+                terminal.warn(
+                    "keyspace \"%s\" is restored without its change feed: %s"
+                        .formatted(live, reason)));
+  }
+
   /** Drops those of the named keyspaces that exist and are {@code unwanted}. */
   static void drop(CapstanClient client, List<String> names, Predicate<Keyspace> unwanted) {
     ClusterView cluster = client.admin().latestCluster().toCompletableFuture().join();
@@ -97,7 +131,7 @@ final class TargetKeyspaces {
   private static CompletionStage<Keyspace> create(
       Admin admin, Keyspace like, String name, KeyspaceOptions options) {
     return admin.createKeyspace(
-        KeyspaceDefinition.of(like).creation().toBuilder()
+        KeyspaceDefinition.of(like.toBuilder().clearFeed().build()).creation().toBuilder()
             .setName(name)
             .setOptions(options)
             .build());

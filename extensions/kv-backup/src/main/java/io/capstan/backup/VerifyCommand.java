@@ -1,5 +1,6 @@
 package io.capstan.backup;
 
+import io.capstan.backup.archive.ChainCheck;
 import io.capstan.backup.storage.BackupStorage;
 import io.capstan.backup.v1.BackupManifest;
 import io.capstan.client.shell.Exit;
@@ -19,7 +20,7 @@ import picocli.CommandLine.Parameters;
 @Command(
     name = "verify",
     description = {
-      "Reads the files of backups, and lists those that are corrupt or missing.",
+      "Reads the files of backups and archived changes, and lists those that are corrupt or missing.",
       "",
       "Exits with 3 if there are any, or if no backup is complete. A corrupt file is renamed with"
           + " the",
@@ -37,7 +38,7 @@ final class VerifyCommand implements Callable<Integer> {
       index = "1..*",
       arity = "0..*",
       paramLabel = "BACKUP",
-      description = "Verifies only these backups; see kv backup list.")
+      description = "Verifies only these backups, and no changes; see kv backup list.")
   private List<String> chosen = new ArrayList<>();
 
   @Option(names = "--json", description = "Prints JSON, one object per line.")
@@ -55,7 +56,7 @@ final class VerifyCommand implements Callable<Integer> {
     try (storage) {
       BackupRepository backups = BackupRepository.open(storage);
       chosen.forEach(backups::requireId);
-      storage.lockToRead();
+      backups.lockToRead(terminal);
       return verify(backups);
     } catch (IOException e) {
       throw storage.failure(e);
@@ -70,16 +71,28 @@ final class VerifyCommand implements Callable<Integer> {
       for (String id : chosen.isEmpty() ? backups.ids() : chosen) {
         Findings findings = inspect(backups, id, verification);
         progress.close();
-        print(id, findings.problems());
+        print("backup", id, findings.problems());
         boolean counts = !findings.interrupted() || !chosen.isEmpty();
         corrupt |= counts && !findings.problems().isEmpty();
         intact += findings.problems().isEmpty() ? 1 : 0;
       }
     }
+    corrupt |= chosen.isEmpty() && !verifyArchive(backups);
     if (intact == 0 && chosen.isEmpty()) {
       terminal.warn("there is no backup in " + location + " that can be restored");
     }
     return (corrupt || intact == 0 ? Exit.REFUSED : Exit.OK).code();
+  }
+
+  private boolean verifyArchive(BackupRepository backups) throws IOException {
+    boolean intact = true;
+    List<BackupManifest> bases = backups.bases();
+    for (String chain : backups.archive().chainNames("")) {
+      List<String> problems = new ChainCheck(backups.archive(), chain).problems(bases);
+      print("archive", chain, problems);
+      intact &= problems.isEmpty();
+    }
+    return intact;
   }
 
   /** The problems found in one backup. An interrupted backup is one that never completed. */
@@ -99,20 +112,20 @@ final class VerifyCommand implements Callable<Integer> {
         : new Findings(false, verification.problems(backup));
   }
 
-  private void print(String id, List<String> problems) {
+  private void print(String kind, String id, List<String> problems) {
     if (json) {
       JsonWriter.print(
           terminal.out(),
           fields ->
               fields
-                  .field("backup", id)
+                  .field(kind, id)
                   .field("whole", problems.isEmpty())
                   .array("problems", problems));
       return;
     }
     terminal
         .out()
-        .println("backup " + id + (problems.isEmpty() ? " is intact" : " cannot be restored:"));
+        .println(kind + " " + id + (problems.isEmpty() ? " is intact" : " cannot be restored:"));
     problems.forEach(problem -> terminal.out().println("  " + problem));
   }
 }

@@ -1,12 +1,16 @@
 package io.capstan.backup;
 
 import static io.capstan.backup.Calls.await;
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.capstan.client.Admin;
 import io.capstan.client.CapstanClient;
+import io.capstan.client.ScanPage;
+import io.capstan.client.ScanRange;
+import io.capstan.client.Scanner;
 import io.capstan.client.WriteOp;
 import io.capstan.client.routing.ClusterView;
 import io.capstan.client.shell.Kv;
@@ -30,6 +34,7 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
+import java.util.TreeMap;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
@@ -104,6 +109,26 @@ final class Bank implements AutoCloseable {
         .lines()
         .filter(line -> line.startsWith("capstan_eventual_purged_rows_total"))
         .anyMatch(line -> Double.parseDouble(line.substring(line.lastIndexOf(' '))) > 0);
+  }
+
+  CapstanClient client() {
+    return client;
+  }
+
+  /** Returns all rows of a keyspace, with one character per byte. */
+  Map<String, String> rows(String keyspace) {
+    var unused = cluster();
+    Map<String, String> rows = new TreeMap<>();
+    Scanner scanner = client.keyspaceAsync(keyspace).scan(ScanRange.all());
+    ScanPage page;
+    do {
+      page = await(scanner.nextPage());
+      page.rows()
+          .forEach(
+              row ->
+                  rows.put(new String(row.key(), ISO_8859_1), new String(row.value(), ISO_8859_1)));
+    } while (!page.last());
+    return rows;
   }
 
   Admin admin() {
@@ -182,7 +207,7 @@ final class Bank implements AutoCloseable {
     return kv(exit, Stream.concat(Stream.of(words), connection).toArray(String[]::new));
   }
 
-  private static String kv(int exit, String... words) {
+  static String kv(int exit, String... words) {
     var output = new ByteArrayOutputStream();
     assertEquals(exit, Kv.run(terminal(output), words), () -> output.toString(UTF_8));
     return output.toString(UTF_8);

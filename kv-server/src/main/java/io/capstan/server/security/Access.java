@@ -176,6 +176,15 @@ public final class Access {
     };
   }
 
+  /** Returns whether the caller names a user who may back up. Does not authenticate the caller. */
+  public boolean backsUp(Caller caller) {
+    return cluster
+        .get()
+        .user(caller.name())
+        .filter(user -> has(user, Need.of(Role.ROLE_BACKUP, "")))
+        .isPresent();
+  }
+
   /** Returns whether the caller is a user who may only back up. */
   public boolean onlyBacksUp(Caller caller) {
     return cluster

@@ -11,6 +11,8 @@ import io.capstan.client.shell.Output;
 import io.capstan.client.shell.Terminal;
 import io.capstan.runtime.Poll;
 import io.capstan.server.testing.TestNode;
+import io.capstan.v1.CreateKeyspaceRequest;
+import io.capstan.v1.Mode;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -140,6 +142,41 @@ class S3BackupTest {
     assertEquals(Map.of(), server.objects);
   }
 
+  @Test
+  @Tag("slow")
+  void changesAreArchivedWithoutALockAndRestoredFromTheBucketAndFromACopy() throws IOException {
+    var orders =
+        CreateKeyspaceRequest.newBuilder()
+            .setName("orders")
+            .setMode(Mode.MODE_STRONG)
+            .setFeedRetentionMillis(3_600_000);
+    client.admin().createKeyspace(orders.build()).toCompletableFuture().join();
+    backup(0, "follow", BUCKET, "--once");
+    client.keyspace("orders").put("key".getBytes(UTF_8), "value".getBytes(UTF_8));
+    server.requests.clear();
+    failSevenTimes("PUT " + PREFIX + "archive/");
+    backup(0, "follow", BUCKET, "--once");
+    assertFalse(server.requests.stream().anyMatch(request -> request.contains("locks/")));
+    assertEquals(
+        1, server.objects.keySet().stream().filter(key -> key.endsWith(".segment")).count());
+
+    server.fail(request -> !request.startsWith("GET"), 403, DENIED); // read-only credentials
+    backup(0, "verify", BUCKET);
+    for (String location : List.of(BUCKET, copyToDirectory())) {
+      assertTrue(
+          backup(0, "restore", location, "-k", "orders", "--at", "latest", "--replace")
+              .contains("orders: 1 rows"));
+    }
+    server.heal();
+    backup(
+        0,
+        "remove",
+        BUCKET,
+        "--force",
+        manifests().get(0).replace(PREFIX, "").replace(".backup", ""));
+    assertEquals(Map.of(), server.objects);
+  }
+
   private void failSevenTimes(String prefix) {
     AtomicInteger left = new AtomicInteger(7);
     server.fail(request -> request.startsWith(prefix) && left.getAndDecrement() > 0, 503, "");
@@ -165,9 +202,10 @@ class S3BackupTest {
 
   private String copyToDirectory() throws IOException {
     Path copy = root.resolve("copy");
-    Files.createDirectories(copy.resolve("files"));
     for (Map.Entry<String, byte[]> object : server.objects.entrySet()) {
-      Files.write(copy.resolve(object.getKey().substring(PREFIX.length())), object.getValue());
+      Path file = copy.resolve(object.getKey().substring(PREFIX.length()));
+      Files.createDirectories(file.getParent());
+      Files.write(file, object.getValue());
     }
     return copy.toString();
   }
@@ -184,7 +222,7 @@ class S3BackupTest {
             Map.of("AWS_ENDPOINT_URL", server.endpoint(), "AWS_REGION", "us-east-1"));
     List<String> words = new ArrayList<>(List.of("backup", command));
     words.addAll(List.of(arguments));
-    if (command.equals("create") || command.equals("restore")) {
+    if (List.of("create", "follow", "restore").contains(command)) {
       words.addAll(List.of("--server", address, "--timeout", "1m"));
     }
     assertEquals(

@@ -5,6 +5,7 @@ import java.io.IOException;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.Map;
+import java.util.Objects;
 
 /**
  * The files of a backup location. Names are relative, use slashes, and are the same in every kind
@@ -67,6 +68,18 @@ public interface BackupStorage extends AutoCloseable {
   /** Deletes a file if it exists. */
   void delete(String name) throws IOException;
 
+  /**
+   * Stores a file atomically and durably, without a lock. The name must determine the content, so
+   * that concurrent and delayed writes are harmless.
+   */
+  void publish(String name, byte[] content) throws IOException;
+
+  /** Deletes a published file that has become redundant, without a lock. */
+  void retract(String name) throws IOException;
+
+  /** Deletes a folder without entries, if this kind of storage would keep it. */
+  default void deleteFolderIfEmpty(String folder) throws IOException {}
+
   /** Renames a corrupt file with the suffix {@link #DAMAGED}, unless the storage is read-only. */
   void quarantine(String name, String expectedSha256);
 
@@ -88,6 +101,11 @@ public interface BackupStorage extends AutoCloseable {
 
   /** Acquires a shared lock until this storage is closed, unless the storage is read-only. */
   void lockToRead() throws IOException;
+
+  /** Returns true if a lock was refused because another command holds it. */
+  default boolean isInUse(CommandFailed refusal) {
+    return Objects.equals(refusal.getMessage(), DirectoryStorage.inUse(toString()).getMessage());
+  }
 
   /** Returns the full path or URL of a file, for messages. */
   String describe(String name);

@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * Backup storage under a prefix of a bucket. Data files pass through a local temporary directory,
  * because their names depend on their content, and because RocksDB reads only local files. Every
- * change first checks that the lock is still held.
+ * change to a backup first checks that the lock is still held.
  */
 public final class BucketStorage implements BackupStorage {
   private static final String CHOOSE_DIRECTORY =
@@ -88,7 +88,7 @@ public final class BucketStorage implements BackupStorage {
     try {
       return retries.get(() -> bucket.read(name, reader));
     } catch (NoSuchFileException missing) {
-      if (name.startsWith(FILES)) {
+      if (!isManifest(name)) {
         throw missing;
       }
       return retries.get(() -> bucket.read(name + PARTIAL, reader));
@@ -159,9 +159,23 @@ public final class BucketStorage implements BackupStorage {
   @Override
   public void delete(String name) {
     change(() -> bucket.delete(name));
-    if (!name.startsWith(FILES)) {
+    if (isManifest(name)) {
       change(() -> bucket.delete(name + PARTIAL));
     }
+  }
+
+  @Override
+  public void publish(String name, byte[] content) {
+    retries.run(() -> bucket.write(name, content));
+  }
+
+  @Override
+  public void retract(String name) {
+    retries.run(() -> bucket.delete(name));
+  }
+
+  private static boolean isManifest(String name) {
+    return !name.contains("/");
   }
 
   /** Moves an object only if a second download is corrupt too, which rules out the network. */

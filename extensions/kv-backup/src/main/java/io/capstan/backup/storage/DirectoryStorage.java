@@ -2,6 +2,7 @@ package io.capstan.backup.storage;
 
 import io.capstan.client.shell.CommandFailed;
 import io.capstan.client.shell.output.FileErrors;
+import io.capstan.runtime.Randoms;
 import io.capstan.server.storage.files.PrivateFiles;
 import java.io.IOException;
 import java.io.InputStream;
@@ -9,6 +10,7 @@ import java.nio.channels.Channels;
 import java.nio.channels.FileChannel;
 import java.nio.channels.OverlappingFileLockException;
 import java.nio.file.AccessDeniedException;
+import java.nio.file.DirectoryNotEmptyException;
 import java.nio.file.DirectoryStream;
 import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.Files;
@@ -19,6 +21,7 @@ import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
@@ -106,15 +109,55 @@ public final class DirectoryStorage implements BackupStorage {
   public void write(String name, byte[] content) throws IOException {
     Path temporary = root.resolve(name.replaceFirst("\\.\\w+$", "") + TEMPORARY);
     try {
-      try (FileChannel file = PrivateFiles.open(temporary, NEW_FILE)) {
-        Channels.newOutputStream(file).write(content);
-        file.force(true);
-      }
+      writeDurably(temporary, content);
       force(root.resolve(FILES)); // the files must be durable before the manifest
       Files.move(temporary, root.resolve(name), StandardCopyOption.ATOMIC_MOVE);
       force(root); // before retention removes an older backup
     } finally {
       Files.deleteIfExists(temporary);
+    }
+  }
+
+  @Override
+  public void publish(String name, byte[] content) throws IOException {
+    // The root is not created, because a missing one may be an unmounted volume.
+    Path folder = root;
+    for (Path part : Objects.requireNonNull(Path.of(name).getParent())) {
+      if (!Files.isDirectory(folder.resolve(part))) {
+        Files.createDirectories(folder.toRealPath().resolve(part), PrivateFiles.directory(root));
+        force(folder);
+      }
+      folder = folder.resolve(part);
+    }
+    Path temporary =
+        root.resolve(name + "." + Long.toHexString(Randoms.system().nextLong()) + TEMPORARY);
+    try {
+      writeDurably(temporary, content);
+      Files.move(temporary, root.resolve(name), StandardCopyOption.ATOMIC_MOVE);
+      force(folder);
+    } finally {
+      Files.deleteIfExists(temporary);
+    }
+  }
+
+  @Override
+  public void retract(String name) throws IOException {
+    delete(name);
+  }
+
+  @Override
+  public void deleteFolderIfEmpty(String folder) throws IOException {
+    try {
+      delete(folder);
+    } catch (DirectoryNotEmptyException e) {
+      // The remaining files are new, or belong to someone else.
+    }
+  }
+
+  private static void writeDurably(Path path, byte[] content) throws IOException {
+    try (FileChannel file = PrivateFiles.open(path, NEW_FILE)) {
+      Channels.newOutputStream(file).write(content);
+      file.force(true);
     }
   }
 
@@ -178,6 +221,7 @@ public final class DirectoryStorage implements BackupStorage {
   }
 
   private void acquire(boolean shared) throws IOException {
+    close(); // the file of a refused attempt
     lockFile =
         PrivateFiles.open(
             root.resolve("lock"),

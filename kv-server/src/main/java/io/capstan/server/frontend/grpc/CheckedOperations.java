@@ -72,6 +72,9 @@ public final class CheckedOperations implements LocalOperations {
           ? Need.of(Role.ROLE_WRITE, header.getKeyspace())
           : Need.KNOWN;
     }
+    if (operation.getReadChanges().hasFeed() && access.backsUp(caller)) {
+      return Need.of(Role.ROLE_BACKUP, ""); // kv backup follow
+    }
     return Need.of(
         Coordinator.isWrite(operation) ? Role.ROLE_WRITE : Role.ROLE_READ, header.getKeyspace());
   }

@@ -1,0 +1,169 @@
+package io.capstan.backup;
+
+import static io.capstan.backup.Calls.await;
+
+import io.capstan.backup.archive.Archive;
+import io.capstan.backup.archive.Chain;
+import io.capstan.client.CapstanClient;
+import io.capstan.client.routing.ClusterView;
+import io.capstan.client.shell.CommandFailed;
+import io.capstan.client.shell.Terminal;
+import io.capstan.client.shell.output.FileErrors;
+import io.capstan.error.CapstanException;
+import io.capstan.runtime.Ticker;
+import io.capstan.v1.Keyspace;
+import io.capstan.watch.FeedBookmarks;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.Set;
+
+/** The archiving of a cluster's change feeds as its keyspaces come and go. Not thread-safe. */
+final class Follower {
+  /** The size of the changes that all keyspaces together buffer. */
+  private static final long BUFFER_BYTES = 16 << 20;
+
+  private static final long REFRESH_NANOS = Duration.ofSeconds(1).toNanos();
+  private static final long WARNING_NANOS = Duration.ofMinutes(1).toNanos();
+
+  private final BackupRepository backups;
+  private final Set<String> wanted;
+  private final Duration interval;
+  private final ArchiveLag lag;
+  private final Terminal terminal;
+  private final Ticker ticker = Ticker.system();
+
+  /** The archivers by the prefix of their chains. */
+  private final Map<String, FeedArchiver> archivers = new LinkedHashMap<>();
+
+  /** The time of the last warning about each task that is failing. */
+  private final Map<String, Long> warned = new HashMap<>();
+
+  private long refreshDueNanos = ticker.nanos();
+  private boolean busy;
+
+  /** Creates a follower of the {@code wanted} keyspaces, or of all if there are none. */
+  Follower(
+      BackupRepository backups,
+      Set<String> wanted,
+      Duration interval,
+      ArchiveLag lag,
+      Terminal terminal) {
+    this.backups = backups;
+    this.wanted = wanted;
+    this.interval = interval;
+    this.lag = lag;
+    this.terminal = terminal;
+  }
+
+  Collection<FeedArchiver> archivers() {
+    return archivers.values();
+  }
+
+  /** Returns true if the last attempt at any task has failed. */
+  boolean isFailing() {
+    return !warned.isEmpty();
+  }
+
+  /**
+   * Gives each keyspace a turn, and returns true if more changes are waiting. Throws WRONG_CLUSTER,
+   * and only warns of other failures.
+   */
+  boolean step(CapstanClient client) {
+    busy = false;
+    if (ticker.nanos() - refreshDueNanos >= 0) {
+      attempt("update the list of keyspaces", () -> refresh(client));
+    }
+    long bufferBytes = Math.min(Archive.FULL_BYTES, BUFFER_BYTES / Math.max(1, archivers.size()));
+    for (FeedArchiver archiver : archivers.values()) {
+      attempt(task(archiver), () -> busy |= archiver.step(interval, bufferBytes));
+      lag.record(archiver.name(), archiver.restorableMillis());
+      if (archiver.isInterrupted()) {
+        refreshDueNanos = ticker.nanos();
+      }
+    }
+    return busy;
+  }
+
+  private static String task(FeedArchiver archiver) {
+    return "archive keyspace \"" + archiver.name() + "\"";
+  }
+
+  private void refresh(CapstanClient client) throws IOException {
+    ClusterView cluster = await(client.admin().latestCluster());
+    Map<String, Keyspace> feeds = new LinkedHashMap<>();
+    for (Keyspace keyspace : cluster.keyspaces()) {
+      if (FeedSource.isReadable(keyspace)
+          && (wanted.isEmpty() || wanted.contains(keyspace.getName()))) {
+        feeds.put(
+            Chain.prefix(cluster, keyspace.getIncarnation(), keyspace.getFeed().getId()), keyspace);
+      }
+    }
+    for (var each : Map.copyOf(archivers).entrySet()) {
+      if (!feeds.containsKey(each.getKey())) {
+        retire(each.getValue(), cluster);
+        archivers.remove(each.getKey());
+      }
+    }
+    feeds.forEach(
+        (prefix, keyspace) ->
+            archivers.computeIfAbsent(
+                prefix, unused -> new FeedArchiver(client, keyspace, prefix, backups, terminal)));
+    lag.track(wanted.isEmpty() ? feeds.values().stream().map(Keyspace::getName).toList() : wanted);
+    refreshDueNanos = ticker.nanos() + REFRESH_NANOS;
+  }
+
+  private void retire(FeedArchiver archiver, ClusterView cluster) throws IOException {
+    archiver.flush();
+    String reason =
+        cluster
+            .keyspace(archiver.name())
+            .map(
+                now ->
+                    FeedBookmarks.hasFeed(now)
+                        ? "was replaced, restored or recovered, or its feed was restarted"
+                        : "no longer has a change feed")
+            .orElse("was dropped");
+    terminal.warn(
+        "keyspace \"%s\" %s, which ends its restorable window".formatted(archiver.name(), reason));
+    warned.remove(task(archiver));
+  }
+
+  /** Stores all buffered changes. */
+  void finish() {
+    for (FeedArchiver archiver : archivers.values()) {
+      warned.clear();
+      attempt(task(archiver), archiver::flush);
+    }
+  }
+
+  private void attempt(String task, Workers.Task work) {
+    try {
+      work.run();
+      if (warned.remove(task) != null) {
+        terminal.say("able to " + task + " again");
+      }
+    } catch (CapstanException e) {
+      switch (e.failure()) {
+        case WRONG_CLUSTER -> throw e;
+        case KEYSPACE_GONE, KEYSPACE_UNKNOWN -> refreshDueNanos = ticker.nanos();
+        default -> warn(task, String.valueOf(e.getMessage()));
+      }
+    } catch (CommandFailed e) {
+      warn(task, e.getMessage() + "; " + e.hint());
+    } catch (IOException e) {
+      warn(task, FileErrors.reason(e));
+    }
+  }
+
+  private void warn(String task, String reason) {
+    Long last = warned.get(task);
+    if (last == null || ticker.nanos() - last >= WARNING_NANOS) {
+      warned.put(task, ticker.nanos());
+      terminal.warn("cannot %s, and will retry: %s".formatted(task, reason));
+    }
+  }
+}

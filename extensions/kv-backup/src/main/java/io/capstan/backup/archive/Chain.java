@@ -1,0 +1,68 @@
+package io.capstan.backup.archive;
+
+import io.capstan.backup.v1.BackupManifest;
+import io.capstan.backup.v1.ChainState;
+import io.capstan.backup.v1.FeedMark;
+import io.capstan.client.routing.ClusterView;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * A listing of consecutive segments of one feed.
+ *
+ * @param segments in the order of their first sequence numbers
+ * @param state as of the newest readable segment
+ */
+public record Chain(String name, List<Segment> segments, ChainState state) {
+  /** Returns the start of the names of a feed's chains. */
+  public static String prefix(ClusterView cluster, int keyspace, long feed) {
+    return prefix(cluster, keyspace) + feed + "-";
+  }
+
+  /** Returns the start of the names of a keyspace's chains. */
+  public static String prefix(ClusterView cluster, int keyspace) {
+    return "%016x-%s-".formatted(cluster.incarnation(), Integer.toUnsignedString(keyspace));
+  }
+
+  /** Returns a backup's mark in the feed of a chain, or of a {@link #prefix}. */
+  public static Optional<FeedMark> mark(BackupManifest backup, String chain) {
+    var cluster = new ClusterView(backup.getCluster());
+    return backup.getFeedsList().stream()
+        .filter(
+            mark ->
+                chain.startsWith(
+                    prefix(cluster, mark.getKeyspaceIncarnation(), mark.getBookmark().getId())))
+        .findFirst();
+  }
+
+  public long lastSequence() {
+    return segments.stream().mapToLong(Segment::last).max().orElse(0);
+  }
+
+  /** Returns a window, possibly empty, for each backup that this chain continues. */
+  public List<Window> windows(List<BackupManifest> backups) {
+    return backups.stream()
+        .flatMap(
+            backup ->
+                mark(backup, name)
+                    .filter(mark -> Positions.reaches(mark.getBookmark(), state.getOrigin()))
+                    .map(mark -> window(backup, mark))
+                    .stream())
+        .toList();
+  }
+
+  private Window window(BackupManifest backup, FeedMark mark) {
+    long reached = mark.getSequencesOrDefault(name, 0);
+    long completeMillis = 0;
+    for (Segment segment : segments) {
+      if (segment.first() <= reached + 1) {
+        reached = Math.max(reached, segment.last());
+        completeMillis = Math.max(completeMillis, segment.completeMillis());
+      }
+    }
+    if (state.hasAmbiguousMillis()) {
+      completeMillis = Math.min(completeMillis, state.getAmbiguousMillis());
+    }
+    return new Window(backup, mark, this, completeMillis - 1, reached == lastSequence());
+  }
+}

@@ -1,0 +1,249 @@
+package io.capstan.backup;
+
+import static io.capstan.backup.Calls.await;
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.capstan.backup.storage.DirectoryStorage;
+import io.capstan.client.Feed;
+import io.capstan.ring.SliceRanges;
+import io.capstan.server.node.Seams;
+import io.capstan.server.node.Substitutes;
+import io.capstan.server.testing.Await;
+import io.capstan.server.testing.TestNode;
+import io.capstan.v1.FeedBookmark;
+import io.capstan.v1.FeedRead;
+import io.capstan.v1.FeedSettings;
+import io.capstan.v1.KeyspaceOptions;
+import io.capstan.v1.ReadChanges;
+import io.capstan.v1.Retention;
+import io.capstan.watch.FeedBookmarks;
+import java.io.IOException;
+import java.io.InputStream;
+import java.net.URI;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Random;
+import java.util.Set;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Tests of {@code kv backup follow} and {@code restore --at} against a single node. */
+@Tag("slow")
+@Timeout(300)
+class PointInTimeTest {
+  @TempDir private Path root;
+  private Bank bank;
+  private Path location;
+
+  @BeforeEach
+  void start() throws IOException {
+    location = root.resolve("backups");
+    bank = new Bank(root, 1, Seams.system(), "--strong-shards=2");
+    bank.run(0, "keyspace", "create", "orders", "--feed", "1h");
+    put("orders", "a", "1");
+  }
+
+  @AfterEach
+  void stop() {
+    bank.close();
+  }
+
+  @Test
+  void aDeleteIsUndoneFromABackupThatPrecedesTheFollower() {
+    bank.run(0, "keyspace", "create", "stock", "--feed", "2h");
+    backup(0, "create");
+    String early = now();
+    bank.client()
+        .transact(
+            transaction -> {
+              transaction.put("orders", bytes("b"), bytes("2"), Duration.ofHours(1));
+              transaction.put("stock", bytes("b"), bytes("3"));
+            });
+    var orders = bank.client().keyspace("orders");
+    orders.put(bytes("brief"), bytes("4"), Duration.ofMillis(1));
+    String intact = now();
+    orders.delete(bytes("a"));
+    assertFalse(backup(0, "follow --once").contains("taking a backup"));
+
+    String both = backup(0, "restore --at latest -k orders --as o -k stock --as s");
+    assertFalse(both.contains("warning"), both);
+    assertEquals(Map.of("b", "2"), bank.rows("o"));
+    assertEquals(Map.of("b", "3"), bank.rows("s"));
+    assertEmptyFeed("s", Duration.ofHours(2));
+
+    bank.run(0, "keyspace", "alter", "orders", "--feed", "3h");
+    assertContains("also wrote stock", backup(0, "restore -k orders --replace --at " + intact));
+    assertEquals(Map.of("a", "1", "b", "2"), bank.rows("orders"));
+    assertTrue(orders.get(bytes("b")).value().orElseThrow().expiresAt().isPresent());
+    assertEmptyFeed("orders", Duration.ofHours(3));
+    backup(0, "follow --once");
+    backup(0, "restore -k orders --replace --at " + early);
+    assertEquals(Map.of("a", "1"), bank.rows("orders"));
+    assertContains(
+        "also wrote orders", backup(0, "restore -k stock --replace " + backups().ids().get(0)));
+    assertEmptyFeed("stock", Duration.ofHours(2));
+  }
+
+  @Test
+  void gapsAndOtherKeyspacesAreRefusedAndRetentionKeepsWindows() throws IOException {
+    String before = now();
+    await(
+        bank.admin()
+            .createHistoryKeyspace(
+                "locks",
+                Retention.newBuilder().setRevisions(100).build(),
+                false,
+                KeyspaceOptions.getDefaultInstance()));
+    bank.run(0, "keyspace", "alter", "orders", "--feed-bytes", "1KiB");
+    backup(0, "follow --once");
+    IntStream.range(0, 5).forEach(i -> put("orders", "a", "x".repeat(2000)));
+    String lost = now();
+    assertContains("has a gap", backup(0, "follow --once"));
+
+    String restore = "restore --replace --patience 1s -k orders --at ";
+    assertContains("is in a gap", backup(2, restore + lost));
+    assertContains("is before the restorable window", backup(2, restore + before));
+    assertContains("is after the restorable window", backup(2, restore + now()));
+    assertContains("is in the future", backup(2, restore + "2999-01-01T00:00Z"));
+    String all = backup(2, "restore --at latest");
+    List.of(
+            "\"eventual\" is EVENTUAL",
+            "\"strong\" has no change feed",
+            "\"locks\" has history",
+            "-k orders")
+        .forEach(reason -> assertContains(reason, all));
+    assertContains("is EVENTUAL", backup(2, "follow -k eventual"));
+
+    assertContains("RESTORABLE FROM", backup(0, "list"));
+    assertContains("--force", backup(3, "remove " + backups().ids().get(0)));
+    assertContains("is kept for the restorable window", backup(0, "create --keep 1"));
+    assertEquals(
+        2,
+        backup(0, "list --json").lines().filter(line -> line.contains("restorable_until")).count());
+    long second = Instant.now().getEpochSecond();
+    Await.until("the next backup has a new ID", () -> Instant.now().getEpochSecond() > second);
+    backup(0, "create --keep 1 --keep-window 1ms");
+    assertEquals(1, backups().ids().size());
+    assertEquals(1, backups().archive().chainNames("").size());
+    assertFalse(backup(0, "follow --once").contains("taking a backup"));
+    backup(0, "verify");
+    Files.writeString(
+        location.resolve(backups().archive().chains("").get(0).segments().get(0).name()), "rot");
+    assertContains("is corrupt", backup(3, "verify"));
+    backup(0, "follow --once");
+    backup(0, "restore --replace -k orders --at latest");
+  }
+
+  @Test
+  void largeChangesAreIngestedByANewCluster() throws IOException {
+    put("orders", "kept", "1");
+    put("orders", "large0", "1");
+    backup(0, "follow --once");
+    var random = new Random(1);
+    for (int i = 0; i < 20; i++) {
+      byte[] value = new byte[1 << 20];
+      random.nextBytes(value);
+      bank.put("orders", "large" + i, value);
+    }
+    bank.client().keyspace("orders").delete(bytes("a"));
+    Map<String, String> expected = bank.rows("orders");
+    String time = now();
+    put("orders", "large1", "later");
+    backup(0, "follow --once");
+    bank.close();
+
+    bank = new Bank(root.resolve("new"), 1, Seams.system(), "--strong-shards=3");
+    backup(0, "restore -k orders --at " + time);
+    assertTrue(expected.equals(bank.rows("orders")));
+    assertTrue(Files.exists(root.resolve("new/n0/loads")));
+    assertEmptyFeed("orders", Duration.ofHours(1));
+  }
+
+  @Test
+  void aFollowerOutlastsNewDroppedAndReplacedKeyspacesAndARecovery() throws IOException {
+    String metrics = new TestNode(root.resolve("unused")).address;
+    try (var follower = new FollowerProcess(bank, location, "--metrics", metrics)) {
+      follower.awaitOutput("orders can be restored");
+      bank.run(0, "keyspace", "create", "carts", "--feed", "1h");
+      follower.awaitOutput("carts can be restored");
+      try (InputStream page = URI.create("http://" + metrics + "/metrics").toURL().openStream()) {
+        assertContains(
+            "capstan_backup_archive_lag_seconds{keyspace=\"carts\"} ",
+            new String(page.readAllBytes(), UTF_8));
+      }
+      put("carts", "a", "2");
+      backup(0, "restore -k carts -k orders --replace --at now");
+      follower.awaitOutput("\"carts\" was replaced.*carts can be restored");
+
+      await(bank.admin().dropKeyspace("carts"));
+      follower.awaitOutput("\"carts\" was dropped");
+      backup(0, "restore -k carts --at latest");
+      assertEquals(Map.of("a", "2"), bank.rows("carts"));
+
+      bank.recover(new Substitutes() {});
+      follower.awaitOutput("was dropped.*recovered.*orders can be restored");
+      put("orders", "b", "3");
+      backup(0, "restore -k orders --as copy --at now");
+      assertEquals(Map.of("a", "1", "b", "3"), bank.rows("copy"));
+    }
+  }
+
+  private void assertEmptyFeed(String keyspace, Duration retention) {
+    FeedSettings settings = bank.cluster().keyspace(keyspace).orElseThrow().getFeed();
+    assertEquals(retention.toMillis(), settings.getRetentionMillis());
+    Feed feed = bank.client().keyspaceAsync(keyspace).feed();
+    for (FeedBookmark part :
+        await(feed.divide(FeedBookmarks.oldest(settings.getId(), SliceRanges.ALL)))) {
+      var read = ReadChanges.newBuilder().setFeed(FeedRead.newBuilder().setFrom(part));
+      assertEquals(0, await(feed.read(read.build())).getChangesCount());
+    }
+  }
+
+  /** Returns a time between all earlier and all later writes. */
+  private static String now() {
+    long millis = System.currentTimeMillis();
+    Await.until("the clock advances", () -> System.currentTimeMillis() > millis);
+    return Instant.ofEpochMilli(millis).toString();
+  }
+
+  private BackupRepository backups() {
+    return BackupRepository.open(new DirectoryStorage(location));
+  }
+
+  private void put(String keyspace, String key, String value) {
+    bank.put(keyspace, key, bytes(value));
+  }
+
+  private String backup(int exit, String command) {
+    List<String> words = new ArrayList<>(List.of(("backup " + command).split(" ", -1)));
+    words.add(2, location.toString());
+    String[] all = words.toArray(String[]::new);
+    String output =
+        Set.of("list", "verify", "remove").contains(all[1])
+            ? Bank.kv(exit, all)
+            : bank.run(exit, all);
+    System.out.print("$ " + command + "\n" + output);
+    return output;
+  }
+
+  private static void assertContains(String expected, String output) {
+    assertTrue(output.contains(expected), output);
+  }
+
+  private static byte[] bytes(String text) {
+    return text.getBytes(UTF_8);
+  }
+}
