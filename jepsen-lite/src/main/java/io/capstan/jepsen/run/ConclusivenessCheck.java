@@ -43,7 +43,7 @@ record ConclusivenessCheck(Plan plan, Sufficiency enough) {
         : new Verdict(Verdict.Kind.UNKNOWN, String.join("; ", missing));
   }
 
-  private static void checkFault(
+  static void checkFault(
       Injection injection, List<String> missing, List<Sufficiency.ActiveInterval> intervals) {
     String fault = injection.fault() + " (" + injection.what() + ")";
     if (injection.bitNanos().isPresent()) {

@@ -168,6 +168,13 @@ public record Stores(ServerJvm jvm, Map<String, String> settings, Duration timeo
     }
   }
 
+  /** Returns a copy with another server setting. */
+  public Stores with(String setting, String value) {
+    Map<String, String> all = new TreeMap<>(settings);
+    all.put(setting, value);
+    return new Stores(jvm, all, timeout);
+  }
+
   /** Creates a network without nodes. The caller closes it. */
   FaultyNetwork network(Plan plan, Ticker ticker) {
 
@@ -200,7 +207,7 @@ public record Stores(ServerJvm jvm, Map<String, String> settings, Duration timeo
     };
   }
 
-  private Target capstan(Plan plan, FaultyNetwork network, Path directory) {
+  CapstanTarget capstan(Plan plan, FaultyNetwork network, Path directory) {
     Map<String, String> all = new TreeMap<>(settings);
     all.putIfAbsent("replication", Integer.toString(plan.nodes()));
     if (Workloads.isTransactional(plan.workload())) {

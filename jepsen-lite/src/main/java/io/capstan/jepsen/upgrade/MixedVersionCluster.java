@@ -58,6 +58,7 @@ final class MixedVersionCluster implements AutoCloseable {
   private final List<CheckedLoad> traffic = new ArrayList<>();
   private final boolean startedWithRelease1;
   private Optional<BankLoad> bank = Optional.empty();
+  private Optional<FeedCheck> feed = Optional.empty();
 
   /** Starts the nodes with the earlier release and waits until they are ready. */
   MixedVersionCluster(Path directory, ServerJvm earlier, ServerJvm current) {
@@ -102,6 +103,11 @@ final class MixedVersionCluster implements AutoCloseable {
     return bank;
   }
 
+  /** Returns the check of the change feed, which runs together with the transfers. */
+  Optional<FeedCheck> feed() {
+    return feed;
+  }
+
   /** Starts the clients. {@code lib} has the jars of the earlier release. */
   void startTraffic(Path lib) throws IOException, ReflectiveOperationException {
     if (!startedWithRelease1
@@ -116,6 +122,7 @@ final class MixedVersionCluster implements AutoCloseable {
   private void startTransfers(Path lib) throws IOException, ReflectiveOperationException {
     BankLoad load = new BankLoad(client());
     bank = Optional.of(load);
+    feed = Optional.of(new FeedCheck(client()));
     load.start("this release's client", new ClientTeller(nodes.addresses(), ANSWER_MAX));
     load.start(
         "the other release's client",

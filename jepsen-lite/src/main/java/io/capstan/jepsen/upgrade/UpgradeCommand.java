@@ -8,6 +8,7 @@ import io.capstan.client.shell.Exit;
 import io.capstan.client.shell.Terminal;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
+import io.capstan.jepsen.checker.Verdict;
 import io.capstan.jepsen.cluster.Directories;
 import io.capstan.jepsen.cluster.NodePlan;
 import io.capstan.jepsen.cluster.ServerJvm;
@@ -91,6 +92,7 @@ public final class UpgradeCommand implements Callable<Integer> {
       replaceAll(cluster, false, faults);
       cluster.bank().ifPresent(bank -> upgradeAndFinish(cluster, bank, faults));
       faults.addAll(cluster.judge());
+      cluster.feed().flatMap(FeedCheck::judge).ifPresent(verdict -> reportFeed(verdict, faults));
       terminal.out().printf("rows written: %d%nfaults: %d%n", cluster.rows(), faults.size());
       cluster.bank().ifPresent(bank -> terminal.out().printf("transfers: %d%n", bank.transfers()));
     }
@@ -108,7 +110,16 @@ public final class UpgradeCommand implements Callable<Integer> {
     cluster.finishUpgrade();
     terminal.say("the upgrade is finished, after %d transfers".formatted(bank.transfers()));
     bank.startNewCalls();
+    cluster.feed().ifPresent(FeedCheck::start);
     cluster.serveFor(BETWEEN.multipliedBy(3));
+  }
+
+  private void reportFeed(Verdict verdict, List<String> faults) {
+    if (verdict.isValid()) {
+      terminal.say("a mirror of the change feed equals a scan, after " + verdict.reason());
+    } else {
+      faults.add("change feed: " + verdict.reason());
+    }
   }
 
   private Path lib() {
@@ -137,6 +148,7 @@ public final class UpgradeCommand implements Callable<Integer> {
       readClusterState(cluster.client(), faults);
       touch(cluster, faults);
       cluster.bank().ifPresent(BankLoad::expectRefusals);
+      cluster.feed().flatMap(FeedCheck::expectRefusal).ifPresent(faults::add);
       terminal.say(
           "%s runs %s release, after %d rows"
               .formatted(plan.id(), useCurrent ? "this" : "the other", cluster.rows()));

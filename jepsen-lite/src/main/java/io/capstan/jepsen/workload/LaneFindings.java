@@ -13,8 +13,6 @@ import io.capstan.jepsen.checker.version.SessionGuarantees;
 import io.capstan.jepsen.checker.version.Staleness;
 import io.capstan.jepsen.history.History;
 import io.capstan.jepsen.history.Operation;
-import java.time.Duration;
-import java.util.Comparator;
 import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
@@ -140,7 +138,7 @@ final class LaneFindings {
     Staleness judged = lane.lane().conditional() ? measured : Staleness.ofAcknowledged(history);
     lane.lane()
         .stalenessMax()
-        .ifPresent(max -> put(Guarantee.BOUNDED_STALENESS, stalenessVerdict(judged, max)));
+        .ifPresent(max -> put(Guarantee.BOUNDED_STALENESS, judged.within(max)));
   }
 
   /** Checks the lane's staleness bound, if it has one, for grow-only collections. */
@@ -149,20 +147,6 @@ final class LaneFindings {
         .stalenessMax()
         .ifPresent(
             max -> put(Guarantee.BOUNDED_STALENESS, SetChecker.withinBound(operations, max)));
-  }
-
-  /** Checks a staleness bound. The measurement is a lower bound, so a violation is certain. */
-  private static Verdict stalenessVerdict(Staleness staleness, Duration max) {
-    Optional<Staleness.Read> oldest =
-        staleness.reads().stream().max(Comparator.comparing(Staleness.Read::stale));
-    if (oldest.isEmpty()) {
-      return new Verdict(Verdict.Kind.UNKNOWN, "no reads to judge");
-    }
-    Duration stale = oldest.get().stale();
-    String found = "up to %.3f ms of %d ms".formatted(stale.toNanos() / 1e6, max.toMillis());
-    return stale.compareTo(max) > 0
-        ? new Verdict(Verdict.Kind.INVALID, found + ": " + oldest.get().operation())
-        : new Verdict(Verdict.Kind.VALID, found);
   }
 
   /** Checks the final reads. */

@@ -1,14 +1,17 @@
 package io.capstan.jepsen.checker.version;
 
+import io.capstan.jepsen.checker.Verdict;
 import io.capstan.jepsen.checker.version.Versions.Seen;
 import io.capstan.jepsen.history.History;
 import io.capstan.jepsen.history.Operation;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 
 /**
  * The staleness of every acknowledged read, measured as the time for which a newer value had
@@ -107,6 +110,19 @@ public record Staleness(List<Read> reads) {
     Collections.sort(sorted);
     int rank = (int) Math.ceil(fraction * sorted.size()) - 1;
     return sorted.isEmpty() ? Duration.ZERO : sorted.get(Math.max(0, rank));
+  }
+
+  /** Checks a staleness bound. The measurement is a lower bound, so a violation is certain. */
+  public Verdict within(Duration max) {
+    Optional<Read> oldest = reads.stream().max(Comparator.comparing(Read::stale));
+    if (oldest.isEmpty()) {
+      return new Verdict(Verdict.Kind.UNKNOWN, "no reads to judge");
+    }
+    Duration stale = oldest.get().stale();
+    String found = "up to %.3f ms of %d ms".formatted(stale.toNanos() / 1e6, max.toMillis());
+    return stale.compareTo(max) > 0
+        ? new Verdict(Verdict.Kind.INVALID, found + ": " + oldest.get().operation())
+        : new Verdict(Verdict.Kind.VALID, found);
   }
 
   /** Returns the k of k-atomicity: every read returned one of the k newest versions. */

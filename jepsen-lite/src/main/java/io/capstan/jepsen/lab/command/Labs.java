@@ -11,6 +11,7 @@ import io.capstan.jepsen.lab.scenario.CrashLab;
 import io.capstan.jepsen.lab.scenario.DeletesLab;
 import io.capstan.jepsen.lab.scenario.ExpansionLab;
 import io.capstan.jepsen.lab.scenario.FaultLabs;
+import io.capstan.jepsen.lab.scenario.FeedLab;
 import io.capstan.jepsen.lab.scenario.GrowthLab;
 import io.capstan.jepsen.lab.scenario.HotKeyLab;
 import io.capstan.jepsen.lab.scenario.HungDiskLab;
@@ -43,6 +44,7 @@ record Labs(List<Lab> each) {
             FaultLabs.TRANSACTIONS,
             FaultLabs.RANGES,
             BrokenLabs.TRANSACTIONS,
+            new FeedLab(),
             FaultLabs.CHURN,
             FaultLabs.COORDINATION,
             FaultLabs.STALLS,

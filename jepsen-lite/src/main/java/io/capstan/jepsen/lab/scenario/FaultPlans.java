@@ -113,6 +113,25 @@ final class FaultPlans {
     return inQuickSuccession("ranges", /* processes= */ 15, /* rate= */ 120, faults, seed, brief);
   }
 
+  /** Injects a kill, a partition, a split and a merge. A brief run combines them in pairs. */
+  static Plan feed(long seed, boolean brief) {
+    List<String> interruptions = List.of("-kill", "-partition");
+    List<String> faults =
+        brief
+            ? rotated(
+                seed / 2,
+                "split" + pick(interruptions, seed),
+                "merge" + pick(interruptions, seed + 1))
+            : rotated(
+                seed,
+                "kill-leader",
+                "split" + pick(ANY_INTERRUPTION, seed),
+                "partition-leader",
+                "merge" + pick(ANY_INTERRUPTION, seed + 1));
+    return inQuickSuccession(
+        "feed", /* processes= */ 9, /* rate= */ 120, faults, seed, /* brief= */ false);
+  }
+
   private static Plan inQuickSuccession(
       String workload, int processes, int rate, List<String> faults, long seed, boolean brief) {
     Duration length = Duration.ofSeconds(4);

@@ -268,6 +268,11 @@ public final class CapstanTarget implements Target {
     }
   }
 
+  /** Returns the nodes' client addresses. */
+  public List<String> addresses() {
+    return cluster.addresses();
+  }
+
   /** Creates a client that reaches all nodes through one. */
   private CapstanClient confinedClient(String node, CapstanClient.Builder builder) {
     String seed = network.hostOf(node) + ":" + cluster.node(node).plan().ports().client();
@@ -275,7 +280,7 @@ public final class CapstanTarget implements Target {
   }
 
   /** Creates a client that prefers the node and reaches the others through that node's links. */
-  private CapstanClient colocatedClient(String node, CapstanClient.Builder builder) {
+  public CapstanClient colocatedClient(String node, CapstanClient.Builder builder) {
     ChannelFactory channels = channelsBeside.computeIfAbsent(node, network::channelsBeside);
     return builder
         .seeds(cluster.addresses())

@@ -1,0 +1,299 @@
+package io.capstan.jepsen.lab.feed;
+
+import io.capstan.client.CapstanClient;
+import io.capstan.client.NearCache;
+import io.capstan.jepsen.checker.Verdict;
+import io.capstan.jepsen.checker.feed.CacheChecker;
+import io.capstan.jepsen.checker.feed.Delivery;
+import io.capstan.jepsen.checker.feed.DeliveryChecker;
+import io.capstan.jepsen.checker.feed.TransferChecker;
+import io.capstan.jepsen.checker.run.FailureCodes;
+import io.capstan.jepsen.cluster.Await;
+import io.capstan.jepsen.cluster.Keyspaces;
+import io.capstan.jepsen.cluster.LoadDriver;
+import io.capstan.jepsen.history.Event;
+import io.capstan.jepsen.history.History;
+import io.capstan.jepsen.history.Operation;
+import io.capstan.jepsen.history.Recorder;
+import io.capstan.jepsen.lab.LabContext;
+import io.capstan.jepsen.lab.Outcome;
+import io.capstan.jepsen.run.FaultSeries;
+import io.capstan.jepsen.run.HistoryStream;
+import io.capstan.jepsen.run.Plan;
+import io.capstan.jepsen.run.Stores;
+import io.capstan.runtime.Poll;
+import io.capstan.runtime.Randoms;
+import io.capstan.runtime.Ticker;
+import io.capstan.v1.CreateKeyspaceRequest;
+import io.capstan.v1.Mode;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.EnumMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.UnaryOperator;
+import java.util.random.RandomGenerator;
+import java.util.stream.Stream;
+
+/**
+ * One run of writers, mirrors and near caches on a keyspace with a change feed. It injects the
+ * plan's faults in order, and also cuts the remote site off once. The history and each mirror's
+ * events are saved in the seed's directory. Not thread-safe.
+ */
+public final class FeedRun {
+  static final String KEYSPACE = "watched";
+
+  private static final Duration GAP = Duration.ofSeconds(3);
+  private static final Duration CUT_OFF = Duration.ofSeconds(5);
+  private static final Duration READ_PAUSE = Duration.ofMillis(20);
+  private static final int IDLE_ROUNDS_PER_READ = 10;
+  private static final Duration PROGRESS_MAX = Duration.ofSeconds(30);
+  private static final long CACHE_BYTES = 1 << 20;
+
+  /** Extends each phase on a slow machine, so that the evidence does not depend on its speed. */
+  private static final int WRITES_PER_PHASE = 150;
+
+  private static final int CACHED_VALUES_MIN = 40;
+  private static final int EVENTS_PER_CAUSE_MIN = 5;
+
+  private final Plan plan;
+  private final Stores stores;
+  private final UnaryOperator<NearCache.PageListener> cacheFault;
+  private final LabContext context;
+  private final RandomGenerator random;
+  private final Recorder recorder = new Recorder(Ticker.system());
+  private final AtomicBoolean hasWritten = new AtomicBoolean();
+  private final AtomicInteger ids = new AtomicInteger();
+  private final Map<String, Verdict> verdicts = new LinkedHashMap<>();
+
+  /** Creates a run. {@code cacheFault} is the identity, except in tests of the checkers. */
+  public FeedRun(
+      Plan plan,
+      Stores stores,
+      UnaryOperator<NearCache.PageListener> cacheFault,
+      LabContext context) {
+    this.plan = plan;
+    this.stores = stores;
+    this.cacheFault = cacheFault;
+    this.context = context;
+    this.random = Randoms.seeded(plan.seed());
+  }
+
+  /** Executes the run. The outcome's details have the verdict of each check. */
+  public Outcome execute() throws IOException {
+    Path directory = context.directory();
+    try (HistoryStream unused = HistoryStream.open(directory.resolve("history.jsonl"), recorder);
+        FaultSeries faults =
+            new FaultSeries(
+                plan,
+                stores.with("strong-shards", "3"),
+                directory.resolve("nodes"),
+                recorder::nanos,
+                this::report);
+        Sites sites = new Sites(faults.start(), stores.timeout())) {
+      createKeyspace(sites.client(Sites.REMOTE));
+      try (Mirrors mirrors = new Mirrors(sites)) {
+        runLoad(faults, sites, mirrors);
+        report("waiting for the replicas and the mirrors");
+        verdicts.put("faults", faults.settle());
+        verdicts.putAll(mirrors.judge(directory));
+        judgeEvents(mirrors);
+      }
+      context.liveness().add(faults.liveness(writes()));
+    }
+    judgeCaches();
+    return outcome();
+  }
+
+  private static void createKeyspace(CapstanClient client) {
+    CreateKeyspaceRequest request =
+        CreateKeyspaceRequest.newBuilder()
+            .setName(KEYSPACE)
+            .setMode(Mode.MODE_STRONG)
+            .setFeedRetentionMillis(Duration.ofHours(1).toMillis())
+            .build();
+    Keyspaces.ensure(client, KEYSPACE, () -> client.admin().createKeyspace(request));
+  }
+
+  private void runLoad(FaultSeries faults, Sites sites, Mirrors mirrors) {
+    List<Runnable> steps = new ArrayList<>();
+    plan.steps().forEach(step -> steps.add(() -> faults.inject(step)));
+    steps.add(
+        random.nextInt(steps.size() + 1), () -> sites.whileRemoteIsCutOff(this::observeCutOff));
+    LoadDriver driver = new LoadDriver("feed");
+    try {
+      mirrors.startFollowing(driver, fork());
+      startWriters(sites, driver);
+      startReaders(sites, driver);
+      serveFor(GAP);
+      mirrors.startScanning(driver);
+      for (Runnable step : steps) {
+        step.run();
+        serveFor(GAP);
+      }
+    } finally {
+      driver.stop();
+    }
+  }
+
+  private void startWriters(Sites sites, LoadDriver driver) {
+    Duration pause = Duration.ofSeconds(plan.processes()).dividedBy(plan.ratePerLane());
+    for (int i = 0; i < plan.processes(); i++) {
+      String node = sites.nodes().get(i % plan.nodes());
+      Writer writer = new Writer(node, sites.client(node), recorder, ids, fork());
+      driver.startClosedLoop(
+          pause,
+          round -> {
+            writer.writeOnce();
+            hasWritten.set(true);
+          });
+    }
+  }
+
+  private void startReaders(Sites sites, LoadDriver driver) {
+    List<CachedReader> readers =
+        Stream.concat(sites.nodes().stream(), Stream.of(Sites.REMOTE))
+            .map(
+                site ->
+                    new CachedReader(
+                        site,
+                        sites.client(
+                            site,
+                            CapstanClient.builder()
+                                .onNearCacheWarning(this::report)
+                                .nearCache(KEYSPACE, CACHE_BYTES, cacheFault)),
+                        recorder,
+                        ids,
+                        fork()))
+            .toList();
+    driver.startClosedLoop(
+        READ_PAUSE,
+        round -> {
+          // Reads slow down with the writes, because an open loop would overload a slow machine.
+          if (hasWritten.getAndSet(false) || round % IDLE_ROUNDS_PER_READ == 0) {
+            readers.forEach(CachedReader::readOnce);
+          }
+        });
+  }
+
+  /** Waits while the remote site is cut off, and checks that its cache could have gone stale. */
+  private void observeCutOff() {
+    report("the remote clients are cut off from all nodes");
+    long from = recorder.nanos();
+    serveFor(CUT_OFF);
+    List<Operation> reads =
+        Operation.of(recorder.events()).stream()
+            .filter(one -> one.invoke().nanos() > from && one.invoke().node().equals(Sites.REMOTE))
+            .toList();
+    long hits = reads.stream().filter(CacheChecker::isHit).count();
+    long served = reads.stream().filter(Operation::acknowledged).count() - hits;
+    long written = writesSince(from);
+    boolean tookEffect = !reads.isEmpty() && served == 0 && written >= WRITES_PER_PHASE;
+    verdicts.put(
+        "client_partition",
+        new Verdict(
+            tookEffect ? Verdict.Kind.VALID : Verdict.Kind.UNKNOWN,
+            "of %d remote reads during %d writes, the cache served %d and the nodes %d"
+                .formatted(reads.size(), written, hits, served)));
+  }
+
+  private void serveFor(Duration time) {
+    long from = recorder.nanos();
+    Await.sleep(time);
+    if (!new Poll(Ticker.system(), Duration.ofMillis(500))
+        .until(PROGRESS_MAX, () -> writesSince(from) >= WRITES_PER_PHASE)) {
+      verdicts.put(
+          "load",
+          new Verdict(
+              Verdict.Kind.UNKNOWN,
+              "a phase had fewer than " + WRITES_PER_PHASE + " acknowledged writes"));
+    }
+  }
+
+  private long writesSince(long nanos) {
+    return writes().stream()
+        .filter(one -> one.acknowledged() && one.invoke().nanos() > nanos)
+        .count();
+  }
+
+  private List<Operation> writes() {
+    return Operation.of(
+        recorder.events().stream().filter(event -> !event.operation().equals("read")).toList());
+  }
+
+  private void judgeEvents(Mirrors mirrors) {
+    List<Delivery> events = mirrors.reference();
+    verdicts.put(
+        "delivery",
+        DeliveryChecker.check(
+            writes(),
+            events.stream()
+                .filter(event -> !event.key().startsWith(TransferChecker.ACCOUNT_PREFIX))
+                .toList()));
+    verdicts.put("transitions", DeliveryChecker.checkTransitions(events));
+    verdicts.put("transfers", TransferChecker.check(events));
+    Map<Delivery.Cause, Long> counts = new EnumMap<>(Delivery.Cause.class);
+    for (Delivery.Cause cause : Delivery.Cause.values()) {
+      List<Delivery> source = cause == Delivery.Cause.EXISTING ? mirrors.scannedEvents() : events;
+      counts.put(cause, source.stream().filter(event -> event.cause() == cause).count());
+    }
+    boolean isEnough = Collections.min(counts.values()) >= EVENTS_PER_CAUSE_MIN;
+    verdicts.put(
+        "causes",
+        new Verdict(
+            isEnough ? Verdict.Kind.VALID : Verdict.Kind.UNKNOWN,
+            counts + ", of which each must reach " + EVENTS_PER_CAUSE_MIN));
+  }
+
+  private void judgeCaches() {
+    History registers =
+        History.recorded(
+            recorder.events().stream()
+                .filter(event -> event.key().startsWith(Writer.REGISTER_PREFIX))
+                .toList());
+    verdicts.put("staleness", CacheChecker.check(registers, CachedReader.BOUND, CACHED_VALUES_MIN));
+  }
+
+  private Outcome outcome() {
+    Map<String, String> details = new TreeMap<>();
+    List<Verdict> named =
+        new ArrayList<>(List.of(new Verdict(Verdict.Kind.VALID, "all checks passed")));
+    verdicts.forEach(
+        (check, verdict) -> {
+          report("%-7s %s: %s".formatted(verdict.kind(), check, verdict.reason()));
+          details.put(check, word(verdict));
+          named.add(new Verdict(verdict.kind(), check + ": " + verdict.reason()));
+        });
+    Verdict worst = Verdict.worst(named);
+    details.put("because", worst.reason());
+    details.put(
+        "cache_hits",
+        Long.toString(
+            Operation.of(recorder.events()).stream().filter(CacheChecker::isHit).count()));
+    details.put("failures", FailureCodes.of(writes()).toString());
+    return new Outcome(recorder.count(Event.Type.OK), word(worst), worst.isValid(), details);
+  }
+
+  private static String word(Verdict verdict) {
+    return verdict.kind().name().toLowerCase(Locale.ROOT);
+  }
+
+  /** Reports progress with the time on the history's clock. */
+  private void report(String line) {
+    context
+        .progress()
+        .accept(String.format(Locale.ROOT, "%5.1f s: %s", recorder.nanos() / 1e9, line));
+  }
+
+  private RandomGenerator fork() {
+    return Randoms.seeded(random.nextLong());
+  }
+}
