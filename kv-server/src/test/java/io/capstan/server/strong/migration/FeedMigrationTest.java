@@ -95,6 +95,23 @@ class FeedMigrationTest {
         IntStream.range(0, Token.SLICES).filter(slice -> floors.get(slice) > 0).boxed().toList());
   }
 
+  @Test
+  void aFeedThatStartsDuringTheCopyReportsRowsThatTheTargetHadExpired() {
+    String key = keys().get(0);
+    cluster.clocks.put(1, 1000L);
+    assertTrue(write(key, Commands.withTtl(Commands.put(key, "v"), 500)));
+    cluster.betweenSteps =
+        () -> {
+          if (positions.isEmpty() && cluster.steps.stream().anyMatch(step -> step.hasChunk())) {
+            start();
+          }
+        };
+    cluster.migrate(0, 1, SLICES);
+    assertEquals(Map.of(key, "v"), mirror);
+    read();
+    assertEquals(Map.of(), mirror);
+  }
+
   private void migrate(int source, int target) {
     try {
       cluster.migrate(source, target, SLICES);
