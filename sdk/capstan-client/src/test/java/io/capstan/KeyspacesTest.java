@@ -50,6 +50,8 @@ class KeyspacesTest {
     List<KeyspaceSpec> specs =
         List.of(
             KeyspaceSpec.strong("all-a")
+                .feed(Duration.ofHours(1))
+                .feedBytes(1 << 20)
                 .hashTags()
                 .pinned()
                 .defaultLevel(Level.STRONG)

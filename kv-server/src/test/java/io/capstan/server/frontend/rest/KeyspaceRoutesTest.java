@@ -82,12 +82,22 @@ class KeyspaceRoutesTest {
         "{'mode':'strong','history':'1h'}|history_millis",
         "{'mode':'strong','history':false,'history_millis':1}|has a limit",
         "{'mode':'strong','max_value_bytes':1e3}|an integer",
+        "{'mode':'eventual','feed_millis':1000}|is EVENTUAL",
+        "{'mode':'strong','feed_millis':1}|from 1 second",
         "{'mode':'strong','conflict_journal':1}|EVENTUAL",
         "{'mode':'strong','siblings':true}|EVENTUAL"
       })
   void anInvalidSpecificationCreatesNothing(String specification, String message) {
     api.ensure("invalid", specification).expect(400, message);
     assertFalse(api.get("/v1/keyspaces").text().contains("invalid"));
+  }
+
+  @Test
+  void aChangeFeedIsCreatedAndCompared() {
+    api.ensure("fed", "{'mode':'strong','feed_millis':60000}")
+        .expect(201, "'feed_millis':60000,'feed_max_bytes':1073741824");
+    api.ensure("fed", "{'mode':'strong','feed_millis':0}").expect(409, "feed is 1m instead of off");
+    api.delete("fed?confirm=fed").expect(200);
   }
 
   @Test
