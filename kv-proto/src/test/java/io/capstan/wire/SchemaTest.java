@@ -22,6 +22,7 @@ import io.capstan.peer.v1.RaftFrame;
 import io.capstan.peer.v1.RecoveryFence;
 import io.capstan.peer.v1.TermCheckRequest;
 import io.capstan.v1.BeginCheckpointRequest;
+import io.capstan.v1.ConsumerRecord;
 import io.capstan.v1.CrdtUpdate;
 import io.capstan.v1.Error;
 import io.capstan.v1.FeedRead;
@@ -69,7 +70,8 @@ final class SchemaTest {
           SnapshotCommand.getDescriptor().getFile(),
           MigrationStep.getDescriptor().getFile(),
           Intent.getDescriptor().getFile(),
-          TunnelFrame.getDescriptor().getFile());
+          TunnelFrame.getDescriptor().getFile(),
+          ConsumerRecord.getDescriptor().getFile());
 
   private static final String INDENT = "  ";
 

@@ -160,6 +160,21 @@ public final class Capstan implements AutoCloseable {
     return caches;
   }
 
+  /**
+   * Returns a named consumer of a keyspace's change feed. This does not contact the cluster.
+   *
+   * @param name up to 100 ASCII letters, digits, periods, hyphens and underscores
+   * @param keyspace supplies the codecs, and the deadline of a handler's transactions
+   * @throws IllegalArgumentException if the name is invalid, or the keyspace is another client's
+   */
+  public <K, V> NamedConsumer<K, V> consumer(String name, Keyspace<K, V> keyspace) {
+    if (!keyspace.async().caller().guard().equals(guard)) {
+      throw new IllegalArgumentException("a consumer needs a keyspace of this client");
+    }
+    return new NamedConsumer<>(
+        this, keyspace.async(), new ConsumerSettings(client, keyspace.name(), name));
+  }
+
   /** Returns a new, empty session for use with {@link Keyspace#in}. */
   public Session newSession() {
     return new Session(client.newSession());

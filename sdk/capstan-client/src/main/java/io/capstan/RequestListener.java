@@ -1,6 +1,8 @@
 package io.capstan;
 
+import java.time.Duration;
 import java.util.Optional;
+import java.util.function.Supplier;
 
 /**
  * An observer of every request, for metrics and tracing. See {@link io.capstan.observe} for
@@ -22,6 +24,16 @@ public interface RequestListener {
 
   /** Called for each near cache when the client is built. */
   default void nearCacheCreated(NearCache cache) {}
+
+  /**
+   * Called when an instance of a {@link NamedConsumer} starts.
+   *
+   * @param lag supplies {@link ConsumerHandle#lag} on any thread
+   * @return a callback that runs once, when the instance has ended
+   */
+  default Runnable consumerStarted(String keyspace, String consumer, Supplier<Duration> lag) {
+    return () -> {};
+  }
 
   /** The completion callback of one request. */
   @FunctionalInterface

@@ -96,6 +96,43 @@ class SeedSecurityTest {
   }
 
   @Test
+  void aConsumerOnlyReadsItsSourceAndWritesItsStore(@TempDir Path data) throws IOException {
+    try (TestNode node = advertising(CERTIFIED, data);
+        CapstanClient operator = operator(node)) {
+      var source = KeyspaceSpec.strong("orders").feed(Duration.ofHours(1));
+      Await.result(operator.admin().ensureKeyspaces(List.of(source.raw()), LIMIT));
+      var user = SetUserRequest.newBuilder().setName("mailer").setNewToken(true);
+      user.getGrantsBuilder()
+          .addGrants(Grant.newBuilder().setRole(Role.ROLE_READ).setKeyspace("orders"))
+          .addGrants(Grant.newBuilder().setRole(Role.ROLE_WRITE).setKeyspace("strong"));
+      String token = Await.result(operator.admin().setUser(user.build())).getToken();
+      try (Capstan client =
+          Capstan.builder()
+              .seeds(node.address)
+              .tls(admin.authorities())
+              .token(token)
+              .deadline(LIMIT)
+              .build()) {
+        var consumer = client.consumer("mailer", client.keyspace("orders"));
+        ConsumerFixture.assertContains(
+            assertThrows(RefusedException.class, consumer::reset),
+            "kv keyspace create capstan-consumers");
+        AtomicInteger events = new AtomicInteger();
+        ConsumerHandle handle =
+            consumer.storedIn("strong").listen(event -> events.incrementAndGet());
+        operator.keyspace("orders").put(new byte[] {'k'}, new byte[0]);
+        Await.until("the change arrives", () -> events.get() > 0);
+
+        user.setNewToken(false).getGrantsBuilder().removeGrants(0);
+        Await.result(operator.admin().setUser(user.build()));
+        Await.until(
+            "the revocation is reported",
+            () -> handle.failure().toString().contains("PERMISSION_DENIED"));
+      }
+    }
+  }
+
+  @Test
   void theCertificateMustCoverTheAdvertisedHost(@TempDir Path data) throws IOException {
     try (TestNode node = advertising("127.0.0.3", data);
         CapstanClient operator = operator(node)) {

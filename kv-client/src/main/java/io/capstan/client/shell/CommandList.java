@@ -20,7 +20,7 @@ final class CommandList implements IHelpSectionRenderer {
           new Group("Transactions", "begin commit rollback"),
           new Group("CRDTs", "set map"),
           new Group("Files", "load export"),
-          new Group("Keyspaces", "keyspace"),
+          new Group("Keyspaces", "keyspace consumer"),
           new Group("Inspection", "conflicts staleness explain"),
           new Group("Membership, shards, maintenance and repair", "admin backup"),
           new Group("Security", "user cert"),

@@ -2,6 +2,7 @@ package io.capstan.client.shell;
 
 import io.capstan.client.shell.admin.AdminCommand;
 import io.capstan.client.shell.admin.UserCommand;
+import io.capstan.client.shell.admin.consumer.ConsumerCommand;
 import io.capstan.client.shell.admin.keyspace.ConflictsCommand;
 import io.capstan.client.shell.admin.keyspace.KeyspaceCommand;
 import io.capstan.client.shell.admin.keyspace.StalenessCommand;
@@ -207,6 +208,7 @@ public final class Kv implements Callable<Integer> {
     commands.put("load", LoadCommand::new);
     commands.put("export", ExportCommand::new);
     commands.put("keyspace", KeyspaceCommand::create);
+    commands.put("consumer", ConsumerCommand::create);
     commands.put("conflicts", ConflictsCommand::create);
     commands.put("staleness", StalenessCommand::new);
     commands.put("admin", AdminCommand::create);

@@ -7,7 +7,9 @@ import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.Tags;
 import io.micrometer.core.instrument.Timer;
+import java.time.Duration;
 import java.util.Optional;
+import java.util.function.Supplier;
 
 /**
  * A listener that records every request in the Micrometer timer {@code capstan.client.requests},
@@ -54,6 +56,15 @@ public final class MicrometerListener implements RequestListener {
         .tags(tags)
         .baseUnit("bytes")
         .register(registry);
+  }
+
+  /**
+   * Registers the gauge {@code capstan.client.consumer.lag}, tagged with {@code keyspace} and
+   * {@code consumer}.
+   */
+  @Override
+  public Runnable consumerStarted(String keyspace, String consumer, Supplier<Duration> lag) {
+    return new ConsumerGauge(registry, keyspace, consumer).add(lag);
   }
 
   private static String outcome(Optional<Throwable> failure) {

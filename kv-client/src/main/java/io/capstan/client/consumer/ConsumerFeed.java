@@ -1,0 +1,210 @@
+package io.capstan.client.consumer;
+
+import io.capstan.client.AsyncKeyspace;
+import io.capstan.client.CapstanClient;
+import io.capstan.client.Feed;
+import io.capstan.error.CapstanException;
+import io.capstan.error.Failure;
+import io.capstan.v1.Change;
+import io.capstan.v1.ChangesResult;
+import io.capstan.v1.ConsumerRecord;
+import io.capstan.v1.FeedBookmark;
+import io.capstan.v1.FeedRead;
+import io.capstan.v1.KeyRange;
+import io.capstan.v1.ReadChanges;
+import io.capstan.watch.FeedBookmarks;
+import java.time.Duration;
+import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.Flow;
+
+/** The change feed to which a consumer's bookmarks belong. Immutable; calls block. */
+public final class ConsumerFeed {
+  private static final int WAIT_MILLIS = 1_000;
+  private static final String REPLACED =
+      "the keyspace was restored, recovered or dropped, or its change feed was turned off";
+
+  private final CapstanClient client;
+  private final ConsumerId id;
+  private final ConsumerRecord record;
+  private final Feed feed;
+  private final InstantSource clock;
+
+  /** Binds to the record's keyspace. Throws REVISION_COMPACTED if that was in another cluster. */
+  public ConsumerFeed(CapstanClient client, ConsumerId id, ConsumerRecord record) {
+    if (await(client.cluster()).incarnation() != record.getClusterIncarnation()) {
+      throw gap(id, REPLACED);
+    }
+    AsyncKeyspace keyspace = client.keyspaceAsync(id.keyspace());
+    this.client = client;
+    this.id = id;
+    this.record = record;
+    this.feed = keyspace.feed().boundTo(record.getKeyspaceIncarnation());
+    this.clock = await(keyspace.clusterClock());
+  }
+
+  static ConsumerRecord newRecord(
+      CapstanClient client, ConsumerId id, KeyRange keys, StartPosition start) {
+    AsyncKeyspace keyspace = client.keyspaceAsync(id.keyspace());
+    long cluster = await(client.cluster()).incarnation();
+    int incarnation =
+        await(keyspace.described())
+            .orElseThrow(
+                () ->
+                    CapstanException.of(
+                        Failure.KEYSPACE_UNKNOWN, "there is no keyspace '" + id.keyspace() + "'"))
+            .getIncarnation();
+    FeedBookmark now = await(keyspace.feed().boundTo(incarnation).now(keys));
+    return ConsumerRecord.newBuilder()
+        .setFormat(ConsumerState.FORMAT)
+        .setKeys(keys)
+        .setClusterIncarnation(cluster)
+        .setKeyspaceIncarnation(incarnation)
+        .setStartedMillis(await(keyspace.clusterClock()).millis())
+        .setSlices(ConsumerState.slices(now))
+        .setUnassigned(
+            switch (start) {
+              case NOW -> now;
+              case OLDEST -> FeedBookmarks.oldest(now.getId(), FeedBookmarks.span(now));
+              case SCAN -> FeedBookmarks.withScan(now);
+            })
+        .build();
+  }
+
+  /** Returns the cluster's clock, with which to compare commit times. */
+  public InstantSource clock() {
+    return clock;
+  }
+
+  /** Returns the pages after a bookmark. Subscribers must not block. */
+  public Flow.Publisher<Feed.Page> follow(FeedBookmark from) {
+    return feed.follow(
+        request(FeedRead.newBuilder().setFrom(from)).setWaitMillis(WAIT_MILLIS).build(),
+        Runnable::run);
+  }
+
+  /** Returns the age of the oldest change after a bookmark, or the duration of its scan so far. */
+  public Duration lag(FeedBookmark bookmark) {
+    long oldest = FeedBookmarks.isScanning(bookmark) ? record.getStartedMillis() : Long.MAX_VALUE;
+    FeedBookmark left = bookmark;
+    while (left.getCursorsCount() > 0) {
+      ChangesResult page = readKeys(left, 1);
+      FeedBookmark next = page.getFeed().getNext();
+      boolean found = page.getChangesCount() > 0;
+      if (found && page.getChanges(0).getEvent().getTimeMillis() > 0) {
+        oldest = Math.min(oldest, page.getChanges(0).getEvent().getTimeMillis());
+      }
+      left =
+          found || page.getFeed().getCaughtUp()
+              ? ConsumerStore.outside(left, FeedBookmarks.span(next))
+              : FeedBookmarks.update(left, next);
+    }
+    return oldest == Long.MAX_VALUE
+        ? Duration.ZERO
+        : Duration.ofMillis(Math.max(1, clock.millis() - oldest));
+  }
+
+  /**
+   * Adds the deletions and expiries that a page omits because the scan had not reached their keys.
+   * An instance may have handled such a row, and died before it stored its bookmark.
+   */
+  public Feed.Page withUnscannedRemovals(Feed.Page page) {
+    if (!FeedBookmarks.isScanning(page.from())) {
+      return page;
+    }
+    List<Change> changes = new ArrayList<>();
+    FeedBookmark left = behind(FeedBookmarks.scannedTo(page.from(), null), page.next());
+    FeedBookmark end = FeedBookmarks.scannedTo(page.next(), null);
+    while (left.getCursorsCount() > 0) {
+      ChangesResult all = readKeys(left, 0);
+      all.getChangesList().stream()
+          .filter(
+              change ->
+                  !change.hasAfter()
+                      && !FeedBookmarks.wants(page.from(), change)
+                      && !FeedBookmarks.wants(end, change))
+          .forEach(changes::add);
+      left = behind(FeedBookmarks.update(left, all.getFeed().getNext()), end);
+    }
+    changes.addAll(page.changes());
+    // The sort is stable, so scanned rows stay last.
+    changes.sort(Comparator.comparingLong(change -> change.getEvent().getPosition()));
+    return new Feed.Page(
+        page.from(),
+        page.result().toBuilder().clearChanges().addAllChanges(changes).build(),
+        page.next(),
+        page.sentNanos());
+  }
+
+  /** Returns the cursors that have not reached the positions of {@code end}. */
+  private static FeedBookmark behind(FeedBookmark bookmark, FeedBookmark end) {
+    return bookmark.toBuilder()
+        .clearCursors()
+        .addAllCursors(
+            bookmark.getCursorsList().stream()
+                .filter(
+                    cursor ->
+                        FeedBookmarks.within(end, FeedBookmarks.slices(cursor))
+                            .getCursorsList()
+                            .stream()
+                            .anyMatch(last -> cursor.getPosition() < last.getPosition()))
+                .toList())
+        .build();
+  }
+
+  private ChangesResult readKeys(FeedBookmark from, int limit) {
+    try {
+      return await(
+          feed.read(
+              request(FeedRead.newBuilder().setFrom(from).setKeysOnly(true).setLimit(limit))
+                  .build()));
+    } catch (CapstanException e) {
+      throw explain(e);
+    }
+  }
+
+  private ReadChanges.Builder request(FeedRead.Builder read) {
+    return ReadChanges.newBuilder().setKeys(record.getKeys()).setFeed(read);
+  }
+
+  /**
+   * Returns the failure of a read, with the cause and remedy if the consumer has missed changes.
+   */
+  public CapstanException explain(Throwable thrown) {
+    CapstanException failure = CapstanException.from(thrown);
+    return switch (failure.failure()) {
+      case KEYSPACE_GONE, KEYSPACE_UNKNOWN -> gap(id, REPLACED);
+      case REVISION_COMPACTED ->
+          gap(id, hasSameFeed() ? "it fell behind the retention of the change feed" : REPLACED);
+      default -> failure;
+    };
+  }
+
+  private boolean hasSameFeed() {
+    return await(client.cluster())
+        .keyspace(id.keyspace())
+        .filter(FeedBookmarks::hasFeed)
+        .filter(keyspace -> keyspace.getIncarnation() == record.getKeyspaceIncarnation())
+        .filter(keyspace -> keyspace.getFeed().getId() == record.getUnassigned().getId())
+        .isPresent();
+  }
+
+  static CapstanException gap(ConsumerId id, String reason) {
+    return CapstanException.of(
+        Failure.REVISION_COMPACTED,
+        "the consumer may have missed changes, because %s; call reset(), or run: kv consumer reset %s -k %s --to now|oldest|scan"
+            .formatted(reason, id.name(), id.keyspace()));
+  }
+
+  static <T> T await(CompletionStage<T> request) {
+    try {
+      return request.toCompletableFuture().join();
+    } catch (CompletionException e) {
+      throw CapstanException.from(e);
+    }
+  }
+}

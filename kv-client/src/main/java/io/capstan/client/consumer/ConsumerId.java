@@ -1,0 +1,43 @@
+package io.capstan.client.consumer;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import java.util.regex.Pattern;
+
+/** The identity of a named consumer, and the keys of its rows, which share a hash tag. */
+public record ConsumerId(String keyspace, String name) {
+  private static final Pattern NAME = Pattern.compile("[A-Za-z0-9][A-Za-z0-9._-]{0,99}");
+
+  /** Matches a key. The groups are the keyspace, name, kind of row and instance. */
+  static final Pattern KEY =
+      Pattern.compile("\\{([a-z0-9_-]+)/(" + NAME + ")}(?:(share|alive)/(\\w+))?");
+
+  public ConsumerId {
+    if (!NAME.matcher(name).matches()) {
+      throw new IllegalArgumentException(
+          "a consumer's name has 1 to 100 ASCII letters, digits, '.', '_' and '-', and starts with a letter or digit");
+    }
+  }
+
+  /** Returns the key of the record, which is also the prefix of the other rows. */
+  byte[] recordKey() {
+    return key("");
+  }
+
+  public byte[] shareKey(String instance) {
+    return key("share/" + instance);
+  }
+
+  byte[] heartbeatKey(String instance) {
+    return key("alive/" + instance);
+  }
+
+  private byte[] key(String suffix) {
+    return ("{" + keyspace + "/" + name + "}" + suffix).getBytes(UTF_8);
+  }
+
+  @Override
+  public String toString() {
+    return "consumer '" + name + "' of keyspace '" + keyspace + "'";
+  }
+}

@@ -1,0 +1,121 @@
+package io.capstan.client.consumer;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import com.google.protobuf.InvalidProtocolBufferException;
+import com.google.protobuf.Parser;
+import io.capstan.client.Row;
+import io.capstan.error.CapstanException;
+import io.capstan.error.Failure;
+import io.capstan.ring.SliceRanges;
+import io.capstan.ring.Token;
+import io.capstan.v1.ConsumerRecord;
+import io.capstan.v1.FeedBookmark;
+import io.capstan.v1.FeedCursor;
+import io.capstan.v1.SliceRange;
+import io.capstan.watch.FeedBookmarks;
+import java.util.ArrayList;
+import java.util.Iterator;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.regex.Matcher;
+
+/**
+ * The rows of one consumer at one instant.
+ *
+ * @param shares the bookmarks of the instances that own slices
+ * @param alive the sorted ids of the instances whose heartbeats have not expired
+ */
+public record ConsumerState(
+    ConsumerId id, ConsumerRecord record, Map<String, FeedBookmark> shares, List<String> alive) {
+  static final int FORMAT = 1;
+
+  /** Decodes a consumer's rows, which are in key order. Returns empty if it has no record. */
+  static Optional<ConsumerState> decode(ConsumerId id, Iterator<Row> rows) {
+    ConsumerRecord record = null;
+    Map<String, FeedBookmark> shares = new TreeMap<>();
+    List<String> alive = new ArrayList<>();
+    while (rows.hasNext()) {
+      Row row = rows.next();
+      Matcher key = ConsumerId.KEY.matcher(new String(row.key(), UTF_8));
+      if (!key.matches()) {
+        continue;
+      }
+      if (key.group(3) == null) {
+        record = decodeRecord(id, row.value());
+      } else if (key.group(3).equals("share")) {
+        shares.put(key.group(4), parse(id, FeedBookmark.parser(), row.value()));
+      } else {
+        alive.add(key.group(4));
+      }
+    }
+    return Optional.ofNullable(record).map(found -> new ConsumerState(id, found, shares, alive));
+  }
+
+  static ConsumerRecord decodeRecord(ConsumerId id, byte[] value) {
+    ConsumerRecord record = parse(id, ConsumerRecord.parser(), value);
+    if (record.getFormat() != FORMAT) {
+      throw unreadable(id);
+    }
+    return record;
+  }
+
+  static <T> T parse(ConsumerId id, Parser<T> parser, byte[] value) {
+    try {
+      return parser.parseFrom(value);
+    } catch (InvalidProtocolBufferException e) {
+      throw unreadable(id);
+    }
+  }
+
+  private static CapstanException unreadable(ConsumerId id) {
+    return CapstanException.of(
+        Failure.INVALID_ARGUMENT,
+        "the state of %s was overwritten, or comes from a later release; upgrade this client, or delete the consumer"
+            .formatted(id));
+  }
+
+  /** Returns the bookmark of all slices. */
+  public FeedBookmark bookmark() {
+    return shares.values().stream().reduce(record.getUnassigned(), FeedBookmarks::update);
+  }
+
+  /** Returns true if each slice has exactly one cursor, which only other writers can violate. */
+  public boolean isIntact() {
+    int stored =
+        slices(record.getUnassigned())
+            + shares.values().stream().mapToInt(ConsumerState::slices).sum();
+    return stored == record.getSlices() && stored == slices(bookmark());
+  }
+
+  static int slices(FeedBookmark bookmark) {
+    return bookmark.getCursorsList().stream().mapToInt(FeedCursor::getSlices).sum();
+  }
+
+  /** Returns the slices that an instance should own. One range involves the fewest shards. */
+  public SliceRange target(String instance) {
+    int rank = alive.indexOf(instance);
+    return rank < 0
+        ? SliceRanges.NONE
+        : SliceRanges.between(
+            rank * Token.SLICES / alive.size(), (rank + 1) * Token.SLICES / alive.size());
+  }
+
+  public Assignment assignment(String instance) {
+    return new Assignment(record, shares.getOrDefault(instance, FeedBookmark.getDefaultInstance()));
+  }
+
+  /** Returns true if an instance owns exactly its target. */
+  public boolean isBalanced(String instance) {
+    return FeedBookmarks.within(bookmark(), target(instance))
+        .getCursorsList()
+        .equals(assignment(instance).share().getCursorsList());
+  }
+
+  /** Returns the instances that own slices, but have no heartbeat. */
+  public List<String> expired() {
+    return shares.keySet().stream().filter(instance -> !alive.contains(instance)).toList();
+  }
+}

@@ -1,0 +1,230 @@
+package io.capstan.client.consumer;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.capstan.client.CapstanClient;
+import io.capstan.client.Expected;
+import io.capstan.client.Keyspace;
+import io.capstan.client.Level;
+import io.capstan.client.RequestOptions;
+import io.capstan.client.ScanRange;
+import io.capstan.client.TransactionContext;
+import io.capstan.ring.SliceRanges;
+import io.capstan.ring.Token;
+import io.capstan.v1.ConsumerRecord;
+import io.capstan.v1.FeedBookmark;
+import io.capstan.v1.KeyRange;
+import io.capstan.v1.SliceRange;
+import io.capstan.watch.FeedBookmarks;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Optional;
+import java.util.regex.Matcher;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The keyspace that stores consumers, in the format of {@link ConsumerRecord}. Immutable; calls
+ * block.
+ *
+ * <p>Each slice's cursor is in exactly one row. Only transactions move it, and an instance advances
+ * its row only from the value that it last saw. An evicted instance or a delayed write therefore
+ * cannot commit a change twice. Heartbeats, and thus clocks, decide only when slices move.
+ */
+public final class ConsumerStore {
+  public static final String DEFAULT_KEYSPACE = "capstan-consumers";
+
+  /** Keeps a rebalance within the key limit and deadline of a transaction. */
+  private static final int EVICTIONS_MAX = 32;
+
+  private final CapstanClient client;
+  private final Keyspace rows;
+
+  public ConsumerStore(CapstanClient client, String keyspace) {
+    this.client = client;
+    this.rows = client.keyspace(keyspace).with(RequestOptions.DEFAULT.withLevel(Level.STRONG));
+  }
+
+  public String keyspace() {
+    return rows.name();
+  }
+
+  public boolean exists() {
+    return ConsumerFeed.await(client.cluster()).keyspace(keyspace()).isPresent();
+  }
+
+  /** Returns the consumers in key order. */
+  public List<ConsumerId> list() {
+    List<ConsumerId> ids = new ArrayList<>();
+    rows.scan(ScanRange.prefix(new byte[] {'{'}).keysOnly(true))
+        .forEachRemaining(
+            row -> {
+              Matcher key = ConsumerId.KEY.matcher(new String(row.key(), UTF_8));
+              if (key.matches() && key.group(3) == null) {
+                ids.add(new ConsumerId(key.group(1), key.group(2)));
+              }
+            });
+    return ids;
+  }
+
+  /** Returns a consumer's state, or throws if some of its rows were lost or overwritten. */
+  public Optional<ConsumerState> read(ConsumerId id) {
+    ScanRange range = ScanRange.prefix(id.recordKey());
+    Optional<ConsumerState> state = ConsumerState.decode(id, rows.scan(range));
+    if (state.isPresent()
+        && !state.get().isIntact()) { // the pages of a scan may have straddled a move
+      state =
+          ConsumerState.decode(
+              id, client.transactAndGet(tx -> tx.scan(keyspace(), range)).iterator());
+    }
+    if (state.isPresent() && !state.get().isIntact()) {
+      throw ConsumerFeed.gap(
+          id,
+          "some of its rows in keyspace '%s' were deleted or overwritten".formatted(keyspace()));
+    }
+    return state;
+  }
+
+  /** Returns a consumer's record, even if its other rows are not intact. */
+  public Optional<ConsumerRecord> record(ConsumerId id) {
+    return rows.get(id.recordKey()).value().map(row -> ConsumerState.decodeRecord(id, row.bytes()));
+  }
+
+  /** Creates a consumer unless it exists. */
+  public void create(ConsumerId id, KeyRange keys, StartPosition start) {
+    if (record(id).isEmpty()) {
+      ConsumerRecord record = ConsumerFeed.newRecord(client, id, keys, start);
+      client.transact(
+          tx -> {
+            if (tx.get(keyspace(), id.recordKey()).isEmpty()) {
+              replace(tx, id, record);
+            }
+          });
+    }
+  }
+
+  /** Creates or repositions a consumer. Its instances lose their slices, and claim them again. */
+  public void reset(ConsumerId id, KeyRange keys, StartPosition start) {
+    ConsumerRecord record = ConsumerFeed.newRecord(client, id, keys, start);
+    client.transact(tx -> replace(tx, id, record));
+  }
+
+  /** Deletes a consumer, and returns false if it did not exist. Heartbeats are left to expire. */
+  public boolean delete(ConsumerId id) {
+    return client.transactAndGet(
+        tx -> {
+          boolean existed = tx.get(keyspace(), id.recordKey()).isPresent();
+          deleteShares(tx, id);
+          tx.delete(keyspace(), id.recordKey());
+          return existed;
+        });
+  }
+
+  private void replace(TransactionContext tx, ConsumerId id, ConsumerRecord record) {
+    deleteShares(tx, id);
+    tx.put(keyspace(), id.recordKey(), record.toByteArray());
+  }
+
+  private void deleteShares(TransactionContext tx, ConsumerId id) {
+    tx.scan(keyspace(), ScanRange.prefix(id.shareKey("")))
+        .forEach(row -> tx.delete(keyspace(), row.key()));
+  }
+
+  public void heartbeat(ConsumerId id, String instance, Duration ttl) {
+    rows.put(id.heartbeatKey(instance), new byte[0], ttl);
+  }
+
+  /** Advances an instance's bookmark, or returns false if the stored one is not {@code from}. */
+  public boolean advance(ConsumerId id, String instance, FeedBookmark from, FeedBookmark to) {
+    return rows.compareAndSet(
+            id.shareKey(instance), Expected.value(from.toByteArray()), to.toByteArray())
+        .value()
+        .applied();
+  }
+
+  /**
+   * Evicts expired instances, releases an instance's slices outside its target, and claims the free
+   * ones inside. This reads no live peer's bookmark, and so does not conflict with its commits.
+   *
+   * @param seen a recent state, which may be stale
+   * @return empty if the consumer was deleted
+   */
+  public Optional<Assignment> rebalance(ConsumerState seen, String instance) {
+    ConsumerId id = seen.id();
+    return client.transactAndGet(
+        tx -> {
+          List<String> evicted =
+              seen.expired().stream()
+                  .limit(EVICTIONS_MAX)
+                  .filter(
+                      other ->
+                          !other.equals(instance)
+                              && tx.get(keyspace(), id.heartbeatKey(other)).isEmpty())
+                  .toList();
+          return assign(tx, id, instance, seen.target(instance), evicted);
+        });
+  }
+
+  /** Releases an instance's slices, and removes its heartbeat. */
+  public void leave(ConsumerId id, String instance) {
+    client.transact(
+        tx -> {
+          var unused = assign(tx, id, instance, SliceRanges.NONE, List.of());
+          tx.delete(keyspace(), id.heartbeatKey(instance));
+        });
+  }
+
+  private Optional<Assignment> assign(
+      TransactionContext tx,
+      ConsumerId id,
+      String instance,
+      SliceRange target,
+      List<String> evicted) {
+    Optional<byte[]> stored =
+        tx.getAll(keyspace(), List.of(id.recordKey(), id.shareKey(instance))).get(0);
+    if (stored.isEmpty()) {
+      return Optional.empty();
+    }
+    ConsumerRecord record = ConsumerState.decodeRecord(id, stored.get());
+    FeedBookmark free = withShare(tx, id, instance, record.getUnassigned());
+    for (String other : evicted) {
+      free = withShare(tx, id, other, free);
+      write(tx, id.shareKey(other), null);
+    }
+    FeedBookmark share = FeedBookmarks.within(free, target);
+    write(tx, id.shareKey(instance), share.getCursorsCount() == 0 ? null : share.toByteArray());
+    write(
+        tx,
+        id.recordKey(),
+        record.toBuilder().setUnassigned(outside(free, target)).build().toByteArray());
+    return Optional.of(new Assignment(record, share));
+  }
+
+  private FeedBookmark withShare(
+      TransactionContext tx, ConsumerId id, String instance, FeedBookmark others) {
+    return tx.get(keyspace(), id.shareKey(instance))
+        .map(
+            value ->
+                FeedBookmarks.update(others, ConsumerState.parse(id, FeedBookmark.parser(), value)))
+        .orElse(others);
+  }
+
+  static FeedBookmark outside(FeedBookmark bookmark, SliceRange slices) {
+    return FeedBookmarks.update(
+        FeedBookmarks.within(bookmark, SliceRanges.between(0, slices.getFirst())),
+        FeedBookmarks.within(bookmark, SliceRanges.between(SliceRanges.end(slices), Token.SLICES)));
+  }
+
+  /** Puts or deletes a row, unless that would not change it. */
+  private void write(TransactionContext tx, byte[] key, byte @Nullable [] value) {
+    if (Arrays.equals(tx.get(keyspace(), key).orElse(null), value)) {
+      return;
+    }
+    if (value == null) {
+      tx.delete(keyspace(), key);
+    } else {
+      tx.put(keyspace(), key, value);
+    }
+  }
+}

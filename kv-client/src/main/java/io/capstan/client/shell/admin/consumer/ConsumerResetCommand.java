@@ -1,0 +1,46 @@
+package io.capstan.client.shell.admin.consumer;
+
+import io.capstan.client.consumer.ConsumerId;
+import io.capstan.client.consumer.ConsumerStore;
+import io.capstan.client.consumer.StartPosition;
+import io.capstan.client.shell.Terminal;
+import io.capstan.v1.ConsumerRecord;
+import java.util.Optional;
+import java.util.concurrent.Callable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+
+/** The {@code kv consumer reset} command. */
+@Command(
+    name = "reset",
+    description = "Moves a consumer's bookmark. Running instances continue from there.",
+    footer = {"%nExamples:", "  kv consumer reset search-index -k orders --to scan --yes"})
+final class ConsumerResetCommand implements Callable<Integer> {
+  @Mixin private ConsumerChange change = new ConsumerChange();
+
+  @Option(
+      names = "--to",
+      required = true,
+      paramLabel = "START",
+      description =
+          "now, oldest (the oldest retained change) or scan (the existing rows, then their changes).")
+  private StartPosition start = StartPosition.NOW;
+
+  private final Terminal terminal;
+
+  ConsumerResetCommand(Terminal terminal) {
+    this.terminal = terminal;
+  }
+
+  @Override
+  public Integer call() {
+    return change.run(terminal, "reset", this::reset);
+  }
+
+  private boolean reset(ConsumerStore store, ConsumerId id) {
+    Optional<ConsumerRecord> record = store.record(id);
+    record.ifPresent(found -> store.reset(id, found.getKeys(), start));
+    return record.isPresent();
+  }
+}

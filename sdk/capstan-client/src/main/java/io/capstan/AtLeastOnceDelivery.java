@@ -1,0 +1,32 @@
+package io.capstan;
+
+import io.capstan.runtime.Ticker;
+import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
+
+/** A delivery that stores the bookmark after the handler has returned. */
+record AtLeastOnceDelivery<K, V>(
+    AsyncKeyspace<K, V> source, Consumer<? super ChangeEvent<K, V>> handler)
+    implements ConsumerDelivery {
+  @Override
+  public boolean mayRepeat() {
+    return true;
+  }
+
+  @Override
+  public void deliver(ConsumerProgress progress, BooleanSupplier mayContinue) {
+    long end = Ticker.system().nanos() + BATCH_TIME.toNanos();
+    int handled = 0;
+    try {
+      while (handled < progress.pending()
+          && Ticker.system().nanos() - end < 0
+          && mayContinue.getAsBoolean()) {
+        handler.accept(progress.event(source, handled));
+        handled++;
+      }
+    } finally {
+      progress.advance(handled);
+    }
+    progress.save();
+  }
+}

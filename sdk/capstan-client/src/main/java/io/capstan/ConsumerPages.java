@@ -1,0 +1,120 @@
+package io.capstan;
+
+import com.google.protobuf.ByteString;
+import io.capstan.client.Feed;
+import io.capstan.client.consumer.ConsumerFeed;
+import io.capstan.ring.SliceRanges;
+import io.capstan.runtime.Futures;
+import io.capstan.v1.FeedBookmark;
+import io.capstan.v1.FeedCursor;
+import io.capstan.v1.FeedEvent;
+import io.capstan.v1.SliceRange;
+import io.capstan.watch.FeedBookmarks;
+import java.util.BitSet;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Flow;
+import java.util.concurrent.atomic.AtomicReference;
+import org.jspecify.annotations.Nullable;
+
+/** A subscription to the slices of one instance, which reads one page ahead of a polling thread. */
+final class ConsumerPages implements Flow.Subscriber<Feed.Page> {
+  /** The smallest key. */
+  private static final ByteString FIRST_KEY = ByteString.copyFrom(new byte[1]);
+
+  private final ConsumerFeed feed;
+  private final Runnable wake;
+  private final CompletableFuture<Flow.Subscription> subscription = new CompletableFuture<>();
+  private final AtomicReference<Feed.@Nullable Page> arrived = new AtomicReference<>();
+  private final BitSet unread;
+  private volatile @Nullable Throwable failure;
+
+  private ConsumerPages(ConsumerFeed feed, FeedBookmark from, Runnable wake) {
+    this.feed = feed;
+    this.wake = wake;
+    this.unread = ConsumerLag.slices(from);
+  }
+
+  static ConsumerPages open(ConsumerFeed feed, FeedBookmark from, Runnable wake) {
+    ConsumerPages pages = new ConsumerPages(feed, from, wake);
+    feed.follow(from).subscribe(pages);
+    return pages;
+  }
+
+  /**
+   * Returns the next page, or null if none has arrived. After an exception, close the subscription.
+   */
+  Feed.@Nullable Page poll(boolean withUnscannedRemovals) {
+    Throwable failed = failure;
+    if (failed != null) {
+      throw feed.explain(failed);
+    }
+    Feed.Page page = arrived.getAndSet(null);
+    if (page == null) {
+      return null;
+    }
+    subscription.join().request(1);
+    unread.andNot(ConsumerLag.slices(page.from()));
+    return withUnscannedRemovals ? feed.withUnscannedRemovals(anchored(page)) : anchored(page);
+  }
+
+  /** Returns true once every slice has had a page. */
+  boolean hasReadAllSlices() {
+    return unread.isEmpty();
+  }
+
+  /** Returns true if a cursor's position depends on when it is read, so that no gap is detected. */
+  static boolean isFloating(FeedCursor cursor) {
+    return cursor.hasScanFrom() ? cursor.getScanFrom().isEmpty() : cursor.getPosition() == 0;
+  }
+
+  /** Replaces the floating cursors before a page with the positions that the shard chose. */
+  private static Feed.Page anchored(Feed.Page page) {
+    FeedBookmark.Builder from = page.from().toBuilder();
+    for (FeedCursor.Builder cursor : from.getCursorsBuilderList()) {
+      if (isFloating(cursor.build())) {
+        long next =
+            Objects.requireNonNull(FeedBookmarks.cursorOf(page.next(), cursor.getFirstSlice()))
+                .getPosition();
+        if (cursor.hasScanFrom()) {
+          cursor.setScanFrom(FIRST_KEY).setPosition(next);
+        } else {
+          SliceRange slices = FeedBookmarks.slices(cursor.build());
+          cursor.setPosition(
+              page.changes().stream()
+                  .map(io.capstan.v1.Change::getEvent)
+                  .filter(event -> SliceRanges.contains(slices, event.getSlice()))
+                  .mapToLong(FeedEvent::getPosition)
+                  .findFirst()
+                  .orElse(next));
+        }
+      }
+    }
+    return new Feed.Page(from.build(), page.result(), page.next(), page.sentNanos());
+  }
+
+  void close() {
+    Futures.reportFailure(subscription.thenAccept(Flow.Subscription::cancel));
+  }
+
+  @Override
+  public void onSubscribe(Flow.Subscription started) {
+    subscription.complete(started);
+    started.request(1);
+  }
+
+  @Override
+  public void onNext(Feed.Page page) {
+    arrived.set(page);
+    wake.run();
+  }
+
+  @Override
+  public void onError(Throwable thrown) {
+    failure = thrown;
+    wake.run();
+  }
+
+  @Override
+  public void onComplete() {}
+}

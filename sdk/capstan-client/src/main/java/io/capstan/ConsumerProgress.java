@@ -1,0 +1,191 @@
+package io.capstan;
+
+import io.capstan.client.Feed;
+import io.capstan.client.consumer.Assignment;
+import io.capstan.v1.ChangesResult;
+import io.capstan.v1.ConsumerRecord;
+import io.capstan.v1.FeedBookmark;
+import io.capstan.v1.WatchPosition;
+import io.capstan.watch.FeedBookmarks;
+import io.capstan.watch.WatchPositions;
+import java.util.List;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/** One instance's place in the feed, both as stored and as handled. Confined to its thread. */
+final class ConsumerProgress {
+  private final ConsumerSettings settings;
+  private final String instance;
+  private final ConsumerLag lag;
+  private final Runnable wake;
+  private Assignment stored = Assignment.NONE;
+  private boolean valid;
+
+  /** The bookmark before the pending changes. */
+  private FeedBookmark position = stored.share();
+
+  private @Nullable ConsumerPages pages;
+  private Feed.@Nullable Page page;
+  private int handled;
+
+  ConsumerProgress(ConsumerSettings settings, String instance, ConsumerLag lag, Runnable wake) {
+    this.settings = settings;
+    this.instance = instance;
+    this.lag = lag;
+    this.wake = wake;
+  }
+
+  byte[] key() {
+    return settings.id().shareKey(instance);
+  }
+
+  Assignment stored() {
+    return stored;
+  }
+
+  /** Returns false if the assignment must be read again. */
+  boolean isValid() {
+    return valid;
+  }
+
+  void invalidate() {
+    valid = false;
+  }
+
+  /** Continues from the stored assignment, and returns true if it differs from the known one. */
+  boolean assign(Assignment current) {
+    valid = true;
+    if (current.equals(stored)) {
+      return false;
+    }
+    closePages();
+    stored = current;
+    position = current.share();
+    lag.assign(position);
+    return true;
+  }
+
+  /** Takes the next page, once no changes are pending. Returns false if none has arrived. */
+  boolean nextPage(boolean withUnscannedRemovals) {
+    if (position.getCursorsCount() == 0) {
+      return false;
+    }
+    if (pages == null) {
+      pages = ConsumerPages.open(settings.feed(stored.definition()), position, wake);
+    }
+    try {
+      page = pages.poll(withUnscannedRemovals);
+    } catch (Throwable e) {
+      closePages();
+      throw e;
+    }
+    handled = 0;
+    if (page == null) {
+      return false;
+    }
+    position = after(0);
+    recordLag();
+    return true;
+  }
+
+  /** Returns true unless some slices have yet to be read successfully. */
+  boolean isFollowing() {
+    return pages == null ? position.getCursorsCount() == 0 : pages.hasReadAllSlices();
+  }
+
+  /**
+   * Returns true if a successor that starts at the stored bookmark could skip the pending changes.
+   */
+  boolean needsAnchor() {
+    return FeedBookmarks.within(stored.share(), page().slices()).getCursorsList().stream()
+        .anyMatch(ConsumerPages::isFloating);
+  }
+
+  int pending() {
+    return page == null ? 0 : page.changes().size() - handled;
+  }
+
+  /** Decodes a pending change. */
+  <K, V> ChangeEvent<K, V> event(AsyncKeyspace<K, V> source, int index) {
+    Feed.Page current = page();
+    io.capstan.v1.Change change = current.changes().get(handled + index);
+    // The event must not retain its whole page.
+    Feed.Page bounds =
+        new Feed.Page(current.from(), ChangesResult.getDefaultInstance(), current.next(), 0);
+    ConsumerRecord definition = stored.definition();
+    return new ChangeEvent<>(source, change, () -> position(definition, bounds.after(change)));
+  }
+
+  private static WatchPosition position(ConsumerRecord definition, FeedBookmark bookmark) {
+    WatchPosition origin =
+        WatchPosition.newBuilder()
+            .setClusterIncarnation(definition.getClusterIncarnation())
+            .setKeyspaceIncarnation(definition.getKeyspaceIncarnation())
+            .build();
+    return WatchPositions.inFeed(origin, definition.getKeys(), bookmark);
+  }
+
+  /** Returns the bookmark after some of the pending changes. */
+  FeedBookmark after(int changes) {
+    if (changes == pending()) {
+      return page().next();
+    }
+    int last = handled + changes - 1;
+    return last < 0
+        ? FeedBookmarks.update(page().next(), page().from())
+        : page().after(page().changes().get(last));
+  }
+
+  /** Records that some of the pending changes were handled. */
+  void advance(int changes) {
+    if (changes > 0) {
+      position = after(changes);
+      handled += changes;
+      recordLag();
+    }
+  }
+
+  /** Like {@link #advance}, if the bookmark {@link #after} the changes is already stored. */
+  void committed(int changes) {
+    advance(changes);
+    stored = new Assignment(stored.definition(), position);
+  }
+
+  /** Stores the position, or invalidates the assignment if that has changed. */
+  void save() {
+    if (position.equals(stored.share())) {
+      return;
+    }
+    if (settings.store().advance(settings.id(), instance, stored.share(), position)) {
+      committed(0);
+    } else {
+      invalidate();
+    }
+  }
+
+  private void recordLag() {
+    Feed.Page current = page();
+    List<io.capstan.v1.Change> changes = current.changes();
+    if (pending() == 0 && current.result().getFeed().getCaughtUp()) {
+      lag.caughtUp(current.from());
+    } else if (FeedBookmarks.isScanning(current.from())) {
+      lag.behind(current.from(), stored.definition().getStartedMillis());
+    } else if (!changes.isEmpty()) {
+      lag.behind(
+          current.from(),
+          changes.get(Math.min(handled, changes.size() - 1)).getEvent().getTimeMillis());
+    }
+  }
+
+  private Feed.Page page() {
+    return Objects.requireNonNull(page);
+  }
+
+  void closePages() {
+    if (pages != null) {
+      pages.close();
+    }
+    pages = null;
+    page = null;
+  }
+}

@@ -1,0 +1,215 @@
+package io.capstan;
+
+import com.google.protobuf.ByteString;
+import io.capstan.client.consumer.ConsumerFeed;
+import io.capstan.client.consumer.ConsumerState;
+import io.capstan.client.consumer.ConsumerStore;
+import io.capstan.client.consumer.StartPosition;
+import io.capstan.client.retry.UnknownWrite;
+import io.capstan.ring.KeyRanges;
+import java.time.Duration;
+import java.util.Objects;
+import java.util.function.BiConsumer;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+
+/**
+ * A reader of a change feed whose bookmark is stored in the cluster. Its running instances, in any
+ * processes, divide the keys among themselves. Each key's changes are handled in order. Immutable.
+ *
+ * <pre>{@code
+ * ConsumerHandle mailer = client.consumer("mailer", orders).listen(event -> send(event.key()));
+ * }</pre>
+ *
+ * <p>No change is skipped. After any failure, including an exception from the handler or a codec,
+ * an instance {@linkplain #onFailure reports it}, and retries with a backoff of up to 30 seconds.
+ * {@link Failure#REVISION_COMPACTED} persists until a {@link #reset}: the consumer has fallen
+ * behind the feed's retention, or its bookmark predates a restore or recovery.
+ *
+ * @param <K> the type of keys
+ * @param <V> the type of values
+ */
+public final class NamedConsumer<K, V> {
+  private final Capstan capstan;
+  private final AsyncKeyspace<K, V> source;
+  private final ConsumerSettings settings;
+
+  NamedConsumer(Capstan capstan, AsyncKeyspace<K, V> source, ConsumerSettings settings) {
+    this.capstan = capstan;
+    this.source = source;
+    this.settings = settings;
+  }
+
+  private NamedConsumer<K, V> with(ConsumerSettings changed) {
+    return new NamedConsumer<>(capstan, source, changed);
+  }
+
+  /** Returns a consumer of the keys with the encoded prefix, on which all instances must agree. */
+  public NamedConsumer<K, V> prefix(K prefix) {
+    return with(settings.withKeys(KeyRanges.prefix(ByteString.copyFrom(source.key(prefix)))));
+  }
+
+  /**
+   * Returns a consumer that, if new or reset, starts at the oldest retained change instead of now.
+   */
+  public NamedConsumer<K, V> fromOldest() {
+    return with(settings.withStart(StartPosition.OLDEST));
+  }
+
+  /**
+   * Returns a consumer that, if new or reset, receives each existing row and then its changes. With
+   * {@link #listen}, it also receives the removals of rows that the scan has not reached.
+   */
+  public NamedConsumer<K, V> fromScan() {
+    return with(settings.withStart(StartPosition.SCAN));
+  }
+
+  /**
+   * Returns a consumer that is stored in a dedicated STRONG keyspace other than {@code
+   * capstan-consumers}. It needs the write role there, and the admin role if it has to create it.
+   */
+  public NamedConsumer<K, V> storedIn(String keyspace) {
+    return with(settings.withStore(new ConsumerStore(settings.client(), keyspace)));
+  }
+
+  /**
+   * Returns a consumer whose instances lose their keys after this long without contact to the
+   * cluster. A slow handler does not count. The default is 10 seconds.
+   *
+   * @throws IllegalArgumentException unless the timeout is from one second to one hour
+   */
+  public NamedConsumer<K, V> instanceTimeout(Duration timeout) {
+    if (timeout.compareTo(Duration.ofSeconds(1)) < 0
+        || timeout.compareTo(Duration.ofHours(1)) > 0) {
+      throw new IllegalArgumentException(
+          "the instance timeout must be from 1 s to 1 h, not " + timeout);
+    }
+    return with(settings.withTimeout(timeout));
+  }
+
+  /**
+   * Returns a consumer that passes each failure to {@code listener} on the {@linkplain
+   * Capstan.Builder#callbacks callback executor}. Failures are also logged to {@code io.capstan}.
+   */
+  public NamedConsumer<K, V> onFailure(Consumer<? super Throwable> listener) {
+    return with(settings.withListener(Objects.requireNonNull(listener, "the listener is null")));
+  }
+
+  /**
+   * Starts an instance that handles each change at least once, on a thread of its own. The consumer
+   * is created if necessary, and covers every write that is made after this returns.
+   *
+   * <p>After a crash, the changes since the stored bookmark are repeated in order. An instance that
+   * has {@linkplain #instanceTimeout timed out} may finish one call after its successor has begun.
+   *
+   * @throws CapstanException if the instance cannot start, or the consumer needs a {@link #reset}
+   */
+  public ConsumerHandle listen(Consumer<? super ChangeEvent<K, V>> handler) {
+    Objects.requireNonNull(handler, "the handler is null");
+    return start(new AtLeastOnceDelivery<>(source, handler));
+  }
+
+  /**
+   * Like {@link #listen}, but commits the handler's writes in one transaction with the bookmark, so
+   * that they take effect exactly once, regardless of crashes, pauses and clocks.
+   *
+   * <p>The rules of {@link Transactions#run} apply: the handler may run repeatedly, and must have
+   * no other side effects. Consecutive changes share a transaction as far as its limits allow.
+   */
+  public ConsumerHandle transact(
+      BiConsumer<TransactionContext, ? super ChangeEvent<K, V>> handler) {
+    Objects.requireNonNull(handler, "the handler is null");
+    return start(
+        new TransactionalDelivery<>(
+            source,
+            capstan.transactions().within(source.deadline()),
+            capstan.keyspace(settings.store().keyspace(), Codec.bytes(), Codec.bytes()),
+            handler));
+  }
+
+  /**
+   * Returns the age of the oldest change after the stored bookmark, even if no instance runs. It is
+   * zero if there is none, and the time since the start during a scan.
+   *
+   * @throws RefusedException if the consumer does not exist, or needs a {@link #reset}
+   */
+  public Duration lag() {
+    return call(
+        () -> {
+          ConsumerState state =
+              settings.store().read(settings.id()).orElseThrow(ConsumerSettings::absent);
+          return settings.feed(state.record()).lag(state.bookmark());
+        });
+  }
+
+  /**
+   * Moves the bookmark to this object's start position, and sets its prefix. This creates the
+   * consumer if necessary. Running instances continue from there, unless their prefix differs.
+   */
+  public void reset() {
+    var unused =
+        call(
+            () -> {
+              ensureStore();
+              settings.store().reset(settings.id(), settings.keys(), settings.start());
+              return true;
+            });
+  }
+
+  /** Deletes the consumer, which stops its instances. Returns false if it did not exist. */
+  public boolean delete() {
+    return call(() -> settings.store().exists() && settings.store().delete(settings.id()));
+  }
+
+  private ConsumerHandle start(ConsumerDelivery delivery) {
+    return call(
+        () -> {
+          ensureStore();
+          settings.store().create(settings.id(), settings.keys(), settings.start());
+          ConsumerState state =
+              settings.store().read(settings.id()).orElseThrow(ConsumerSettings::absent);
+          if (!state.record().getKeys().equals(settings.keys())) {
+            throw ConsumerSettings.otherKeys();
+          }
+          ConsumerFeed feed = settings.feed(state.record());
+          var unused = feed.lag(state.bookmark()); // fails after a gap
+          ConsumerInstance instance =
+              new ConsumerInstance(settings, source.caller(), delivery, feed.clock());
+          instance.start();
+          return new ConsumerHandle(instance);
+        });
+  }
+
+  private void ensureStore() {
+    String store = settings.store().keyspace();
+    if (store.equals(source.name())) {
+      throw new IllegalArgumentException(
+          settings.id() + " would receive its own bookmarks; pass another keyspace to storedIn");
+    }
+    try {
+      if (!settings.store().exists()) {
+        capstan.keyspaces().ensure(KeyspaceSpec.strong(store).hashTags());
+      }
+    } catch (RefusedException e) {
+      if (e.failure() != Failure.PERMISSION_DENIED) {
+        throw e;
+      }
+      throw new RefusedException(
+          e.failure(),
+          "%s needs a keyspace for its bookmark; have an administrator run kv keyspace create %s --hash-tags, and grant this user the write role on it"
+              .formatted(settings.id(), store),
+          e);
+    }
+  }
+
+  private <T> T call(Supplier<T> work) {
+    source.caller().guard().requireOutside("call of a consumer");
+    Call.checkMayBlock();
+    try {
+      return work.get();
+    } catch (io.capstan.error.CapstanException e) {
+      UnknownWrite.of(e).ifPresent(UnknownWrite::forget);
+      throw Failures.of(e, settings.id().toString());
+    }
+  }
+}
