@@ -15,6 +15,7 @@ import io.capstan.transport.TlsChannels;
 import io.capstan.transport.TlsFiles;
 import io.capstan.transport.Tunnels;
 import io.capstan.v1.AdminGrpc;
+import io.capstan.v1.AlterKeyspaceRequest;
 import io.capstan.v1.GetTimeRequest;
 import io.capstan.v1.Grant;
 import io.capstan.v1.Role;
@@ -128,6 +129,32 @@ class SeedSecurityTest {
         Await.until(
             "the revocation is reported",
             () -> handle.failure().toString().contains("PERMISSION_DENIED"));
+      }
+    }
+  }
+
+  @Test
+  void aNearCacheStopsServingWhenItsRoleIsRevoked(@TempDir Path data) throws IOException {
+    try (TestNode node = advertising(CERTIFIED, data);
+        CapstanClient operator = operator(node)) {
+      operator.connect();
+      var feed = AlterKeyspaceRequest.newBuilder().setName("strong").setFeedRetentionMillis(60_000);
+      Await.result(operator.admin().alterKeyspace(feed.build()));
+      var reader = SetUserRequest.newBuilder().setName("reader").setNewToken(true);
+      reader.getGrantsBuilder().addGrantsBuilder().setRole(Role.ROLE_READ);
+      String token = Await.result(operator.admin().setUser(reader.build())).getToken();
+      var builder = Capstan.builder().seeds(node.address).tls(admin.authorities()).token(token);
+      try (Capstan client = builder.deadline(LIMIT).nearCache("strong", 1 << 20).build()) {
+        var rows = client.keyspace("strong").at(Level.bounded(Duration.ofHours(1)));
+        NearCache cache = client.nearCaches().get(0);
+        Await.until("a read hits", () -> !rows.exists("k") && cache.hits() > 0);
+
+        reader.setNewToken(false).getGrantsBuilder().clear();
+        Await.result(operator.admin().setUser(reader.build()));
+        Await.until("the cache is empty", () -> cache.bytes() == 0);
+        assertEquals(
+            Failure.PERMISSION_DENIED,
+            assertThrows(RefusedException.class, () -> rows.get("k")).failure());
       }
     }
   }

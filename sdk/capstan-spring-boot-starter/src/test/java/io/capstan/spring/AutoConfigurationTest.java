@@ -94,6 +94,13 @@ class AutoConfigurationTest {
   }
 
   @Test
+  void aNearCacheIsConfiguredByKeyspace() {
+    try (var context = run(Minimal.class, "--capstan.near-cache.price-list=64MB")) {
+      assertEquals("price-list", context.getBean(Capstan.class).nearCaches().get(0).keyspace());
+    }
+  }
+
+  @Test
   void jsonUsesTheApplicationsMapper() {
     var codec = FIRST.getBean(CapstanJson.class).codec(SampleApplication.Product.class);
     var tea = new SampleApplication.Product("tea", Instant.EPOCH);
