@@ -12,6 +12,7 @@ import io.capstan.jepsen.lab.scenario.DeletesLab;
 import io.capstan.jepsen.lab.scenario.ExpansionLab;
 import io.capstan.jepsen.lab.scenario.FaultLabs;
 import io.capstan.jepsen.lab.scenario.FeedLab;
+import io.capstan.jepsen.lab.scenario.FeedSpeedLab;
 import io.capstan.jepsen.lab.scenario.GrowthLab;
 import io.capstan.jepsen.lab.scenario.HotKeyLab;
 import io.capstan.jepsen.lab.scenario.HungDiskLab;
@@ -61,6 +62,7 @@ record Labs(List<Lab> each) {
             new LargeSplitLab(),
             new CapacityLab(),
             new TransactionSpeedLab(),
+            new FeedSpeedLab(),
             new GrowthLab(),
             new RebuildLab(),
             new DeletesLab(),

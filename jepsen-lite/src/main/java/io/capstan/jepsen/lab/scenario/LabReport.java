@@ -27,13 +27,32 @@ final class LabReport {
 
   /** Records and returns the positive integer in an environment variable. */
   int setting(String variable, int fallback) {
+    return number(variable, fallback, "[1-9][0-9]{0,8}", "a positive integer");
+  }
+
+  /** Records and returns an environment variable whose default, 0, turns something off. */
+  int optionalSetting(String variable) {
+    return number(variable, 0, "[0-9]{1,9}", "a nonnegative integer");
+  }
+
+  private int number(String variable, int fallback, String pattern, String expected) {
     String text = setting(variable, Integer.toString(fallback));
-    if (!text.matches("[1-9][0-9]{0,8}")) {
+    if (!text.matches(pattern)) {
       throw new IllegalArgumentException(
-          "%s is \"%s\"; set it to a positive integer, such as %d"
-              .formatted(variable, text, fallback));
+          "%s is \"%s\"; set it to %s, such as %d".formatted(variable, text, expected, fallback));
     }
     return Integer.parseInt(text);
+  }
+
+  /** Records and returns the comma-separated choices in an environment variable. */
+  List<String> choices(String variable, List<String> all, List<String> fallback) {
+    String text = setting(variable, String.join(",", fallback));
+    List<String> chosen = List.of(text.split(",", -1));
+    if (!all.containsAll(chosen)) {
+      throw new IllegalArgumentException(
+          "%s is \"%s\"; choose from %s".formatted(variable, text, String.join(",", all)));
+    }
+    return chosen;
   }
 
   void put(String name, Object value) {

@@ -22,6 +22,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.function.IntConsumer;
+import java.util.stream.Stream;
 
 /**
  * A lab that compares the latency of two-shard transactions with that of a put, and the throughput
@@ -66,15 +67,10 @@ public final class TransactionSpeedLab implements Lab {
     int rounds = report.setting("KV_TRANSACTION_ROUNDS", brief ? 2 : 3);
     Duration interval = Duration.ofMillis(report.setting("KV_TRANSACTION_INTERVAL_MS", 2500));
     List<String> chosen = chosenRows(report, brief);
-    // On a small machine, C2 competes with the measurement unless the warm-up takes minutes.
-    ServerJvm jvm =
-        report.setting("KV_TRANSACTION_COMPILERS", 1) == 1
-            ? ServerJvm.ofThisProcess()
-            : ServerJvm.ofThisProcess().withHeap(C2_HEAP_MEBIBYTES);
+    ServerJvm jvm = jvm(report.setting("KV_TRANSACTION_COMPILERS", 1));
     Map<String, String> settings =
         Map.of("strong-shards", Integer.toString(TransferAccounts.SHARDS));
-    Duration delay =
-        Duration.ofMillis(report.setting(DELAY, "0").equals("0") ? 0 : report.setting(DELAY, 20));
+    Duration delay = Duration.ofMillis(report.optionalSetting(DELAY));
     try (Network network =
             delay.isZero()
                 ? new LoopbackNetwork()
@@ -103,15 +99,15 @@ public final class TransactionSpeedLab implements Lab {
   }
 
   private static List<String> chosenRows(LabReport report, boolean brief) {
-    String all = LATENCY + "," + String.join(",", TransactionLoads.ROWS);
-    String text = report.setting("KV_TRANSACTION_ROWS", brief ? LATENCY + ",transfers" : all);
-    List<String> rows = List.of(text.split(",", -1));
-    if (!rows.stream()
-        .allMatch(row -> row.equals(LATENCY) || TransactionLoads.ROWS.contains(row))) {
-      throw new IllegalArgumentException(
-          "KV_TRANSACTION_ROWS is \"%s\"; choose from %s".formatted(text, all));
-    }
-    return rows;
+    List<String> all = Stream.concat(Stream.of(LATENCY), TransactionLoads.ROWS.stream()).toList();
+    return report.choices("KV_TRANSACTION_ROWS", all, brief ? List.of(LATENCY, "transfers") : all);
+  }
+
+  /** Returns the nodes' JVM. On a small machine, C2 competes with the measurement for minutes. */
+  static ServerJvm jvm(int compilers) {
+    return compilers == 1
+        ? ServerJvm.ofThisProcess()
+        : ServerJvm.ofThisProcess().withHeap(C2_HEAP_MEBIBYTES);
   }
 
   /** An operation on a given account and the next one, with its latencies. */

@@ -201,7 +201,7 @@ public final class WatchersLab implements LivenessLab {
     return new Outcome(events, missing == 0 ? "complete" : "incomplete", missing == 0, results);
   }
 
-  private static long cpuNanos(List<ProcessHandle> processes) {
+  static long cpuNanos(List<ProcessHandle> processes) {
     return processes.stream()
         .mapToLong(each -> each.info().totalCpuDuration().orElseThrow().toNanos())
         .sum();
