@@ -3,12 +3,13 @@ package io.capstan.client.retry;
 import io.capstan.runtime.Sweeper;
 import io.capstan.runtime.Ticker;
 import io.capstan.runtime.Timers;
+import java.util.Map;
 import java.util.Queue;
-import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -35,7 +36,11 @@ final class LiveCalls {
   /** Not a hash table, which never shrinks, so each sweep would traverse its full capacity. */
   private final Queue<Call> calls = new ConcurrentLinkedQueue<>();
 
-  private final Set<Call> watchCalls = ConcurrentHashMap.newKeySet();
+  private final Map<Call, Long> watchCalls = new ConcurrentHashMap<>();
+
+  /** Numbers the watch calls, so that they are retried in an order that simulations can replay. */
+  private final AtomicLong watchCallsAdded = new AtomicLong();
+
   private volatile @Nullable Sweepers sweepers;
   private volatile boolean closed;
 
@@ -68,7 +73,7 @@ final class LiveCalls {
       sweepOften(call);
       return;
     }
-    watchCalls.add(call);
+    watchCalls.put(call, watchCallsAdded.incrementAndGet());
     Sweepers current = sweepers;
     if (current != null) {
       current.watchCalls().soon();
@@ -118,7 +123,7 @@ final class LiveCalls {
   void close() {
     closed = true;
     calls.forEach(Call::stopWaiting);
-    watchCalls.forEach(Call::stopWaiting);
+    watchCalls.keySet().forEach(Call::stopWaiting);
     calls.removeIf(Call::hasEnded);
   }
 
@@ -140,6 +145,8 @@ final class LiveCalls {
 
   private void sweepWatches() {
     long now = ticker.nanos();
-    watchCalls.forEach(call -> call.tick(now, false));
+    watchCalls.entrySet().stream()
+        .sorted(Map.Entry.comparingByValue())
+        .forEach(call -> call.getKey().tick(now, false));
   }
 }
