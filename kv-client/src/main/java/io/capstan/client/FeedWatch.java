@@ -58,7 +58,8 @@ final class FeedWatch<T> {
     ClusterView view = keyspace.cachedView();
     plannedEpoch = view.epoch();
     List<SliceRange> parts = feed.divide(view, reached).stream().map(FeedBookmarks::span).toList();
-    readers.removeIf(reader -> !parts.contains(reader.slices));
+    readers.forEach(reader -> reader.replaced = !parts.contains(reader.slices));
+    readers.removeIf(Reader::isReplaced);
     for (SliceRange part : parts) {
       if (readers.stream().noneMatch(reader -> reader.slices.equals(part))) {
         startReader(part, next);
@@ -75,6 +76,7 @@ final class FeedWatch<T> {
   private final class Reader implements Watch.Source<T> {
     private SliceRange slices;
     private boolean continues;
+    private volatile boolean replaced;
 
     Reader(SliceRange slices) {
       this.slices = slices;
@@ -82,7 +84,7 @@ final class FeedWatch<T> {
 
     @Override
     public CompletionStage<Watch.Arrival<T>> read() {
-      if (!readers.contains(this)) {
+      if (replaced) {
         return CompletableFuture.completedFuture(next -> null);
       }
       if (keyspace.cachedView().epoch() != plannedEpoch) {
@@ -98,8 +100,14 @@ final class FeedWatch<T> {
       return pages.read(request.build(), page -> next -> accept(page, sentNanos, next));
     }
 
+    /** A request in flight keeps its old position, which may be trimmed before a retry. */
+    @Override
+    public boolean isReplaced() {
+      return replaced;
+    }
+
     private @Nullable T accept(ChangesResult page, long sentNanos, Consumer<Watch.Source<T>> next) {
-      if (!readers.contains(this)) {
+      if (replaced) {
         return null;
       }
       continues = true;

@@ -51,6 +51,11 @@ final class Watch<T> implements Flow.Subscription {
     default boolean persists() {
       return true;
     }
+
+    /** Returns true if other sources have taken over, so that a failure is ignored. Thread-safe. */
+    default boolean isReplaced() {
+      return false;
+    }
   }
 
   /** The result of a read, not yet turned into a page. */
@@ -184,7 +189,7 @@ final class Watch<T> implements Flow.Subscription {
     Futures.onCompletion(
         read,
         (arrival, thrown) -> {
-          if (finish(read, arrival) && thrown != null) {
+          if (finish(read, arrival) && thrown != null && !source.isReplaced()) {
             failed(source, CapstanException.from(thrown));
           }
           resume();
