@@ -44,10 +44,15 @@ final class Application {
 
   /** Creates a session with a client of its own. */
   static Application connect(int number, StrongRun run, SplittableRandom random) {
+    return connect(number, run, random, CapstanClient.builder());
+  }
+
+  static Application connect(
+      int number, StrongRun run, SplittableRandom random, CapstanClient.Builder builder) {
     var process = new SimulatedProcess(run.events, random.split(), run.verdict::failed);
     SimulatedClock clock = new SimulatedClock(run.events);
     CapstanClient client =
-        CapstanClient.builder()
+        builder
             .seeds(
                 run.cluster.metadata().state().nodes().stream()
                     .map(node -> node.getAddress())
@@ -128,6 +133,8 @@ final class Application {
       case RANGE_TRANSACTION -> writes.transact(TransactionBody::scanAndWrite);
       case MIXED_TRANSACTION -> writes.transact(TransactionBody::mixed);
       case READ_ONLY_TRANSACTION -> writes.transact(TransactionBody::readOnly);
+      case TOUCH -> writes.touch();
+      case PAYMENT -> writes.transact(TransactionBody::payment);
     };
   }
 

@@ -11,6 +11,7 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.Predicate;
 import java.util.random.RandomGenerator;
+import java.util.stream.Stream;
 
 /** The few keys of a run, in order. They are in two keyspaces, of which one has hash tags. */
 record Keys(List<Key> all) {
@@ -25,15 +26,30 @@ record Keys(List<Key> all) {
       for (String keyspace : KEYSPACES) {
         for (String name :
             List.of("n" + tag, "r" + tag + "a", "r" + tag + "b").subList(0, perTag)) {
-          keys.add(
-              new Key(
-                  keyspace,
-                  name,
-                  KeySlices.of(state.keyspace(keyspace, 0), ByteString.copyFromUtf8(name))));
+          keys.add(key(state, keyspace, name));
         }
       }
     }
     return new Keys(List.copyOf(keys));
+  }
+
+  /** Returns the accounts of a bank, which only payments change. */
+  static Keys accounts(ClusterState state, RandomGenerator random) {
+    List<Key> keys = new ArrayList<>();
+    for (String keyspace : KEYSPACES) {
+      keys.add(key(state, keyspace, "m1" + random.nextInt(100)));
+      keys.add(key(state, keyspace, "m2" + random.nextInt(100)));
+    }
+    return new Keys(keys);
+  }
+
+  private static Key key(ClusterState state, String keyspace, String name) {
+    return new Key(
+        keyspace, name, KeySlices.of(state.keyspace(keyspace, 0), ByteString.copyFromUtf8(name)));
+  }
+
+  Keys and(Keys others) {
+    return new Keys(Stream.concat(all.stream(), others.all.stream()).sorted().toList());
   }
 
   Keys where(Predicate<Key> test) {

@@ -113,7 +113,7 @@ final class Nemesis {
   private void partition(Host host, Duration time, RandomGenerator random) {
     Set<String> side =
         new TreeSet<>(List.of(host.id(), StrongPlan.oneOf(cluster.hosts(), random).id()));
-    IntStream.range(0, plan.clients())
+    IntStream.range(0, plan.clients() + Feeds.CLIENTS)
         .filter(client -> random.nextInt(3) == 0)
         .mapToObj(Application::name)
         .forEach(side::add);

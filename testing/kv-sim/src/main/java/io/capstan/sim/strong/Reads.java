@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.capstan.client.AsyncKeyspace;
 import io.capstan.client.Level;
+import io.capstan.client.Receipt;
 import io.capstan.client.RequestOptions;
 import io.capstan.client.Row;
 import io.capstan.client.Scanner;
@@ -79,6 +80,29 @@ final class Reads {
         .thenAccept(answer -> check(call, level, reads(keys, answer.value())));
   }
 
+  /** Checks a BOUNDED read against its bound, and against the one in a near cache's receipt. */
+  CompletionStage<Void> bounded(List<Key> keys, Duration bound, boolean withReceipt) {
+    Call call = application.begin();
+    return application
+        .keyspace(keys.get(0).keyspace())
+        .with(RequestOptions.DEFAULT.withLevel(Level.bounded(bound)).withReceipt(withReceipt))
+        .batchGet(Keys.bytes(keys))
+        .thenAccept(
+            answer -> {
+              run.verdict.count(Count.BOUNDED_READS);
+              Duration claimed =
+                  answer
+                      .receipt()
+                      .filter(Receipt::fromCache)
+                      .map(hit -> Duration.ofMillis(hit.served().getStalenessBoundMillis()))
+                      .orElse(bound);
+              run.verdict.require(
+                  claimed.compareTo(bound) <= 0, () -> "a receipt exceeds the bound of " + call);
+              reads(keys, answer.value())
+                  .forEach(read -> run.history.observedWithin(bound, claimed, call, read));
+            });
+  }
+
   CompletionStage<Void> scan(Level level) {
     Keys allowed = level.equals(Level.STRONG) ? run.keys : run.keys.registers();
     KeyInterval interval = KeyInterval.around(allowed.one(random), run.keys, random).varied(random);
@@ -95,6 +119,15 @@ final class Reads {
                 reads.forEach(read -> check(call, level, List.of(read)));
               }
             });
+  }
+
+  /** Reads all rows of a keyspace, which fit in one page, without checking them. */
+  CompletionStage<List<Action.Read>> scanAll(String keyspace) {
+    KeyInterval interval = KeyInterval.whole(keyspace, run.allKeys);
+    return keyspace(keyspace, Level.STRONG)
+        .scan(interval.range())
+        .nextPage()
+        .thenApply(page -> interval.reads(page.rows(), page.last(), run.verdict));
   }
 
   /** Reads both keyspaces slowly. All rows together must fit one state during the opening call. */
@@ -123,7 +156,7 @@ final class Reads {
   }
 
   private CompletionStage<List<Action.Read>> scanHeld(Snapshot snapshot, String keyspace) {
-    KeyInterval interval = KeyInterval.whole(keyspace, run.keys).varied(random);
+    KeyInterval interval = KeyInterval.whole(keyspace, run.allKeys).varied(random);
     List<Row> rows = new ArrayList<>();
     return readPages(
             snapshot.scanner(
@@ -187,7 +220,7 @@ final class Reads {
       return new Action.Read(key, null);
     }
     String value = new String(row.get().bytes(), UTF_8);
-    if (run.plan.isUpgraded() && !key.isCounter()) {
+    if (run.plan.isUpgraded() && !key.isCounter() && !run.history.wasTouched(key, value)) {
       row.get()
           .expiresAt()
           .ifPresent(

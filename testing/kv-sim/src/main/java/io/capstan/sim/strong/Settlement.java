@@ -50,6 +50,12 @@ final class Settlement {
 
   /** Returns true if the result says that rows were written. */
   private boolean check(WriteResult result) {
+    if (result instanceof WriteResult.Touch touch) {
+      verdict.require(
+          touch.existed() != call.writtenKeys().isEmpty(), () -> "wrong result of " + call);
+      history.acknowledged(call, List.of());
+      return touch.existed();
+    }
     if (call.writtenKeys().isEmpty()) {
       verdict.count(Count.READ_ONLY_TRANSACTIONS);
       history.observed(call, call.actions());

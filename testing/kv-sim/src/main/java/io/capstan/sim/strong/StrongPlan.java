@@ -1,6 +1,7 @@
 package io.capstan.sim.strong;
 
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
 import java.util.SplittableRandom;
@@ -40,6 +41,8 @@ public record StrongPlan(
 
   record Disruption(long atMillis, Nemesis.Kind kind, long seed) implements Step {}
 
+  record FeedChange(long atMillis, Feeds.Alteration kind, String keyspace) implements Step {}
+
   public StrongPlan {
     steps = List.copyOf(steps);
   }
@@ -47,7 +50,10 @@ public record StrongPlan(
   public static StrongPlan of(long seed) {
     SplittableRandom random = new SplittableRandom(seed);
     int clients = random.nextInt(3, 8);
-    List<Workload> calls = someOf(Workload.values(), random);
+    List<Workload> calls = new ArrayList<>(someOf(Workload.values(), random));
+    if (seed % 4 == 1) {
+      calls.addAll(Collections.nCopies(calls.size() / 2, Workload.PAYMENT));
+    }
     List<Nemesis.Kind> faults = someOf(Nemesis.Kind.FAULTS.toArray(Nemesis.Kind[]::new), random);
     List<Step> steps = new ArrayList<>();
     for (int burst = 0; burst < BURSTS; burst++) {
@@ -62,6 +68,9 @@ public record StrongPlan(
         steps.add(disruption(start, Nemesis.Kind.CHANGES, random));
       }
     }
+    if (seed % 4 != 0) {
+      steps.addAll(feedChanges(steps, random));
+    }
     steps.sort(Comparator.comparingLong(Step::atMillis));
     return new StrongPlan(
         seed,
@@ -71,6 +80,27 @@ public record StrongPlan(
         oneOf(List.of(20, 200, 3_000), random),
         random.nextInt(8) > 0,
         steps);
+  }
+
+  /**
+   * Returns changes to the feeds. After the start, each closely follows an operator's other change.
+   */
+  private static List<Step> feedChanges(List<Step> others, RandomGenerator random) {
+    List<Step> changes = new ArrayList<>();
+    boolean isSteady = random.nextBoolean();
+    if (isSteady || random.nextBoolean()) {
+      Keys.KEYSPACES.forEach(name -> changes.add(new FeedChange(0, Feeds.Alteration.ON, name)));
+    }
+    for (Step step : others) {
+      if (step instanceof Disruption other && Nemesis.Kind.CHANGES.contains(other.kind())) {
+        changes.add(
+            new FeedChange(
+                other.atMillis() + random.nextInt(random.nextBoolean() ? 20 : BURST_MILLIS),
+                isSteady ? Feeds.Alteration.ON : oneOf(List.of(Feeds.Alteration.values()), random),
+                oneOf(Keys.KEYSPACES, random)));
+      }
+    }
+    return changes;
   }
 
   private static Step disruption(

@@ -1,5 +1,6 @@
 package io.capstan.sim.strong;
 
+import io.capstan.client.NearCache;
 import io.capstan.server.cluster.metadata.ClusterState;
 import io.capstan.server.node.Substitutes;
 import io.capstan.sim.environment.Events;
@@ -16,6 +17,7 @@ import java.util.Optional;
 import java.util.SplittableRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
+import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /** One run of a plan. After the faults, the cluster must serve all rows and come to rest. */
@@ -33,14 +35,23 @@ public final class StrongRun {
   final CommitOrder commits;
   final StrongCluster cluster;
   final Keys keys;
+  final Keys accounts;
+  final Keys allKeys;
+  final UnaryOperator<NearCache.PageListener> cachePages;
 
   private final Nemesis nemesis;
+  private final Feeds feeds;
   private final List<Application> clients = new ArrayList<>();
   private boolean audited;
   private boolean finished;
 
-  private StrongRun(StrongPlan plan, Substitutes substitutes, @Nullable Consumer<String> trace) {
+  private StrongRun(
+      StrongPlan plan,
+      Substitutes substitutes,
+      UnaryOperator<NearCache.PageListener> cachePages,
+      @Nullable Consumer<String> trace) {
     this.plan = plan;
+    this.cachePages = cachePages;
     SplittableRandom random = new SplittableRandom(~plan.seed());
     ClusterState initial = MetadataLog.formed(plan.nodes(), plan.shards(), plan.isUpgraded());
     verdict = new Verdict(events::nowNanos, trace);
@@ -48,6 +59,9 @@ public final class StrongRun {
     commits = new CommitOrder(history, verdict);
     cluster = new StrongCluster(initial, events, verdict, commits, substitutes, random.split());
     keys = Keys.of(initial, random);
+    accounts = Keys.accounts(initial, random);
+    allKeys = keys.and(accounts);
+    feeds = new Feeds(this, random.split());
     nemesis = new Nemesis(plan, cluster, events, verdict);
     cluster.hosts().forEach(host -> nemesis.skewClock(host, random));
     for (int i = 0; i < plan.clients(); i++) {
@@ -61,7 +75,16 @@ public final class StrongRun {
   /** Runs a plan on this thread, and passes each event to the trace, if there is one. */
   public static StrongOutcome of(
       StrongPlan plan, Substitutes substitutes, @Nullable Consumer<String> trace) {
-    StrongRun run = new StrongRun(plan, substitutes, trace);
+    return of(plan, substitutes, UnaryOperator.identity(), trace);
+  }
+
+  /** Runs a plan in which {@code cachePages} intercepts the feed of the near cache. */
+  static StrongOutcome of(
+      StrongPlan plan,
+      Substitutes substitutes,
+      UnaryOperator<NearCache.PageListener> cachePages,
+      @Nullable Consumer<String> trace) {
+    StrongRun run = new StrongRun(plan, substitutes, cachePages, trace);
     Thread thread = Thread.currentThread();
     var previous = thread.getUncaughtExceptionHandler();
     // Futures reports the exceptions of callbacks to this handler.
@@ -95,6 +118,8 @@ public final class StrongRun {
       clients.get(request.client()).enqueue(request);
     } else if (step instanceof StrongPlan.Disruption disruption) {
       nemesis.inject(disruption.kind(), new SplittableRandom(disruption.seed()));
+    } else if (step instanceof StrongPlan.FeedChange change) {
+      feeds.alter(change.kind(), change.keyspace());
     }
   }
 
@@ -129,6 +154,7 @@ public final class StrongRun {
     return clients.stream()
         .flatMap(client -> client.unfinished().stream())
         .findFirst()
-        .or(cluster::unfinished);
+        .or(cluster::unfinished)
+        .or(() -> feeds.verify(clients.get(0)));
   }
 }

@@ -68,6 +68,18 @@ final class TransactionBody {
     return Application.done();
   }
 
+  /** Moves money between two accounts. Reading one first makes its lock exclusive. */
+  CompletionStage<Void> payment() {
+    List<Key> pair = application.run.accounts.some(2, random);
+    long amount = random.nextLong(1, 6);
+    CompletionStage<Void> read = random.nextInt(4) == 0 ? get(pair.get(0)) : Application.done();
+    return read.thenRun(
+        () -> {
+          add(pair.get(0), -amount, Bounds.atLeast(-BALANCE_MAX), Duration.ZERO);
+          add(pair.get(1), amount, Bounds.NONE, Duration.ZERO);
+        });
+  }
+
   CompletionStage<Void> scanAndWrite() {
     return scan().thenRun(() -> write(keys.registers().one(random)));
   }
@@ -162,10 +174,14 @@ final class TransactionBody {
                 Bounds.between(0, BALANCE_MAX),
                 delta < 0 ? Bounds.atLeast(0) : Bounds.atMost(BALANCE_MAX)),
             random);
+    add(key, delta, bounds, ttl.isZero() ? ttl : COUNTER_TTL);
+  }
+
+  private void add(Key key, long delta, Bounds bounds, Duration lifetime) {
     if (!bounds.equals(Bounds.NONE)) {
       application.run.verdict.count(Count.BOUNDED_INCREMENTS);
     }
     actions.add(new Action.Add(key, delta, bounds.min(), bounds.max()));
-    tx.increment(key.keyspace(), key.bytes(), delta, bounds, ttl.isZero() ? ttl : COUNTER_TTL);
+    tx.increment(key.keyspace(), key.bytes(), delta, bounds, lifetime);
   }
 }

@@ -52,6 +52,13 @@ final class Writes {
         keyspace(key, call).put(key.bytes(), newValue(key, call), ttl).thenApply(Answer::value));
   }
 
+  CompletionStage<Void> touch() {
+    Key key = run.keys.registers().one(random);
+    Call call = application.begin();
+    call.actions().add(new Action.Touch(key, ttl.toMillis()));
+    return settle(call, keyspace(key, call).touch(key.bytes(), ttl).thenApply(Answer::value));
+  }
+
   CompletionStage<Void> compareAndSet() {
     Key key = run.keys.registers().one(random);
     return new Reads(application, random)

@@ -7,7 +7,9 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
+import io.capstan.client.NearCache;
 import io.capstan.faults.CommitBeforePrepares;
+import io.capstan.faults.FeedSkipsEvents;
 import io.capstan.faults.IntentsVisible;
 import io.capstan.faults.LocalStrongReads;
 import io.capstan.faults.MigrateWithoutOutcomes;
@@ -23,6 +25,9 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.TimeUnit;
+import java.util.function.LongFunction;
+import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 import java.util.stream.LongStream;
 import javax.tools.ToolProvider;
@@ -82,6 +87,31 @@ class StrongRunTest {
     assertFalse(
         found.violation().orElseThrow().matches(".*(a task failed|internal error).*"),
         found::toString);
+    assertEquals(Optional.empty(), run(found.seed(), Substitutes.NONE).violation());
+  }
+
+  @Test
+  @Tag("slow")
+  void aFeedThatSkipsAnEventIsFound() {
+    assertFound("the feed", firstViolation(new FeedSkipsEvents()));
+  }
+
+  /** The cache postdates its proofs, so it keeps answering when no more pages arrive. */
+  @Test
+  @Tag("slow")
+  void aCacheThatIgnoresAPartitionIsFound() {
+    UnaryOperator<NearCache.PageListener> bug =
+        next -> (page, sentNanos) -> next.onPage(page, sentNanos + TimeUnit.HOURS.toNanos(1));
+
+    assertFound(
+        "staler than its bound",
+        firstViolation(
+            seed -> StrongRun.of(StrongPlan.of(seed), Substitutes.NONE, bug, null), "its bound"));
+  }
+
+  private static void assertFound(String text, StrongOutcome found) {
+    System.out.println("seed " + found.seed() + " " + found.violation());
+    assertTrue(found.violation().orElseThrow().contains(text), found::toString);
     assertEquals(Optional.empty(), run(found.seed(), Substitutes.NONE).violation());
   }
 
@@ -155,9 +185,13 @@ class StrongRunTest {
   }
 
   private static StrongOutcome firstViolation(Substitutes bug) {
+    return firstViolation(seed -> run(seed, bug), "");
+  }
+
+  private static StrongOutcome firstViolation(LongFunction<StrongOutcome> runs, String text) {
     return LongStream.rangeClosed(1, SEEDS_TO_FIND_A_BUG)
-        .mapToObj(seed -> run(seed, bug))
-        .filter(each -> each.violation().isPresent())
+        .mapToObj(runs)
+        .filter(each -> each.violation().filter(found -> found.contains(text)).isPresent())
         .findFirst()
         .orElseThrow(() -> new AssertionError("no seed has found the bug"));
   }

@@ -3,6 +3,7 @@ package io.capstan.sim.strong.cluster;
 import io.capstan.sim.environment.SimulatedProcess;
 import io.capstan.transport.ChannelFactory;
 import io.capstan.v1.GetClusterRequest;
+import io.capstan.v1.GetTimeRequest;
 import io.capstan.v1.RequestFrame;
 import io.capstan.v1.ResponseFrame;
 import io.grpc.CallOptions;
@@ -17,6 +18,7 @@ import java.util.Set;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -24,7 +26,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class ClientChannels implements ChannelFactory {
   private static final Duration CONNECT_TIME = Duration.ofMillis(1);
-  private static final Duration VIEW_TIMEOUT = Duration.ofSeconds(1);
+  private static final Duration CALL_TIMEOUT = Duration.ofSeconds(1);
 
   /**
    * Writes with less time lose their responses, so that clients are in doubt just after commits.
@@ -97,7 +99,7 @@ public final class ClientChannels implements ChannelFactory {
     }
   }
 
-  /** A pipeline or a request for the cluster view, which is bound to one process of the node. */
+  /** A pipeline or a unary call, which is bound to one process of the node. */
   private final class Connection<Q, R> extends ClientCall<Q, R> {
     private final String node;
     private final @Nullable Server server;
@@ -132,12 +134,17 @@ public final class ClientChannels implements ChannelFactory {
       if (message instanceof RequestFrame frame) {
         send(server, frame);
       } else if (message instanceof GetClusterRequest) {
-        process.after(VIEW_TIMEOUT, () -> end(Status.DEADLINE_EXCEEDED));
-        cluster.network.sendOnce(
-            client, node, () -> server.process.run(() -> respond(server.node.cluster())));
+        ask(server, server.node::cluster);
+      } else if (message instanceof GetTimeRequest) {
+        ask(server, server::time);
       } else {
         cluster.verdict.violated("the simulation lacks the call for " + message.getClass());
       }
+    }
+
+    private void ask(Server to, Supplier<Object> handler) {
+      process.after(CALL_TIMEOUT, () -> end(Status.DEADLINE_EXCEEDED));
+      cluster.network.sendOnce(client, node, () -> to.process.run(() -> respond(handler.get())));
     }
 
     private void send(Server to, RequestFrame frame) {

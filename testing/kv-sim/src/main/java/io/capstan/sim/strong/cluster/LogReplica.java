@@ -5,6 +5,7 @@ import static java.util.Objects.requireNonNull;
 import com.google.protobuf.ByteString;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
+import io.capstan.log.v1.OwnershipRecord.Phase;
 import io.capstan.server.strong.apply.ShardApplier;
 import io.capstan.server.strong.log.LogPosition;
 import io.capstan.server.strong.raft.AppliedIndex;
@@ -88,10 +89,26 @@ final class LogReplica implements GroupReplica {
     Optional.ofNullable(submissions.remove(entry.index()))
         .ifPresent(waiting -> waiting.complete(result));
     if (voter.isLeader()) {
+      countPostponedExpiries();
       voter.replicate();
     }
     applying = false;
     applySoon();
+  }
+
+  private void countPostponedExpiries() {
+    if (applier.feeds().isEmpty() || !applier.expiryDue(0)) {
+      return;
+    }
+    var ownership = applier.ownership();
+    Phase phase = ownership == null ? Phase.PHASE_IDLE : ownership.getPhase();
+    if (applier.transactions().locks().count() > 0) {
+      log.cluster.verdict.count(Count.EXPIRIES_DUE_WITH_INTENTS);
+    } else if (phase == Phase.PHASE_RECEIVING) {
+      log.cluster.verdict.count(Count.EXPIRIES_DUE_IN_COPIES);
+    } else if (phase == Phase.PHASE_FROZEN) {
+      log.cluster.verdict.count(Count.EXPIRIES_DUE_IN_FREEZES);
+    }
   }
 
   private Object apply(LogEntry entry) {

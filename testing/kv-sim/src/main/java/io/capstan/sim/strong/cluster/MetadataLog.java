@@ -10,6 +10,7 @@ import io.capstan.ring.SliceRanges;
 import io.capstan.server.cluster.metadata.ClusterState;
 import io.capstan.server.cluster.metadata.MetadataTransition;
 import io.capstan.sim.strong.model.Count;
+import io.capstan.v1.FeedSettings;
 import io.capstan.v1.Migration;
 import io.capstan.v1.Mode;
 import io.capstan.v1.Shard;
@@ -126,6 +127,28 @@ public final class MetadataLog {
 
   public void cancelMigration() {
     change(ShardChange.newBuilder().setCancel(true));
+  }
+
+  /** Changes a keyspace's feed, unless the upgrade is unfinished. A retention of 0 turns it off. */
+  public void alterFeed(String keyspace, long retentionMillis, long maxBytes) {
+    if (state.supports(Feature.CHANGE_FEEDS)) {
+      if (retentionMillis > 0 && feed(keyspace).getRetentionMillis() == 0) {
+        cluster.verdict.count(Count.FEED_STARTS);
+        cluster.verdict.count(Count.FEED_STARTS_IN_MIGRATIONS, state.migrations().size());
+      }
+      var alter = MetadataCommand.newBuilder();
+      alter
+          .getAlterKeyspaceBuilder()
+          .setName(keyspace)
+          .setFeedRetentionMillis(retentionMillis)
+          .setFeedMaxBytes(maxBytes);
+      MetadataResult result = apply(alter.build());
+      cluster.verdict.require(!result.hasError(), () -> StrongCluster.print(result.getError()));
+    }
+  }
+
+  public FeedSettings feed(String keyspace) {
+    return state.keyspace(keyspace, 0).getFeed();
   }
 
   public void finishUpgrade() {

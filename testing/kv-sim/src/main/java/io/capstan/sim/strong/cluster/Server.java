@@ -18,6 +18,7 @@ import io.capstan.server.strong.scheduling.ShardScheduler;
 import io.capstan.server.strong.shard.ClusterClock;
 import io.capstan.sim.environment.SimulatedProcess;
 import io.capstan.sim.strong.model.Count;
+import io.capstan.v1.GetTimeResponse;
 import io.capstan.v1.RequestFrame;
 import io.capstan.v1.ResponseFrame;
 import io.capstan.v1.Shard;
@@ -142,6 +143,10 @@ final class Server {
   /** Opens a pipeline of the real gRPC service, and returns the receiver of its request frames. */
   Consumer<RequestFrame> openPipeline(Consumer<ResponseFrame> responses) {
     return node.data().pipeline(new ResponseStream(responses, cluster.verdict))::onNext;
+  }
+
+  GetTimeResponse time() {
+    return GetTimeResponse.newBuilder().setMillis(runtime.shardClock().millis()).build();
   }
 
   /** Registers the reset of a connection. */

@@ -7,7 +7,7 @@ public sealed interface Action {
   Key key();
 
   default boolean writes() {
-    return this instanceof Write || this instanceof Add;
+    return this instanceof Write || this instanceof Add || this instanceof Touch;
   }
 
   /**
@@ -20,6 +20,9 @@ public sealed interface Action {
 
   /** A put or a delete. A TTL of 0 means no expiry. */
   record Write(Key key, @Nullable String value, long ttlMillis) implements Action {}
+
+  /** A new TTL for a row that exists. */
+  record Touch(Key key, long ttlMillis) implements Action {}
 
   /** An increment whose sum was within the inclusive bounds. */
   record Add(Key key, long delta, long min, long max) implements Action {

@@ -1,5 +1,6 @@
 package io.capstan.sim.strong.model;
 
+import com.google.protobuf.ByteString;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -18,6 +19,15 @@ public final class Call {
   @Nullable List<Action> committed;
 
   int committedAt;
+
+  // The identity of the commit. The nonce is that of an attempt across shards, or else 0.
+  ByteString version = ByteString.EMPTY;
+  long nonce;
+
+  /** Whether the call is a transaction or batch, and whether its coordinator knew of a feed. */
+  boolean isTransaction;
+
+  boolean hasSummary;
 
   boolean isRefused;
 

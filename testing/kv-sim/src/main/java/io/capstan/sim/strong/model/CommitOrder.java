@@ -18,8 +18,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The source of commit points. A write commits when any replica first applies its entry, or for a
- * transaction its <em>decide</em> entry. Only the request id and the success are taken from the
- * log; the effects come from the application's own record of the call.
+ * transaction its <em>decide</em> entry. Only the identity and the success are taken from the log;
+ * the effects come from the application's own record of the call.
  */
 public final class CommitOrder {
   private final History history;
@@ -78,11 +78,22 @@ public final class CommitOrder {
       verdict.count(Count.DEDUPLICATED_RETRIES);
     } else {
       sent.version = outcome.getVersion();
+      identify(sent.call, command, outcome);
       history.commit(sent.call, sent.actions);
       verdict.count(Count.COMMITS);
       if (command.getTransaction().hasAttempt()) {
         verdict.count(Count.COMMITS_ACROSS_SHARDS);
       }
+    }
+  }
+
+  private static void identify(Call call, Command command, WriteOutcome outcome) {
+    call.version = outcome.getVersion();
+    call.nonce = command.getTransaction().getAttempt().getNonce();
+    call.isTransaction = !command.hasWrite();
+    call.hasSummary = command.hasSummary() || command.hasBatch();
+    if (command.getWrite().hasTouch() && !outcome.getExisted()) {
+      call.actions().replaceAll(touch -> new Action.Read(touch.key(), null));
     }
   }
 

@@ -50,6 +50,10 @@ final class Execution {
       set(write.key(), write.value(), write.ttlMillis());
       return true;
     }
+    if (action instanceof Action.Touch touch) {
+      set(touch.key(), cell == null ? null : cell.value, touch.ttlMillis());
+      return differs(cell, null);
+    }
     long number = cell == null ? 0 : Long.parseLong(cell.value);
     if (action instanceof Action.Add add) {
       set(add.key(), Long.toString(number + add.delta()), 0);

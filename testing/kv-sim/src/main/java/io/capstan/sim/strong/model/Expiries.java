@@ -25,8 +25,11 @@ public final class Expiries {
     cell.liveAtNanos = Math.max(cell.liveAtNanos, nanos);
     requireOneInstant(cell, reader);
     verdict.require(
-        reader.beganNanos <= cell.writtenNanos + ttlNanos(cell) + toleranceNanos,
-        () -> cell + " outlived its TTL: " + reader);
+        !isOverdue(cell, reader.beganNanos), () -> cell + " outlived its TTL: " + reader);
+  }
+
+  boolean isOverdue(Cell cell, long nanos) {
+    return nanos > cell.writtenNanos + ttlNanos(cell) + toleranceNanos;
   }
 
   /** Records that a value had expired at or before a time. */

@@ -20,6 +20,8 @@ public final class History {
   private final List<State> states = new ArrayList<>(List.of(new State(Map.of(), 0)));
   private final Map<String, Call> calls = new HashMap<>();
 
+  private final Map<Key, List<Mutation>> mutations = new HashMap<>();
+
   private record State(Map<Key, Cell> rows, long sinceNanos) {}
 
   /** Creates an empty history of a cluster whose clocks differ by at most {@code skew}. */
@@ -64,8 +66,31 @@ public final class History {
                         .formatted(wrong, call, describe(List.of(wrong), position(), position()))));
     execution.live.forEach(cell -> expiries.wasLive(cell, now, call));
     execution.expired.forEach(cell -> expiries.hadExpired(cell, now, call));
+    Map<Key, Cell> before = states.get(position()).rows();
     states.add(new State(execution.rows(), now));
+    for (Action action : actions) {
+      if (action.writes()) {
+        Key key = action.key();
+        mutations(key)
+            .add(
+                new Mutation(
+                    call, action, before.get(key), execution.rows().get(key), position(), now));
+      }
+    }
     verdict.trace(() -> "commit #" + position() + " " + call.id() + " " + actions);
+  }
+
+  /** Returns a key's writes in commit order. The list grows. No call writes a key twice. */
+  List<Mutation> mutations(Key key) {
+    return mutations.computeIfAbsent(key, unused -> new ArrayList<>());
+  }
+
+  /** Returns true if a touch has changed the expiry of a value. */
+  public boolean wasTouched(Key key, String value) {
+    return mutations(key).stream()
+        .filter(write -> write.action() instanceof Action.Touch)
+        .map(Mutation::after)
+        .anyMatch(cell -> cell != null && cell.value.equals(value));
   }
 
   /** Checks a reported success, and the values that the response says the call has left. */
@@ -144,6 +169,43 @@ public final class History {
                 read,
                 describe(actions, floor, position())));
     return floor;
+  }
+
+  /** Checks that a read is no staler than its level allows, or than its receipt claims. */
+  public void observedWithin(Duration bound, Duration claimed, Call call, Action.Read read) {
+    int position = positionWithin(bound, call, read);
+    verdict.require(
+        position >= 0,
+        () ->
+            "a read was staler than its bound of %d ms: %s %s"
+                .formatted(bound.toMillis(), call.id(), read));
+    verdict.require(
+        positionWithin(claimed, call, read) >= 0,
+        () ->
+            "a read was staler than the %d ms in its receipt: %s %s"
+                .formatted(claimed.toMillis(), call.id(), read));
+    verdict.count(Count.STALE_BOUNDED_READS, position < call.beganAt ? 1 : 0);
+  }
+
+  /** Returns the latest state that fits a read, or -1 if that ended too long before its call. */
+  private int positionWithin(Duration bound, Call call, Action.Read read) {
+    long since = call.beganNanos - bound.toNanos();
+    int position = position();
+    while (!holdsAt(position, call, List.of(read)) || showsExpired(position, read, since)) {
+      if (position == 0 || states.get(position).sinceNanos() < since) {
+        return -1;
+      }
+      position--;
+    }
+    return position;
+  }
+
+  private boolean showsExpired(int position, Action.Read read, long nanos) {
+    Cell cell = states.get(position).rows().get(read.key());
+    return read.value() != null
+        && cell != null
+        && cell.expires()
+        && expiries.isOverdue(cell, nanos);
   }
 
   public Expiries expiries() {
