@@ -18,6 +18,7 @@ import io.capstan.v1.FeedRead;
 import io.capstan.v1.KeyRange;
 import io.capstan.v1.Keyspace;
 import io.capstan.v1.Level;
+import io.capstan.v1.Mode;
 import io.capstan.v1.ReadChanges;
 import io.capstan.watch.FeedBookmarks;
 import java.util.Optional;
@@ -64,10 +65,14 @@ final class FeedPoll {
     this.from = FeedBookmarks.within(this.request.getFeed().getFrom(), served.routed().slices());
   }
 
-  /** Rejects a read that the metadata alone rules out. */
+  /**
+   * Rejects a read that the metadata alone rules out. A bookmark can be newer than this node's
+   * metadata, so the shard decides about an unknown id.
+   */
   static void check(Keyspace keyspace, FeedRead read) {
     long id = read.getNow() ? 0 : read.getFrom().getId();
-    if (!FeedBookmarks.hasFeed(keyspace) && (id == 0 || !keyspace.hasFeed())) {
+    boolean canHaveFeed = keyspace.getMode() == Mode.MODE_STRONG && !keyspace.hasHistory();
+    if (!FeedBookmarks.hasFeed(keyspace) && (id == 0 || !canHaveFeed)) {
       throw CapstanException.of(
           Failure.OPERATION_UNSUPPORTED,
           "keyspace '%s' has no change feed; if it is STRONG and has no history, turn one on with kv keyspace alter %s --feed 24h"
