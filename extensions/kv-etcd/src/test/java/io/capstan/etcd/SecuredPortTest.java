@@ -6,6 +6,7 @@ import static io.capstan.etcd.JsonClient.await;
 import static io.capstan.etcd.JsonClient.error;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.capstan.server.node.Seams;
 import io.capstan.server.testing.TestNode;
@@ -194,6 +195,20 @@ class SecuredPortTest {
         error(400, 9, "etcdserver: user name not found"),
         root.post("/v3/auth/user/get", "{'name':'x'}"));
     assertContains("kv user set", root.post("/v3/auth/user/add", "{'name':'x'}"));
+  }
+
+  @Test
+  void losingTheRoleEndsAnIdleWatchButNotThoseThatShareItsPoll() throws Exception {
+    user("shop", Role.ROLE_READ, "etcd");
+    String create = "{'create_request':{'key':'CCCC'}}";
+    try (Stream<String> first = json("shop").lines("/v3/watch", create);
+        Stream<String> second = json("admin").lines("/v3/watch", create)) {
+      user("shop", Role.ROLE_READ, "orders");
+      assertContains("permission denied", first.toList().toString());
+
+      assertEquals("200 {}", json("admin").post("/v3/kv/put", "{'key':'CCCC'}"));
+      assertTrue(second.anyMatch(line -> line.contains("events")));
+    }
   }
 
   @Test

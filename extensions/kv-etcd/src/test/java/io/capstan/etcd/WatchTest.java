@@ -12,8 +12,10 @@ import io.capstan.client.CapstanClient;
 import io.capstan.etcd.store.Stores;
 import io.capstan.etcd.watch.WatchService;
 import io.capstan.runtime.Threads;
+import io.capstan.server.testing.Await;
 import io.capstan.v1.KeyspaceOptions;
 import io.capstan.v1.Retention;
+import io.etcd.jetcd.api.CompactionRequest;
 import io.etcd.jetcd.api.KVGrpc;
 import io.etcd.jetcd.api.MaintenanceGrpc;
 import io.etcd.jetcd.api.StatusRequest;
@@ -30,10 +32,12 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutorService;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.Timeout;
@@ -86,6 +90,68 @@ class WatchTest {
       assertEquals(-1, progress.getWatchId());
       assertEquals(revision, progress.getHeader().getRevision());
       assertEquals(1, polls.get());
+    }
+  }
+
+  @Test
+  void idleWatchersShareOnePollAndSurviveACompactionThatOvertakesIt() throws Exception {
+    AtomicBoolean holding = new AtomicBoolean();
+    CompletableFuture<Boolean> gate = new CompletableFuture<>();
+    AtomicInteger open = new AtomicInteger();
+    AtomicInteger ownReads = new AtomicInteger();
+    Stores stores =
+        node.stores(
+            64 << 20,
+            (caller, header, operation, timeout) -> {
+              if (operation.getReadChanges().getWaitMillis() == 0) {
+                ownReads.addAndGet(operation.hasReadChanges() ? 1 : 0);
+                return node.backend.gateway().execute(caller, header, operation, timeout);
+              }
+              open.incrementAndGet();
+              return (holding.get() ? gate : CompletableFuture.completedFuture(true))
+                  .thenCompose(
+                      go -> node.backend.gateway().execute(caller, header, operation, timeout))
+                  .whenComplete((response, failure) -> open.decrementAndGet());
+            });
+    try (var client = new Client(stores, 1_000)) {
+      for (int i = 0; i < 100; i++) {
+        client.create(watch("parked/" + i + "/", create -> {}));
+      }
+      Await.until("one poll remains", () -> open.get() == 1);
+      assertEquals(0, ownReads.get());
+      holding.set(true);
+      kv.put(put("parked/other", 1).build());
+      Await.until("the next poll is held", () -> gate.getNumberOfDependents() > 0);
+      kv.put(put("parked/7/lost", 1).build());
+      long revision = kv.put(put("parked/other", 1).build()).getHeader().getRevision();
+      var unused = kv.compact(CompactionRequest.newBuilder().setRevision(revision).build());
+      gate.complete(true);
+
+      WatchResponse canceled = client.reader.next();
+      assertEquals(
+          List.of(7L, revision), List.of(canceled.getWatchId(), canceled.getCompactRevision()));
+      client.requests.onNext(PROGRESS);
+      assertEquals(-1, client.reader.next().getWatchId());
+      kv.put(put("parked/8/k", 1).build());
+      assertEquals(1, client.reader.next().getEventsCount());
+      client.create(watch("parked/9/", create -> create.setStartRevision(revision - 1)));
+      assertEquals(revision, client.reader.next().getCompactRevision());
+    }
+  }
+
+  @Test
+  @Tag("slow")
+  void anIdleWatcherIsNotifiedOfProgressOnRequest() throws Exception {
+    try (var client = new Client(node.stores(64 << 20, node.backend.gateway()), 100)) {
+      client.create(watch("quiet/", create -> {}));
+      client.create(watch("quiet/", create -> create.setProgressNotify(true)));
+      long revision = kv.put(put("other", 1).build()).getHeader().getRevision();
+
+      WatchResponse notification;
+      do {
+        notification = client.reader.next();
+        assertEquals(1, notification.getWatchId());
+      } while (notification.getHeader().getRevision() < revision);
     }
   }
 

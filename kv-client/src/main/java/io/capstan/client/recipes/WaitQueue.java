@@ -216,6 +216,7 @@ public final class WaitQueue {
           ReadChanges.newBuilder()
               .setKeys(KeyRanges.one(before))
               .setFrom(from)
+              .setContinues(true)
               .setWaitMillis(WAIT_MILLIS)
               .build();
       after(

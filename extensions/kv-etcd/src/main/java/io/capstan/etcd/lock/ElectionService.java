@@ -223,6 +223,10 @@ public final class ElectionService extends ElectionGrpc.ElectionImplBase {
     private final Supplier<MemoryAccount> accounts;
     private volatile MemoryAccount unsent;
     private @Nullable RowRevision lastSent;
+    private final CancelableHistory history;
+
+    /** Whether the client has received the last leader, so that only a change needs a wake-up. */
+    private boolean delivered = true;
 
     /** Completes when the leaders so far have been sent, in order. */
     private CompletionStage<Void> sent = CompletableFuture.completedFuture(null);
@@ -236,6 +240,7 @@ public final class ElectionService extends ElectionGrpc.ElectionImplBase {
         Supplier<MemoryAccount> accounts) {
       this.store = store;
       this.queue = queue;
+      this.history = new CancelableHistory(store.history());
       this.answers = answers;
       this.cancelled = cancelled;
       this.memberMemory = memberMemory;
@@ -248,7 +253,12 @@ public final class ElectionService extends ElectionGrpc.ElectionImplBase {
       now.rows().forEach(row -> members.put(row.getKey(), row));
       sendLeader(now.revision());
       read(Position.newBuilder().setRevision(now.revision() + 1).build());
-      Futures.onCompletion(cancelled, (value, thrown) -> unsent.close());
+      Futures.onCompletion(
+          cancelled,
+          (value, thrown) -> {
+            unsent.close();
+            history.cancel();
+          });
       return ended.whenComplete((done, failure) -> unsent.close());
     }
 
@@ -261,16 +271,25 @@ public final class ElectionService extends ElectionGrpc.ElectionImplBase {
           ReadChanges.newBuilder()
               .setKeys(KeyRanges.prefix(queue.prefix()))
               .setFrom(from)
+              .setContinues(true)
               .setWaitMillis(WAIT_MILLIS)
               .build();
       Futures.reportFailure(
-          sent.thenCompose(done -> store.history().changes(request))
+          sent.thenCompose(
+                  done ->
+                      delivered || members.isEmpty()
+                          ? history.changes(request)
+                          : store.history().changes(request))
               .thenAccept(this::take)
               .exceptionally(this::failed));
     }
 
     private @Nullable Void failed(Throwable failure) {
-      ended.completeExceptionally(failure);
+      if (cancelled.isDone()) {
+        ended.complete(null);
+      } else {
+        ended.completeExceptionally(failure);
+      }
       return null;
     }
 
@@ -313,11 +332,13 @@ public final class ElectionService extends ElectionGrpc.ElectionImplBase {
 
     /** Sends a leader if it has changed. After a compaction, a later revision sends it instead. */
     private CompletionStage<Void> send(RowRevision leader, long revision) {
+      delivered = false;
       if (!answers.isReady()) {
         return CompletableFuture.completedFuture(null);
       }
       unsent.close();
       if (leader.equals(lastSent)) {
+        delivered = true;
         return CompletableFuture.completedFuture(null);
       }
       MemoryAccount account = accounts.get();

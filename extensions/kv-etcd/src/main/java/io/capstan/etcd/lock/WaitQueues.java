@@ -3,6 +3,7 @@ package io.capstan.etcd.lock;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import com.google.protobuf.ByteString;
+import io.capstan.client.HistoryOperations;
 import io.capstan.client.recipes.WaitQueue;
 import io.capstan.etcd.store.Store;
 import io.capstan.runtime.Futures;
@@ -18,8 +19,12 @@ final class WaitQueues {
   private WaitQueues() {}
 
   static WaitQueue queue(Store store, ByteString name) {
+    return queue(store, store.coordination(), name);
+  }
+
+  private static WaitQueue queue(Store store, HistoryOperations history, ByteString name) {
     return new WaitQueue(
-        new QueueHistory(store.coordination(), store.budget()), store.keys().prefix().concat(name));
+        new QueueHistory(history, store.budget()), store.keys().prefix().concat(name));
   }
 
   /**
@@ -38,8 +43,15 @@ final class WaitQueues {
                 .thenApply(made -> made.getLease().getLease().getId());
     return held.thenCompose(
         id -> {
-          CompletableFuture<WaitQueue.Members> turn = queue(store, name).awaitTurn(id, value);
-          Futures.onCompletion(cancelled, (gone, thrown) -> turn.cancel(false));
+          CancelableHistory history = new CancelableHistory(store.coordination());
+          CompletableFuture<WaitQueue.Members> turn =
+              queue(store, history, name).awaitTurn(id, value);
+          Futures.onCompletion(
+              cancelled,
+              (gone, thrown) -> {
+                turn.cancel(false);
+                history.cancel();
+              });
           return turn;
         });
   }

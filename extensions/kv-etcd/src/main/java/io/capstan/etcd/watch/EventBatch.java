@@ -17,7 +17,6 @@ import io.etcd.jetcd.api.WatchResponse;
 import java.util.ArrayDeque;
 import java.util.Queue;
 import java.util.concurrent.CompletionStage;
-import java.util.function.LongConsumer;
 import java.util.function.LongFunction;
 
 /**
@@ -39,45 +38,28 @@ final class EventBatch {
   private final WatchCreateRequest request;
   private final MemoryAccount account;
   private final Queue<Event> events = new ArrayDeque<>();
-  private final LongConsumer partialRevision;
   private long through;
   private long latest;
 
-  /** Creates a batch that reports each revision that needs another page. */
-  EventBatch(
-      Store store,
-      WatchCreateRequest request,
-      MemoryAccount account,
-      LongConsumer partialRevision) {
-    this.partialRevision = partialRevision;
+  EventBatch(Store store, WatchCreateRequest request, MemoryAccount account) {
     this.store = store;
     this.request = request;
     this.account = account;
   }
 
-  /**
-   * Reads pages up to the end of a revision.
-   *
-   * @param running whether the watcher has had a page, so that its start is known not to be
-   *     compacted
-   */
-  CompletionStage<EventBatch> read(ReadChanges poll, boolean running) {
+  /** Adds the page of a poll, and reads further pages up to the end of a revision. */
+  CompletionStage<EventBatch> fill(ReadChanges poll, ChangesResult page) {
+    add(page);
+    if (page.getNext().getChange() == 0) {
+      return completedFuture(this);
+    }
     return store
         .history()
-        .changes(poll.toBuilder().setContinues(running).build())
-        .thenCompose(
-            page -> {
-              add(page);
-              return page.getNext().getChange() == 0
-                  ? completedFuture(this)
-                  : read(poll.toBuilder().setFrom(page.getNext()).clearWaitMillis().build(), false);
-            });
+        .changes(poll.toBuilder().setFrom(page.getNext()).clearWaitMillis().build())
+        .thenCompose(next -> fill(poll, next));
   }
 
   private void add(ChangesResult page) {
-    if (page.getNext().getChange() != 0) {
-      partialRevision.accept(page.getNext().getRevision());
-    }
     long bytes = 0;
     for (Change change : page.getChangesList()) {
       if (!request

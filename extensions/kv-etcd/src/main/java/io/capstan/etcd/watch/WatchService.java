@@ -15,19 +15,21 @@ public final class WatchService extends WatchGrpc.WatchImplBase {
 
   private final Stores stores;
   private final Executor watching;
+  private final LeaderProbe leader;
   private final AtomicInteger watchers = new AtomicInteger();
 
   /** Creates the service. {@code watching} handles all watches and must be single-threaded. */
   public WatchService(Stores stores, Executor watching) {
     this.stores = stores;
     this.watching = watching;
+    this.leader = new LeaderProbe(watching);
   }
 
   @Override
   public StreamObserver<WatchRequest> watch(StreamObserver<WatchResponse> answers) {
     var stream =
         new WatchStream(
-            stores, (ServerCallStreamObserver<WatchResponse>) answers, watching, watchers);
+            stores, (ServerCallStreamObserver<WatchResponse>) answers, watching, watchers, leader);
     if (LeaderRequirement.isRequested()) {
       watching.execute(stream::endWithoutLeader);
     }

@@ -17,7 +17,6 @@ import io.capstan.v1.HistoryResult;
 import io.etcd.jetcd.api.WatchCreateRequest;
 import io.etcd.jetcd.api.WatchRequest;
 import io.etcd.jetcd.api.WatchResponse;
-import io.grpc.Status;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import java.util.HashMap;
@@ -44,7 +43,7 @@ final class WatchStream implements StreamObserver<WatchRequest> {
 
   private static final long PAUSE_MILLIS = 1_000;
 
-  /** The estimated heap of a watcher and its long poll, apart from its request. */
+  /** The estimated heap of a waiting watcher, apart from its request. */
   private static final int WATCHER_BYTES = 3 << 10;
 
   private final StreamMemory memory = StreamMemory.current();
@@ -58,17 +57,24 @@ final class WatchStream implements StreamObserver<WatchRequest> {
   private final Map<Long, Watcher> watchers = new HashMap<>();
   private final ProgressRequests progress = new ProgressRequests(this, watchers.values());
   private final Outbox outbox;
+  private final LeaderProbe leader;
   private long nextId;
   private int incarnation;
   private boolean ended;
 
-  private record Latest(Store store, long revision) {}
+  private record Latest(Store store, HistoryResult revisions) {
+    long revision() {
+      return revisions.getRevision();
+    }
+  }
 
   WatchStream(
       Stores stores,
       ServerCallStreamObserver<WatchResponse> answers,
       Executor watching,
-      AtomicInteger watchersOfNode) {
+      AtomicInteger watchersOfNode,
+      LeaderProbe leader) {
+    this.leader = leader;
     this.stores = stores;
     this.answers = answers;
     this.watching = watching;
@@ -85,9 +91,7 @@ final class WatchStream implements StreamObserver<WatchRequest> {
   public void onNext(WatchRequest request) {
     then(
         stores.with(
-            caller,
-            store ->
-                store.history().revisions().thenApply(now -> new Latest(store, now.getRevision()))),
+            caller, store -> store.history().revisions().thenApply(now -> new Latest(store, now))),
         latest -> take(request, latest),
         failure -> refused(request, failure));
   }
@@ -102,7 +106,7 @@ final class WatchStream implements StreamObserver<WatchRequest> {
     }
     incarnation = latest.store().incarnation();
     if (request.hasCreateRequest()) {
-      create(latest.store(), request.getCreateRequest(), latest.revision());
+      create(latest.store(), request.getCreateRequest(), latest.revisions());
     } else if (request.hasCancelRequest()) {
       cancel(response(request.getCancelRequest().getWatchId(), latest.revision()));
     } else if (request.hasProgressRequest()) {
@@ -130,20 +134,15 @@ final class WatchStream implements StreamObserver<WatchRequest> {
     }
   }
 
-  /** Polls for a leader, and fails the stream as soon as this node cannot reach one. */
+  /** Fails the stream as soon as this node cannot reach a leader. */
   void endWithoutLeader() {
-    then(
-        revisions(),
-        now -> later(PAUSE_MILLIS, this::endWithoutLeader),
-        failure -> {
-          if (EtcdError.of(failure).getCode() == Status.Code.UNAVAILABLE) {
-            fail(EtcdError.NO_LEADER.exception());
-          }
-          later(PAUSE_MILLIS, this::endWithoutLeader);
-        });
+    if (!ended) {
+      leader.add(this);
+    }
   }
 
-  private void create(Store store, WatchCreateRequest request, long revision) {
+  private void create(Store store, WatchCreateRequest request, HistoryResult now) {
+    long revision = now.getRevision();
     List<Long> chosen = request.getUnknownFields().getField(FIELD_WATCH_ID).getVarintList();
     long id = chosen.isEmpty() || chosen.get(0) == 0 ? freeId() : chosen.get(0);
     String refusal =
@@ -161,7 +160,7 @@ final class WatchStream implements StreamObserver<WatchRequest> {
       return;
     }
     watcherBytes.put(id, bytes);
-    Watcher watcher = new Watcher(this, store, id, request, revision);
+    Watcher watcher = new Watcher(this, store, id, request, now);
     watchers.put(id, watcher);
     watchersOfNode.incrementAndGet();
     outbox.send(response(id, revision).setCreated(true).build());
@@ -257,7 +256,7 @@ final class WatchStream implements StreamObserver<WatchRequest> {
         });
   }
 
-  private void fail(Throwable failure) {
+  void fail(Throwable failure) {
     if (!ended) {
       end();
       Calls.fail(answers, failure);
@@ -267,6 +266,7 @@ final class WatchStream implements StreamObserver<WatchRequest> {
   private void end() {
     ended = true;
     outbox.end();
+    leader.remove(this);
     watchers.values().forEach(Watcher::stop);
     watchersOfNode.addAndGet(-watchers.size());
     watchers.clear();

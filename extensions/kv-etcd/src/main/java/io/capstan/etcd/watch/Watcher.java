@@ -6,8 +6,10 @@ import io.capstan.etcd.store.Calls;
 import io.capstan.etcd.store.EtcdError;
 import io.capstan.etcd.store.MemoryAccount;
 import io.capstan.etcd.store.Store;
+import io.capstan.history.ChangeDispatcher;
+import io.capstan.history.PendingPage;
 import io.capstan.ring.KeyRanges;
-import io.capstan.v1.ChangesResult;
+import io.capstan.runtime.Ticker;
 import io.capstan.v1.HistoryResult;
 import io.capstan.v1.KeyRange;
 import io.capstan.v1.Position;
@@ -15,20 +17,25 @@ import io.capstan.v1.ReadChanges;
 import io.etcd.jetcd.api.WatchCreateRequest;
 import io.etcd.jetcd.api.WatchResponse;
 import io.grpc.Status;
+import java.util.Optional;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One watcher of a {@link WatchStream}. It alternates between reading a batch of events with a long
- * poll and delivering that batch. Confined to the watch thread.
+ * One watcher of a {@link WatchStream}. It alternates between waiting for a batch of events and
+ * delivering that batch. While it waits, the node's {@link ChangeDispatcher} advances its position.
+ * Confined to the watch thread.
  */
 final class Watcher {
-  private static final int WAIT_MILLIS = 1_000;
   private static final long PAUSE_MILLIS = 200;
 
-  /** The number of polls without events (one per second) between progress notifications. */
-  private static final int QUIET_POLLS = 5;
+  /** The time without events after which a progress notification is due. */
+  private static final int QUIET_MILLIS = 5_000;
+
+  /** The shortest wait that the dispatcher shares. */
+  private static final int WAIT_MILLIS_MIN = 1_000;
 
   private final WatchStream stream;
   private final Outbox outbox;
@@ -47,17 +54,21 @@ final class Watcher {
   /** This watcher's part of the stream's backlog. */
   private long admittedBytes;
 
-  /** The revision within which the last page ended. Written by the reading thread. */
+  /** A revision before which no events are unsent. Written by the reading thread. */
   private volatile long reading;
 
-  private int quietPolls;
-  private boolean running;
-  private boolean probing;
+  /** The wait for a batch. It is cleared when it ends, so that it does not retain the page. */
+  private volatile @Nullable PendingPage pending;
+
+  /** Whether the start was not compacted when the watcher was created. */
+  private final boolean startRetained;
+
+  private long sentNanos = Ticker.system().nanos();
   private boolean deliveryQueued;
   private boolean stopped;
 
-  /** Creates a watcher without starting it. {@code now} is the latest revision. */
-  Watcher(WatchStream stream, Store store, long id, WatchCreateRequest request, long now) {
+  /** Creates a watcher without starting it. {@code now} has the current revisions. */
+  Watcher(WatchStream stream, Store store, long id, WatchCreateRequest request, HistoryResult now) {
     this.stream = stream;
     this.outbox = stream.outbox();
     this.store = store;
@@ -65,7 +76,10 @@ final class Watcher {
     this.request = request;
     this.account = stream.openAccount();
     this.revision =
-        request.getStartRevision() > 0 ? Store.clamp(request.getStartRevision()) - 1 : now;
+        request.getStartRevision() > 0
+            ? Store.clamp(request.getStartRevision()) - 1
+            : now.getRevision();
+    this.startRetained = revision + 1 >= now.getCompacted();
   }
 
   /** Returns the reason to reject the request, or an empty string if it is valid. */
@@ -95,6 +109,7 @@ final class Watcher {
 
   void stop() {
     stopped = true;
+    Optional.ofNullable(pending).ifPresent(waiting -> waiting.cancel(false));
     releaseBatch();
     account.close();
   }
@@ -108,38 +123,57 @@ final class Watcher {
     if (stopped) {
       return;
     }
-    ReadChanges poll =
-        unsentChanges().setWantBefore(request.getPrevKv()).setWaitMillis(WAIT_MILLIS).build();
     MemoryAccount own = stream.openAccount();
-    boolean wasRunning = running;
+    long unsent = revision + 1;
+    int waitMillis =
+        request.getProgressNotify()
+            ? (int) Math.max(WAIT_MILLIS_MIN, millisUntilNotification())
+            : ChangeDispatcher.UNTIL_CHANGED;
     account = own;
-    then(
-        own.assemble(
-            () -> new EventBatch(store, request, own, at -> reading = at).read(poll, wasRunning)),
-        this::arrived,
-        failure -> failed(poll.getFrom(), failure));
+    then(own.assemble(() -> read(unsent, waitMillis, own)), this::arrived, this::failed);
     catchUp();
   }
 
-  private ReadChanges.Builder unsentChanges() {
-    return ReadChanges.newBuilder()
-        .setKeys(keys(store, request))
-        .setFrom(Position.newBuilder().setRevision(revision + 1));
+  /** Makes one attempt to read a batch. A repeated attempt runs on another thread. */
+  private CompletionStage<EventBatch> read(long unsent, int waitMillis, MemoryAccount own) {
+    ReadChanges poll =
+        ReadChanges.newBuilder()
+            .setKeys(keys(store, request))
+            .setFrom(Position.newBuilder().setRevision(Math.max(unsent, reading)))
+            .setWantBefore(request.getPrevKv())
+            .setWaitMillis(waitMillis)
+            .setContinues(startRetained)
+            .build();
+    PendingPage first = store.history().awaitChanges(poll);
+    pending = first;
+    return first.thenCompose(
+        page -> {
+          pending = null;
+          reading =
+              page.getChangesCount() > 0
+                  ? page.getChanges(0).getRevision()
+                  : page.getNext().getRevision();
+          return new EventBatch(store, request, own).fill(poll, page);
+        });
+  }
+
+  private long millisUntilNotification() {
+    return QUIET_MILLIS - TimeUnit.NANOSECONDS.toMillis(Ticker.system().nanos() - sentNanos);
   }
 
   private void arrived(EventBatch read) {
-    running = true;
     long bytes = account.charged();
     if (bytes > admittedBytes) {
       if (!outbox.tryAdmit(admittedBytes, bytes)) {
         account.close(); // the events stay in the history, and are read again
         outbox.admitLater(bytes, () -> admitted(bytes));
+        revision = Math.max(revision, reading - 1);
         releaseBatch();
+        stream.progress().advanced(this);
         return;
       }
       admittedBytes = bytes;
     }
-    quietPolls = read.isEmpty() ? quietPolls + 1 : 0;
     batch = read;
     deliverWhenReady();
   }
@@ -168,13 +202,16 @@ final class Watcher {
       return;
     }
     long ceiling = stream.progress().ceiling();
+    if (request.getProgressNotify() && !current.isEmpty()) {
+      sentNanos = Ticker.system().nanos();
+    }
     current.send(ceiling, at -> stream.response(id, at), outbox);
     revision = Math.max(revision, current.drainedThrough());
     if (request.getProgressNotify()
-        && quietPolls >= QUIET_POLLS
+        && millisUntilNotification() < WAIT_MILLIS_MIN
         && revision <= Math.min(ceiling, current.latest())) {
       outbox.send(stream.response(id, revision).build());
-      quietPolls = 0;
+      sentNanos = Ticker.system().nanos();
     }
     if (current.isEmpty()) {
       releaseBatch();
@@ -195,46 +232,19 @@ final class Watcher {
     outbox.leave(bytes);
   }
 
-  /**
-   * Advances toward a requested progress revision without waiting for the long poll to time out.
-   * The probe only skips revisions without events. Events and errors are left to the long poll.
-   */
+  /** Ends the wait for events once the watcher has reached a requested progress revision. */
   void catchUp() {
-    if (probing || batch != null || !isBehind(stream.progress().target())) {
-      return;
-    }
-    probing = true;
-    then(
-        store.history().changes(unsentChanges().build()).thenApply(Watcher::quietThrough),
-        this::probed,
-        failure -> probing = false);
-  }
-
-  private static long quietThrough(ChangesResult page) {
-    return (page.getChangesCount() > 0
-            ? page.getChanges(0).getRevision()
-            : page.getNext().getRevision())
-        - 1;
-  }
-
-  private void probed(long quietThrough) {
-    probing = false;
-    boolean stuck = quietThrough == revision;
-    revision = Math.max(revision, quietThrough);
-    stream.progress().advanced(this);
-    if (!stuck) {
-      catchUp();
+    PendingPage waiting = pending;
+    if (waiting != null && isBehind(stream.progress().target())) {
+      waiting.completeAfterRevision(stream.progress().target());
     }
   }
 
-  private void failed(Position from, Throwable failure) {
+  private void failed(Throwable failure) {
     if (!stream.authorize()) {
       return;
     }
-    if (Calls.is(failure, Failure.REVISION_COMPACTED) && from.getRevision() <= revision) {
-      pollWhenReady(); // a probe has advanced past the start of the poll
-    } else if (Calls.is(failure, Failure.REVISION_COMPACTED)
-        || Calls.is(failure, Failure.KEYSPACE_GONE)) {
+    if (Calls.is(failure, Failure.REVISION_COMPACTED) || Calls.is(failure, Failure.KEYSPACE_GONE)) {
       then(stream.revisions(), now -> historyLost(now, failure), this::retryOrCancel);
     } else if (!Calls.isTransient(failure)
         && EtcdError.of(failure).getCode() == Status.Code.RESOURCE_EXHAUSTED) {

@@ -74,6 +74,9 @@ record HistoryReads(
   /** Returns a page of changes. If there are none yet, waits once for a change (a long poll). */
   CompletionStage<ChangesResult> changes(
       ReadChanges request, long deadlineNanos, Ticker ticker, Timers timers) {
+    if (request.getContinues()) {
+      history.waiters().rememberKeys(keyspace);
+    }
     ChangesResult page = page(request);
     long nanos = waitNanos(request, deadlineNanos, ticker);
     long next = page.getNext().getRevision();
@@ -105,7 +108,7 @@ record HistoryReads(
   }
 
   private ChangesResult page(ReadChanges request) {
-    return history.read(keyspace, view -> page(view, request));
+    return history.read(keyspace, view -> page(view, pastCompaction(view, request)));
   }
 
   private ChangesResult page(HistoryView view, ReadChanges request) {
@@ -132,6 +135,20 @@ record HistoryReads(
     ChangesResult page = ChangeReads.page(view, request);
     recent.add(watched, from, page);
     return page;
+  }
+
+  /** Skips the compacted revisions that are known not to concern a running watch. */
+  private ReadChanges pastCompaction(HistoryView view, ReadChanges request) {
+    long from = request.getFrom().getRevision();
+    long compacted = view.head().getCompacted();
+    boolean missedNothing =
+        request.getContinues()
+            && request.hasFrom()
+            && from < compacted
+            && history.waiters().firstChange(keyspace, request.getKeys(), from) >= compacted;
+    return missedNothing
+        ? request.toBuilder().setFrom(Position.newBuilder().setRevision(compacted)).build()
+        : request;
   }
 
   private void readAhead(HistoryView view, ReadChanges request, Watched watched, Position from) {

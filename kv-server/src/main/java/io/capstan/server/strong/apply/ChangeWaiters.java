@@ -33,6 +33,7 @@ public final class ChangeWaiters {
 
   // Guarded by this.
   private final Map<Integer, OfKeyspace> keyspaces = new HashMap<>();
+  private final RecentKeys recentKeys = new RecentKeys();
 
   private static final class OfKeyspace {
     private final Map<ByteString, Set<Waiter>> byKey = new HashMap<>();
@@ -101,6 +102,16 @@ public final class ChangeWaiters {
     }
   }
 
+  /** Remembers the keys of a history's next changes for {@link #firstChange}. */
+  public synchronized void rememberKeys(int keyspace) {
+    recentKeys.polled(keyspace);
+  }
+
+  /** Returns the first revision, at or after {@code from}, that may have changed the keys. */
+  public synchronized long firstChange(int keyspace, KeyRange keys, long from) {
+    return recentKeys.firstChange(keyspace, keys, from);
+  }
+
   public int count() {
     return count.get();
   }
@@ -111,6 +122,7 @@ public final class ChangeWaiters {
     synchronized (this) {
       OfKeyspace state = keyspaces.computeIfAbsent(keyspace, unused -> new OfKeyspace());
       state.revision = added.lastRevision();
+      recentKeys.add(keyspace, added);
       // After a skip, waiters reread from their revision and find it compacted.
       if (added.skipped() || added.unlisted()) {
         Stream.concat(state.byKey.values().stream(), state.byRange.values().stream())
