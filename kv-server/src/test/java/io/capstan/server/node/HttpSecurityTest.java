@@ -210,6 +210,26 @@ class HttpSecurityTest {
   }
 
   @Test
+  void losingTheRoleEndsAnIdleWatchOfAFeed() throws IOException {
+    var unused =
+        admin.createKeyspace(
+            CreateKeyspaceRequest.newBuilder()
+                .setName("fed")
+                .setMode(Mode.MODE_STRONG)
+                .setFeedRetentionMillis(60_000)
+                .build());
+    SetUserRequest.Builder user = SetUserRequest.newBuilder().setName("fay").setNewToken(true);
+    user.getGrantsBuilder().addGrantsBuilder().setRole(Role.ROLE_READ).setKeyspace("fed");
+    String token = "Bearer " + admin.setUser(user.build()).getToken();
+    try (var watch = anonymous.watch("fed/watch", AUTHORIZATION, token)) {
+      watch.next("ready");
+      user.setNewToken(false).getGrantsBuilder().clearGrants();
+      var unusedUser = admin.setUser(user.build());
+      assertTrue(watch.next("failure").data().toString().contains("PERMISSION_DENIED"));
+    }
+  }
+
+  @Test
   void revokingACertificateEndsItsWatchAndItsResumedSessions() throws Exception {
     var unused = grant("stolen", Role.ROLE_READ);
     ApiClient stolen = client(files("stolen"));

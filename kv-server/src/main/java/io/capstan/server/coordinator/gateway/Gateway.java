@@ -3,6 +3,7 @@ package io.capstan.server.coordinator.gateway;
 import com.google.protobuf.ByteString;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
+import io.capstan.history.ChangeDispatcher;
 import io.capstan.protocol.SnapshotRequests;
 import io.capstan.ring.KeyspaceIncarnations;
 import io.capstan.runtime.Futures;
@@ -15,12 +16,15 @@ import io.capstan.server.node.config.Timeouts;
 import io.capstan.server.security.Caller;
 import io.capstan.server.strong.migration.ShardWriter;
 import io.capstan.session.SessionToken;
+import io.capstan.v1.Keyspace;
 import io.capstan.v1.Operation;
 import io.capstan.v1.OperationHeader;
 import io.capstan.v1.Outcome;
+import io.capstan.v1.ReadChanges;
 import io.capstan.v1.RequestContext;
 import io.capstan.v1.Scan;
 import io.capstan.v1.ScanKeyspaceRequest;
+import io.capstan.v1.WatchRequest;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -46,6 +50,7 @@ public final class Gateway {
   /** The estimated memory of a pending request, apart from its messages. */
   private static final int OVERHEAD_BYTES = 1 << 10;
 
+  final ChangeDispatcher changes;
   private final RoutedCall.Environment environment;
   private final Duration timeoutMax;
   private final PendingBytes pending;
@@ -69,6 +74,7 @@ public final class Gateway {
     this.timeoutMax = timeouts.requestDeadlineMax();
     this.pending = new PendingBytes(pendingBytesMax);
     this.relay = new Relay(environment, shards, pending);
+    this.changes = new ChangeDispatcher(ticker, Timers.on(timers), ChangeDispatcher.LOCAL);
   }
 
   /** Returns this node's metadata, or throws UNAVAILABLE while the node is starting. */
@@ -176,6 +182,34 @@ public final class Gateway {
               }
               return response;
             });
+  }
+
+  /**
+   * Opens a watch. Unlike the other stages, this one fails with a {@link CapstanException}.
+   *
+   * @param timeout the limit for each read, apart from its wait for changes
+   */
+  public CompletionStage<KeyspaceWatch> watch(
+      Caller caller, WatchRequest request, Duration timeout) {
+    try {
+      check(
+          caller,
+          OperationHeader.newBuilder().setKeyspace(request.getKeyspace()).build(),
+          Operation.newBuilder()
+              .setReadChanges(ReadChanges.newBuilder().setKeys(request.getKeys()))
+              .build());
+      ClusterState state = formedCluster();
+      Keyspace keyspace = state.keyspace(request.getKeyspace(), 0);
+      return KeyspaceWatch.open(
+          WatchSource.of(this, caller, keyspace, timeout), state, keyspace, request);
+    } catch (RuntimeException refusal) {
+      return CompletableFuture.failedFuture(refusal);
+    }
+  }
+
+  /** Validates and authorizes an operation without executing it. */
+  void check(Caller caller, OperationHeader header, Operation operation) {
+    environment.nodes().check(caller, request(caller, header, operation, timeoutMax));
   }
 
   /** Releases a held snapshot after a delay. */

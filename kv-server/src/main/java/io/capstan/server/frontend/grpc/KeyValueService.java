@@ -47,6 +47,8 @@ import io.capstan.v1.TouchRequest;
 import io.capstan.v1.TouchResponse;
 import io.capstan.v1.TransactRequest;
 import io.capstan.v1.TransactResponse;
+import io.capstan.v1.WatchRequest;
+import io.capstan.v1.WatchResponse;
 import io.grpc.Context;
 import io.grpc.Deadline;
 import io.grpc.stub.ServerCallStreamObserver;
@@ -78,6 +80,7 @@ public final class KeyValueService extends KeyValueGrpc.KeyValueImplBase {
   private final UnaryOperator<LongPredicate> newFrames;
   private final Set<PipelineStream> pipelines = ConcurrentHashMap.newKeySet();
   private final LongAdder droppedFrames = new LongAdder();
+  private final WatchCalls watches;
   private volatile boolean stopping;
 
   /**
@@ -106,6 +109,7 @@ public final class KeyValueService extends KeyValueGrpc.KeyValueImplBase {
     this.ticker = ticker;
     this.timeouts = timeouts;
     this.streamOperations = streamOperations;
+    this.watches = new WatchCalls(gateway, workers, ticker);
   }
 
   /** Returns the tracer that counts this service's calls. The server must install it. */
@@ -114,6 +118,9 @@ public final class KeyValueService extends KeyValueGrpc.KeyValueImplBase {
         method -> {
           if (method.equals(KeyValueGrpc.getPipelineMethod().getFullMethodName())) {
             return clients.begin(FrontEnd.PIPELINE, Kind.CARRIER);
+          }
+          if (method.equals(KeyValueGrpc.getWatchMethod().getFullMethodName())) {
+            return clients.begin(FrontEnd.GRPC, Kind.LONG_LIVED);
           }
           return method.startsWith(KeyValueGrpc.SERVICE_NAME + "/")
               ? clients.begin(FrontEnd.GRPC, Kind.SHORT)
@@ -326,6 +333,11 @@ public final class KeyValueService extends KeyValueGrpc.KeyValueImplBase {
   }
 
   @Override
+  public void watch(WatchRequest request, StreamObserver<WatchResponse> answers) {
+    watches.serve(request, (ServerCallStreamObserver<WatchResponse>) answers);
+  }
+
+  @Override
   public StreamObserver<RequestFrame> pipeline(StreamObserver<ResponseFrame> answers) {
     Caller caller = Caller.current();
     PipelineStream stream =
@@ -345,10 +357,11 @@ public final class KeyValueService extends KeyValueGrpc.KeyValueImplBase {
     return stream;
   }
 
-  /** Closes every pipeline once its in-flight operations complete, for a graceful shutdown. */
+  /** Ends the watches, and closes every pipeline once its in-flight operations complete. */
   public void endPipelines() {
     stopping = true;
     pipelines.forEach(PipelineStream::end);
+    watches.endAll();
   }
 
   private <R> void serve(

@@ -68,7 +68,8 @@ enum Route {
       case TOUCH -> List.of("key", "ttl", "forever", "timeout");
       case BATCH -> ofRead();
       case TRANSACT, ENSURE_KEYSPACE -> List.of("timeout");
-      case WATCH -> List.of("key", "prefix", "start", "end", "after", "revision", "timeout");
+      case WATCH ->
+          List.of("key", "prefix", "start", "end", "after", "from", "revision", "timeout");
       case ADD_TO_COUNTER -> List.of("key", "by", "quorum", "timeout");
       case GET_SET, ADD_ELEMENT, REMOVE_ELEMENT -> ofRead("key", "element");
       case GET_MAP, REMOVE_FIELD -> ofRead("key", "field");

@@ -194,7 +194,10 @@ class WatchRouteTest {
 
   @Test
   void anImpossibleWatchIsRefused() {
-    api.get("strong/watch").expect(422, "--history");
+    api.get("strong/watch").expect(422, "--feed");
+    api.get("config/watch?from=scan").expect(400, "only a change feed");
+    api.get("eventual/watch?from=oldest").expect(400, "no change feed");
+    api.get("config/watch?from=then").expect(400, "now, oldest or scan");
     api.get("config/watch?revision=2").expect(400, "each shard counts");
     api.get("eventual/watch?revision=1").expect(400, "no revisions");
     api.get("config/watch?key=a&prefix=b").expect(400, "either key");

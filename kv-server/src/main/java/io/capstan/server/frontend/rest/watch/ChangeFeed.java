@@ -16,7 +16,7 @@ interface ChangeFeed {
      * Reads the next changes. A failure other than OVERLOADED ends the watch.
      *
      * @param maxBytes if positive, waits briefly for changes and withholds a larger page; if 0,
-     *     returns a page of any size immediately
+     *     returns the changes that the previous read found, at any size
      */
     CompletionStage<Page> read(int maxBytes);
   }
@@ -25,13 +25,19 @@ interface ChangeFeed {
    * The result of a read.
    *
    * @param withheld whether there are changes that exceed the requested size
+   * @param extraBytes the estimated size, per change, of event ids and optional fields
    * @param consume advances the feed and returns the encoded events; pages are consumed one at a
    *     time
    */
-  record Page(List<Change> changes, boolean withheld, Supplier<ByteString> consume) {}
+  record Page(
+      List<Change> changes, boolean withheld, int extraBytes, Supplier<ByteString> consume) {}
 
-  List<Source> sources();
+  /** Returns the sources that no earlier call has returned. Consuming a page can add one. */
+  List<Source> newSources();
 
   /** Returns the position after the consumed pages. */
   WatchPosition position();
+
+  /** Cancels the reads that are waiting. */
+  default void close() {}
 }

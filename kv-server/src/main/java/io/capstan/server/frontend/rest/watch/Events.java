@@ -6,7 +6,11 @@ import io.capstan.server.frontend.rest.call.Json;
 import io.capstan.server.frontend.rest.call.Scalars;
 import io.capstan.util.JsonWriter;
 import io.capstan.v1.Change;
+import io.capstan.v1.FeedEvent;
+import io.capstan.v1.FeedTransaction;
 import io.capstan.v1.WatchPosition;
+import io.capstan.watch.WatchPositions;
+import java.time.Instant;
 import java.util.List;
 
 /** The encoding of Server-Sent Events. JSON escapes line breaks, so the data is always one line. */
@@ -14,6 +18,13 @@ final class Events {
   private static final ByteString END = ByteString.copyFromUtf8("\n");
 
   private Events() {}
+
+  static ByteString ready(WatchPosition position) {
+    return event(
+        "ready",
+        position,
+        json -> json.fieldIf(WatchPositions.isScanning(position), "scanning", true));
+  }
 
   static ByteString marker(String name, WatchPosition position) {
     return event(name, position, json -> {});
@@ -46,5 +57,25 @@ final class Events {
       json.bytes("value", change.getAfter().getValue());
     }
     Json.version(json, change.getVersion());
+    if (change.hasEvent()) {
+      details(json, change.getEvent());
+    }
+  }
+
+  private static void details(JsonWriter json, FeedEvent event) {
+    json.field("cause", Json.word(event.getCause()));
+    if (event.getTimeMillis() != 0) {
+      json.field("time", Instant.ofEpochMilli(event.getTimeMillis()).toString());
+    }
+    Json.expiry(json, event.getExpiresAtMillis());
+    if (event.hasTransaction()) {
+      FeedTransaction transaction = event.getTransaction();
+      json.object(
+          "transaction",
+          fields ->
+              fields
+                  .field("id", Scalars.hex(transaction.getId()))
+                  .field("writes", transaction.getWrites()));
+    }
   }
 }

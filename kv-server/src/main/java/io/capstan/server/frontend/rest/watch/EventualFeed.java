@@ -46,6 +46,8 @@ final class EventualFeed implements ChangeFeed {
   private MergeCursor cursor;
   private List<List<String>> replicaSets = List.of();
   private long epoch = -1;
+  private int idBytes;
+  private boolean started;
 
   EventualFeed(
       Backend backend,
@@ -105,11 +107,16 @@ final class EventualFeed implements ChangeFeed {
     cursor = new MergeCursor(position.build());
     nodes.forEach(node -> next.put(node, cursor.start(node)));
     requireCovered();
+    idBytes = 2 * position().getSerializedSize();
     return this;
   }
 
   @Override
-  public List<Source> sources() {
+  public List<Source> newSources() {
+    if (started) {
+      return List.of();
+    }
+    started = true;
     return next.keySet().stream().<Source>map(node -> maxBytes -> read(node, maxBytes)).toList();
   }
 
@@ -134,7 +141,8 @@ final class EventualFeed implements ChangeFeed {
   }
 
   private Page page(String node, ReadMergesResponse reply) {
-    return new Page(reply.getChangesList(), reply.getWithheld(), () -> consume(node, reply));
+    return new Page(
+        reply.getChangesList(), reply.getWithheld(), idBytes, () -> consume(node, reply));
   }
 
   /** Returns a node's page, or empty if the node does not deliver one. */
@@ -150,6 +158,7 @@ final class EventualFeed implements ChangeFeed {
         new Page(
             List.of(),
             false,
+            0,
             () -> {
               failedNodes.add(node);
               requireCovered();

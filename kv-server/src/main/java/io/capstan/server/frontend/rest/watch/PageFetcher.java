@@ -9,7 +9,6 @@ import io.capstan.runtime.Timers;
 import io.capstan.server.frontend.http.BodyReservation;
 import io.capstan.server.frontend.rest.call.Json;
 import io.capstan.v1.Change;
-import io.capstan.v1.WatchPosition;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -37,21 +36,14 @@ final class PageFetcher {
 
   private final BodyReservation memory;
   private final long headroom;
-  private final long eventBytes;
   private final Timers timers;
   private final Consumer<Arrival> arrivals;
   private volatile boolean stopped;
 
   /** Creates a fetcher that leaves {@code headroom} bytes of the budget to other requests. */
-  PageFetcher(
-      BodyReservation memory,
-      long headroom,
-      WatchPosition start,
-      Timers timers,
-      Consumer<Arrival> arrivals) {
+  PageFetcher(BodyReservation memory, long headroom, Timers timers, Consumer<Arrival> arrivals) {
     this.memory = memory;
     this.headroom = headroom;
-    this.eventBytes = EVENT_BYTES + 2L * start.getSerializedSize();
     this.timers = timers;
     this.arrivals = arrivals;
   }
@@ -98,7 +90,8 @@ final class PageFetcher {
   }
 
   private void arrived(ChangeFeed.Source source, ChangeFeed.Page page, long reserved) {
-    long needed = page.changes().stream().mapToLong(this::encodedSize).sum();
+    long needed =
+        page.changes().stream().mapToLong(change -> page.extraBytes() + encodedSize(change)).sum();
     if (!page.withheld() && memory.tryAdd(Math.max(0, needed - reserved), headroom)) {
       memory.subtract(Math.max(0, reserved - needed));
       arrivals.accept(new Arrival(source, page, needed));
@@ -108,8 +101,8 @@ final class PageFetcher {
     }
   }
 
-  private long encodedSize(Change change) {
-    return eventBytes
+  private static long encodedSize(Change change) {
+    return EVENT_BYTES
         + Json.encodedSize(change.getKey())
         + Json.encodedSize(change.getAfter().getValue());
   }
@@ -123,6 +116,6 @@ final class PageFetcher {
         () -> {
           throw cause;
         };
-    arrivals.accept(new Arrival(source, new ChangeFeed.Page(List.of(), false, rethrow), 0));
+    arrivals.accept(new Arrival(source, new ChangeFeed.Page(List.of(), false, 0, rethrow), 0));
   }
 }

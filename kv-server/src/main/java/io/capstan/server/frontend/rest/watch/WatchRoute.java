@@ -20,7 +20,9 @@ import io.capstan.v1.Keyspace;
 import io.capstan.v1.Mode;
 import io.capstan.v1.Role;
 import io.capstan.v1.WatchPosition;
+import io.capstan.v1.WatchRequest;
 import io.capstan.watch.MergeCursor;
+import io.capstan.watch.WatchPositions;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
@@ -43,7 +45,7 @@ public final class WatchRoute {
   }
 
   public CompletionStage<WebResponse> serve(Call call) {
-    Keyspace keyspace = watchable(call.keyspace());
+    Keyspace keyspace = call.keyspace();
     Need need = Need.of(Role.ROLE_READ, keyspace.getName());
     if (open.incrementAndGet() > config.watchers()) {
       open.decrementAndGet();
@@ -60,31 +62,35 @@ public final class WatchRoute {
         .thenApply(stream -> WebResponse.streaming(200, HEADERS, stream));
   }
 
-  private static Keyspace watchable(Keyspace keyspace) {
-    if (keyspace.hasHistory()
-        || (keyspace.getMode() == Mode.MODE_EVENTUAL && !keyspace.getSiblings())) {
-      return keyspace;
-    }
-    throw CapstanException.of(
-        Failure.OPERATION_UNSUPPORTED,
-        "keyspace '"
-            + keyspace.getName()
-            + "' cannot be watched; use an EVENTUAL keyspace without siblings, or create one with"
-            + " history: kv keyspace create NAME --history 1h");
-  }
-
   private CompletionStage<ChangeFeed> openFeed(Call call, Keyspace keyspace) {
     KeyRange keys = keys(call.query);
+    Optional<WatchPosition> resume = eventId(call).map(WatchRoute::position);
+    long revision = call.query.integer("revision", 1, Long.MAX_VALUE, 0);
+    WatchRequest.Start start = start(call.query);
+    if (keyspace.getMode() == Mode.MODE_STRONG || keyspace.getSiblings()) {
+      WatchRequest request =
+          WatchRequest.newBuilder()
+              .setKeyspace(keyspace.getName())
+              .setKeys(keys)
+              .setBookmark(resume.map(WatchPositions::format).orElse(""))
+              .setStart(start)
+              .setRevision(revision)
+              .build();
+      return call.backend
+          .gateway()
+          .watch(call.caller, request, call.timeout)
+          .thenApply(StrongFeed::new);
+    }
     WatchPosition origin =
         WatchPosition.newBuilder()
             .setClusterIncarnation(call.backend.state().incarnation())
             .setKeyspaceIncarnation(keyspace.getIncarnation())
             .build();
-    Optional<WatchPosition> resume = eventId(call).map(id -> position(id, origin));
-    long revision = call.query.integer("revision", 1, Long.MAX_VALUE, 0);
-    if (keyspace.hasHistory()) {
-      return new HistoryFeed(call, keyspace, keys, origin).open(resume, revision);
-    }
+    resume.ifPresent(position -> WatchPositions.requireOrigin(position, origin));
+    Errors.require(
+        start == WatchRequest.Start.START_NOW
+            && resume.filter(WatchPositions::isScanning).isEmpty(),
+        "an EVENTUAL keyspace has no change feed, so its watch cannot scan or start at the oldest change");
     Errors.require(revision == 0, "an EVENTUAL keyspace has no revisions; omit revision");
     return new EventualFeed(call.backend, keyspace, keys, origin, this::rememberedBytesMax)
         .open(resume);
@@ -116,6 +122,15 @@ public final class WatchRoute {
     return bounded ? range : KeyRanges.prefix(query.bytes("prefix"));
   }
 
+  private static WatchRequest.Start start(Query query) {
+    return switch (query.text("from")) {
+      case "", "now" -> WatchRequest.Start.START_NOW;
+      case "oldest" -> WatchRequest.Start.START_OLDEST;
+      case "scan" -> WatchRequest.Start.START_SCAN;
+      default -> throw Scalars.invalid("from", query.text("from"), "expected now, oldest or scan");
+    };
+  }
+
   private static Optional<String> eventId(Call call) {
     String after = call.query.text("after");
     Errors.require(
@@ -125,13 +140,9 @@ public final class WatchRoute {
         .findFirst();
   }
 
-  private static WatchPosition position(String id, WatchPosition origin) {
+  private static WatchPosition position(String id) {
     try {
-      WatchPosition position = WatchPosition.parseFrom(Scalars.base64("the event id", id));
-      Errors.require(
-          position.toBuilder().clearShards().clearNodes().build().equals(origin),
-          "the event id belongs to another keyspace or cluster; start a new watch without it");
-      return position;
+      return WatchPosition.parseFrom(Scalars.base64("the event id", id));
     } catch (InvalidProtocolBufferException e) {
       throw Scalars.invalid("the event id", id, "send it exactly as it was received");
     }

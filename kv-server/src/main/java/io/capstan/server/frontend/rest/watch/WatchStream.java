@@ -45,8 +45,7 @@ final class WatchStream implements BodyStream {
     this.work = work;
     this.onClose = onClose;
     this.pages =
-        new PageFetcher(
-            call.request.memory(), headroom, feed.position(), call.backend.timers(), this::offer);
+        new PageFetcher(call.request.memory(), headroom, call.backend.timers(), this::offer);
   }
 
   @Override
@@ -59,8 +58,8 @@ final class WatchStream implements BodyStream {
     if (!started) {
       started = true;
       lastEventNanos = call.backend.ticker().nanos();
-      feed.sources().forEach(pages::fetch);
-      return completedFuture(Optional.of(Events.marker("ready", feed.position())));
+      feed.newSources().forEach(pages::fetch);
+      return completedFuture(Optional.of(Events.ready(feed.position())));
     }
     return arrivalOrHeartbeat()
         .thenCompose(woken -> work.compute(call, this::chunk))
@@ -77,6 +76,7 @@ final class WatchStream implements BodyStream {
   public void close() {
     ended = true;
     pages.stop();
+    feed.close();
     arrivals.clear();
     arrived.cancel(false);
     onClose.run();
@@ -105,6 +105,7 @@ final class WatchStream implements BodyStream {
       sendingBytes = arrival.reservedBytes();
       events = arrival.page().consume().get();
       pages.fetch(arrival.source());
+      feed.newSources().forEach(pages::fetch);
     }
     if (events.isEmpty() && nanosUntilHeartbeat() > 0) {
       return events;
