@@ -183,12 +183,14 @@ public final class ChangeDispatcher {
     if (!KeyRanges.contains(keys, keys.getStart())) {
       return exact; // An empty range has no prefix to share.
     }
-    Tail tail = current.get(common);
-    boolean crowded =
-        tail != null && tail.ranges >= CROWD && tail.selection.covers(reader.selection);
-    return !crowded && (current.size() < exactPollsMax || current.containsKey(exact))
-        ? exact
-        : common;
+    boolean hasRoom = current.size() < exactPollsMax || current.containsKey(exact);
+    return hasRoom && !crowdCovers(log, reader.selection) ? exact : common;
+  }
+
+  /** Returns true if a tail with many readers already reads a selection. */
+  boolean crowdCovers(Log log, Selection selection) {
+    Tail common = current.get(new Slot(log, null));
+    return common != null && common.ranges >= CROWD && common.selection.covers(selection);
   }
 
   private static Log logOf(PendingPage reader) {

@@ -247,7 +247,8 @@ final class Tail {
   /** Moves readers to the tail that has replaced this one, or away from a backlog of others. */
   private void handOver() {
     Tail current = dispatcher.current(slot);
-    if (current == null || (!current.equals(this) && current.succeeds(head))) {
+    boolean redundant = slot.exact() != null && dispatcher.crowdCovers(slot.log(), selection);
+    if (redundant || current == null || (!current.equals(this) && current.succeeds(head))) {
       release(parked.all(), dispatcher::route);
     } else if (isLagging()) {
       release(

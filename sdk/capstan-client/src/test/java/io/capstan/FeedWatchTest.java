@@ -259,6 +259,7 @@ class FeedWatchTest {
           written.keySet().stream()
               .map(key -> idle.watch(key).from(start).listenEvents(e -> apply(e, mirror)))
               .toList();
+      Await.until("one request per shard waits", () -> waitingRequests() == 4);
       client.keyspace(name).putAll(written);
       Await.until("each watch has its change", () -> mirror.size() == written.size());
       Await.until("one request per shard waits", () -> waitingRequests() == 4);
