@@ -359,6 +359,15 @@ public final class ShardApplier implements LogApplier {
     waiters.changed(keyspace, added);
   }
 
+  /** Also wakes the feed's readers, which then find that the keyspace is gone. */
+  private void retireFeedIfDropped(int keyspace) {
+    FeedHead head = dropped.contains(keyspace) ? feeds.remove(keyspace) : null;
+    if (head != null) {
+      long end = head.getEnd();
+      waiters.changed(keyspace, new History.Added(end, end, List.of(), false, true, 0));
+    }
+  }
+
   public ChangeWaiters waiters() {
     return waiters;
   }
@@ -458,7 +467,7 @@ public final class ShardApplier implements LogApplier {
         marks.passed(command.getMark(), at);
       } else if (command.hasLoad() || command.hasDropKeyspace()) {
         publishEndedLoads();
-        feeds.keySet().removeIf(dropped::contains);
+        retireFeedIfDropped(command.getKeyspaceIncarnation());
       }
     }
   }

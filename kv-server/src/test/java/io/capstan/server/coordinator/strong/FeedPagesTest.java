@@ -36,12 +36,14 @@ import io.capstan.server.storage.MemoryRowStore;
 import io.capstan.server.storage.RowStore;
 import io.capstan.server.strong.apply.Replica;
 import io.capstan.server.strong.log.LogPosition;
+import io.capstan.server.testing.FakeTimers;
 import io.capstan.v1.Change;
 import io.capstan.v1.ChangesResult;
 import io.capstan.v1.FeedBookmark;
 import io.capstan.v1.FeedEvent;
 import io.capstan.v1.FeedRead;
 import io.capstan.v1.FeedTransaction;
+import io.capstan.v1.KeyRange;
 import io.capstan.v1.Keyspace;
 import io.capstan.v1.ReadChanges;
 import io.capstan.watch.FeedBookmarks;
@@ -49,6 +51,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
+import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import java.util.stream.StreamSupport;
@@ -197,6 +200,15 @@ class FeedPagesTest {
   }
 
   @Test
+  void aDropEndsTheWaitOfPresentAndLateReaders() {
+    CompletableFuture<Long> waiting = awaitChange();
+    assertFalse(waiting.isDone());
+    replica.apply(entry(nowMillis, drop(KEYSPACE)));
+    assertTrue(waiting.isDone());
+    assertTrue(awaitChange().isDone());
+  }
+
+  @Test
   void aScanThatIsResumedAfterAnyChangeSeesEachIncrementOnce() {
     Random random = new Random(1);
     write(IntStream.range(0, 40).mapToObj(i -> increment("k" + i, 1)).toArray(Write[]::new));
@@ -219,6 +231,15 @@ class FeedPagesTest {
     }
     assertEquals(140, mirror.values().stream().mapToLong(Long::longValue).sum());
     assertFalse(FeedBookmarks.isScanning(bookmark));
+  }
+
+  private CompletableFuture<Long> awaitChange() {
+    long next = bookmark.getCursors(0).getPosition();
+    return replica
+        .applier
+        .waiters()
+        .await(KEYSPACE, KeyRange.getDefaultInstance(), next, 1000, new FakeTimers())
+        .toCompletableFuture();
   }
 
   private long storedRecords() {
