@@ -25,6 +25,10 @@ final class ChangedKeys {
     }
   }
 
+  synchronized int size() {
+    return keys.size();
+  }
+
   /** Removes and returns the keys, or throws OVERLOADED if some did not fit. */
   synchronized Set<RowKey> take() {
     if (bytes > BYTES_MAX) {

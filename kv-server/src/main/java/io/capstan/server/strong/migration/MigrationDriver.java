@@ -42,6 +42,9 @@ final class MigrationDriver {
   /** The number of rounds after which the slices are frozen even if many rows keep changing. */
   private static final int CATCH_UP_ROUNDS_MAX = 10;
 
+  /** The same for consecutive rounds that grow, because further ones would lengthen the freeze. */
+  private static final int GROWING_ROUNDS_MAX = 2;
+
   /** The driver's access to the cluster. The methods block, and throw if they fail. */
   interface Environment {
     /** Writes a step. A step for the source has been applied to the local replica on return. */
@@ -157,14 +160,19 @@ final class MigrationDriver {
 
   private void catchUp(SliceExport export) {
     var unused = environment.latest(); // do not freeze unless the routing can be switched
+    long previous = Long.MAX_VALUE;
+    int growing = 0;
     for (int round = 0; round < CATCH_UP_ROUNDS_MAX; round++) {
       long before = run.chunks();
       export.exportFeeds(() -> {});
       export.exportChanges();
       flush();
-      if (run.chunks() - before == 1) {
+      long chunks = run.chunks() - before;
+      growing = chunks > previous ? growing + 1 : 0;
+      if (chunks == 1 || growing == GROWING_ROUNDS_MAX) {
         return;
       }
+      previous = chunks;
     }
   }
 

@@ -37,6 +37,9 @@ import org.jspecify.annotations.Nullable;
 final class SliceExport implements AutoCloseable {
   private static final PageLimit PAGE = new PageLimit(2000, 512 << 10);
 
+  /** The changed keys that may wait for a feed's copy, so that a few hot rows cannot starve it. */
+  private static final int WAITING_KEYS_MAX = 200;
+
   private final ShardApplier source;
   private final ShardKeys keys;
   private final MigratedItems items;
@@ -157,12 +160,14 @@ final class SliceExport implements AutoCloseable {
     return cursor == null || Arrays.compareUnsigned(key.toBytes(), cursor.toBytes()) < 0;
   }
 
-  /** Exports the feeds' changes so far. Rows that keep changing are exported between the pages. */
+  /** Exports the feeds' changes so far and, between their pages, accumulated changes of rows. */
   void exportFeeds(Runnable betweenPages) {
     feeds.announce(this::exportExpiringRowsAgain);
     feeds.exportBacklog(
         () -> {
-          exportChanges();
+          if (changed.size() > WAITING_KEYS_MAX) {
+            exportChanges();
+          }
           betweenPages.run();
         });
   }

@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.capstan.log.v1.Command;
+import io.capstan.log.v1.MigrationStep;
 import io.capstan.log.v1.ShardChange;
 import io.capstan.log.v1.Write;
 import io.capstan.protocol.Feature;
@@ -24,6 +25,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Random;
 import java.util.Set;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
 import java.util.stream.StreamSupport;
 import org.junit.jupiter.api.Test;
@@ -110,6 +112,38 @@ class FeedMigrationTest {
     assertEquals(Map.of(key, "v"), mirror);
     read();
     assertEquals(Map.of(), mirror);
+  }
+
+  @Test
+  void aHotRowDoesNotStarveTheCopyOfItsChanges() {
+    long chunks = chunksWhileFrozen(0.6);
+    assertTrue(chunks <= 6, chunks + " chunks");
+  }
+
+  @Test
+  void aBacklogThatKeepsGrowingIsFrozenEarly() {
+    long chunks = chunksWhileFrozen(1.1);
+    assertTrue(chunks <= 30, chunks + " chunks");
+  }
+
+  /** Migrates a row that fills a chunk, and is overwritten at the given rate. */
+  private long chunksWhileFrozen(double writesPerChunk) {
+    String key = keys().get(0);
+    Write put = Commands.put(key, "x".repeat(512 << 10));
+    cluster.apply(0, configure(24 << 20));
+    AtomicInteger writes = new AtomicInteger();
+    cluster.betweenSteps =
+        () -> {
+          long chunks = cluster.steps.stream().filter(MigrationStep::hasChunk).count();
+          while (writes.get() <= chunks * writesPerChunk && write(key, put)) {
+            writes.incrementAndGet();
+          }
+        };
+    cluster.migrate(0, 1, SLICES);
+    return cluster.steps.stream()
+        .dropWhile(step -> !step.hasFreeze())
+        .filter(MigrationStep::hasChunk)
+        .count();
   }
 
   private void migrate(int source, int target) {
