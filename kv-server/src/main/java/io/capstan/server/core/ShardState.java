@@ -1,5 +1,6 @@
 package io.capstan.server.core;
 
+import io.capstan.error.Failure;
 import io.capstan.log.v1.AppliedRecord;
 import io.capstan.log.v1.Command;
 import io.capstan.log.v1.HistoryHead;
@@ -50,11 +51,17 @@ public final class ShardState {
   /** The maximum time between entries while leases exist. Bounds a lease's gain in a failover. */
   private static final long LEASE_TICK_MILLIS = 5000;
 
+  /**
+   * The size of the values that the touches of one entry may copy. The entry does not have them.
+   */
+  private static final int TOUCHED_BYTES_MAX = 16 << 20;
+
   private ShardTime time = ShardTime.ZERO;
   private long versionOffset;
   private @Nullable OwnershipRecord ownership;
   // The row limit of each range delete in the entry being applied.
   private int rangeRowsMax;
+  private long touchedBytes;
   // Whether outcomes of the entry being applied may have fields that release 2 would not record.
   private boolean format2;
   // The same for the records of transactions, and release 3.
@@ -225,6 +232,7 @@ public final class ShardState {
     idempotency.expire(time.millis(), expiredMax, rows);
     histories.begin(time.leaseMillis(), index + versionOffset, rows);
     rangeRowsMax = rangeRowsMax(entry);
+    touchedBytes = 0;
     format2 = EntryCodec.isFormat2(entry);
     format3 = EntryCodec.isFormat3(entry);
     transactions.beginEntry();
@@ -434,13 +442,26 @@ public final class ShardState {
   }
 
   private WriteOutcome writeOne(Write write, int keyspace, LogVersion at, MutableRows rows) {
+    if (write.hasTouch() && format3 && touchedBytes >= TOUCHED_BYTES_MAX) {
+      return Outcomes.refused(
+          Failure.OVERLOADED, "too many large rows are being touched at once; try again");
+    }
     Row current = Transition.readsCurrent(write) ? rows.get(keyspace, write.getKey()) : null;
+    if (write.hasTouch() && current != null && isCopiedByTouch(keyspace, current, at)) {
+      touchedBytes += current.payload().size();
+    }
     AppliedWrite applied = Transition.apply(write, current, at, time.millis());
     if (feeds.anyRuns()) {
       capture(rows).write(keyspace, write, applied.effect(), at);
     }
     rows.change(keyspace, write.getKey(), applied.effect());
     return applied.outcome();
+  }
+
+  /** An entry stores a row once, but a feed has the value of every change. */
+  private boolean isCopiedByTouch(int keyspace, Row row, LogVersion at) {
+    return feeds.running(keyspace) != null
+        || !(row.version() instanceof LogVersion written && written.index() == at.index());
   }
 
   private WriteOutcome deleteRange(Command command, LogVersion at, MutableRows rows) {

@@ -242,6 +242,25 @@ class FeedPagesTest {
         .toCompletableFuture();
   }
 
+  @Test
+  void anEntryRefusesTouchesBeyondItsBudgetAndTheirRetriesApply() {
+    write(put("a", "x".repeat(Limits.VALUE_BYTES_MAX)));
+    long session = replica.openSession();
+    Command[] touches =
+        IntStream.rangeClosed(1, 20)
+            .mapToObj(i -> by(session, i, 1, in(KEYSPACE, touch("a", 0))))
+            .toArray(Command[]::new);
+    var entry = entry(nowMillis, touches).toBuilder().setRepeatsExpiry(true).build();
+
+    assertEquals(
+        4,
+        replica.apply(entry).stream()
+            .filter(outcome -> outcome.getError() == Failure.OVERLOADED.proto())
+            .count());
+    assertTrue(replica.apply(entry).stream().allMatch(outcome -> outcome.getApplied()));
+    assertEquals(21, read(0).getFeed().getRetainedBytes() >> 20);
+  }
+
   private long storedRecords() {
     try (RowStore.View view = store.snapshot()) {
       return StreamSupport.stream(
