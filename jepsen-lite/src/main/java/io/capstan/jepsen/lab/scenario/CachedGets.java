@@ -30,11 +30,12 @@ final class CachedGets {
     Workload uncached = workload(bench.cluster().client());
     bench.run(uncached::fillNext, FeedBench.TIMEOUT);
     double without = requestsPerOperation("uncached", uncached, bench.brief() ? 1 : 3);
+    double needed = Math.min(1, without); // the cache gets no credit for retries and hedges
     try (CapstanClient client = bench.newClient().nearCache(KEYSPACE, mebibytes << 20).build()) {
       double with = requestsPerOperation("cached", workload(client), bench.brief() ? 3 : 6);
       bench.report().put("cache_used_mib", client.nearCache(KEYSPACE).bytes() / (double) (1 << 20));
       bench.atLeast(
-          "cache_removed_requests_percent", 100 * (1 - with / without), REMOVED_PERCENT_MIN);
+          "cache_removed_requests_percent", 100 * (1 - with / needed), REMOVED_PERCENT_MIN);
     }
   }
 

@@ -8,6 +8,7 @@ import io.capstan.jepsen.cluster.Await;
 import io.capstan.jepsen.cluster.LocalProcess;
 import io.capstan.jepsen.cluster.NodePlan;
 import io.capstan.ring.KeyRanges;
+import io.capstan.runtime.Ticker;
 import io.capstan.transport.PlaintextChannels;
 import io.capstan.v1.KeyRange;
 import io.capstan.v1.Retention;
@@ -28,8 +29,7 @@ import java.util.stream.Stream;
 
 /**
  * The measurement of the CPU time that idle watchers, each of a key of its own, add to all nodes
- * together. Each kind is compared with the periods without watchers before and after it. A final
- * put shows that the watches are alive.
+ * together. Each kind is compared with the periods without watchers before and after it.
  */
 final class IdleWatchers {
   private static final double PERCENT_MAX = 2;
@@ -82,10 +82,8 @@ final class IdleWatchers {
           i ->
               watch(
                   opened.get(i % clients).keyspaceAsync(rows.name()).watches().quiet(), i, events));
-      double percent = cpuPercent();
-      rows.put(key(watchers - 1).toByteArray(), new byte[1]).toCompletableFuture().join();
-      events.await(watchers + 1L);
-      return percent;
+      byte[] last = key(watchers - 1).toByteArray();
+      return cpuPercent(events, () -> rows.put(last, new byte[1]).toCompletableFuture().join());
     } finally {
       opened.forEach(CapstanClient::close);
     }
@@ -118,10 +116,7 @@ final class IdleWatchers {
                   WatchRequest.newBuilder()
                       .setCreateRequest(WatchCreateRequest.newBuilder().setKey(key(i)))
                       .build()));
-      double percent = cpuPercent();
-      putInEtcd(channel);
-      events.await(watchers + 1L);
-      return percent;
+      return cpuPercent(events, () -> putInEtcd(channel));
     }
   }
 
@@ -161,6 +156,16 @@ final class IdleWatchers {
     return ByteString.copyFromUtf8("idle/" + number);
   }
 
+  /** Measures between two puts, which show that the last watch has caught up and stays alive. */
+  private double cpuPercent(EventCount events, Runnable put) {
+    put.run();
+    events.await(watchers + 1L);
+    double percent = cpuPercent();
+    put.run();
+    events.await(watchers + 2L);
+    return percent;
+  }
+
   /** Lets the nodes settle, and returns their CPU usage in percent of one core. */
   private double cpuPercent() {
     List<ProcessHandle> nodes =
@@ -168,8 +173,9 @@ final class IdleWatchers {
             .map(node -> ((LocalProcess) node).handle())
             .toList();
     Await.sleep(period.dividedBy(2));
+    long start = Ticker.system().nanos();
     long before = WatchersLab.cpuNanos(nodes);
     Await.sleep(period);
-    return 100.0 * (WatchersLab.cpuNanos(nodes) - before) / period.toNanos();
+    return 100.0 * (WatchersLab.cpuNanos(nodes) - before) / (Ticker.system().nanos() - start);
   }
 }
