@@ -137,28 +137,18 @@ final class FollowCommand implements Callable<Integer> {
 
   private void run(
       CapstanClient client, Follower follower, FollowerBackups background, StopSignal stop) {
-    long progressNanos = Ticker.system().nanos();
-    while (!stop.asked()) {
+    Ticker ticker = Ticker.system();
+    long progressNanos = ticker.nanos();
+    for (boolean more = true; more && !stop.asked(); ) {
       boolean busy = follower.step(client);
-      if (once
-          && !follower.isFailing()
-          && follower.archivers().stream().allMatch(FeedArchiver::hasCaughtUp)) {
+      if (once && follower.hasCaughtUp()) {
         return;
       }
-      if (once
-          && (background.attempts() > BACKUPS_MAX
-              || (!busy
-                  && Ticker.system().nanos() - progressNanos > STALL_NANOS_MAX
-                  && !background.isRunning()))) {
-        break;
-      }
       background.step(follower.archivers());
-      if (busy || background.isRunning()) {
-        progressNanos = Ticker.system().nanos();
-      }
-      if (!busy && !(follower.isFailing() ? FAILING : IDLE).pause()) {
-        break;
-      }
+      progressNanos = busy || background.isRunning() ? ticker.nanos() : progressNanos;
+      boolean stalled =
+          ticker.nanos() - progressNanos > STALL_NANOS_MAX || background.attempts() > BACKUPS_MAX;
+      more = !(once && stalled) && (busy || (follower.isFailing() ? FAILING : IDLE).pause());
     }
     if (once) {
       throw CommandFailed.unavailable(

@@ -63,6 +63,13 @@ final class Follower {
     return archivers.values();
   }
 
+  /** Returns true if every keyspace can be restored to the time at which this follower started. */
+  boolean hasCaughtUp() {
+    return !isFailing()
+        && archivers.size() >= wanted.size()
+        && archivers.values().stream().allMatch(FeedArchiver::hasCaughtUp);
+  }
+
   /** Returns true if the last attempt at any task has failed. */
   boolean isFailing() {
     return !warned.isEmpty();
@@ -163,7 +170,7 @@ final class Follower {
     Long last = warned.get(task);
     if (last == null || ticker.nanos() - last >= WARNING_NANOS) {
       warned.put(task, ticker.nanos());
-      terminal.warn("cannot %s, and will retry: %s".formatted(task, reason));
+      terminal.warn("cannot %s: %s".formatted(task, reason));
     }
   }
 }

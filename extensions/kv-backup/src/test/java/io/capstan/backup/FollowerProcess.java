@@ -52,6 +52,5 @@ final class FollowerProcess implements AutoCloseable {
   @Override
   public void close() {
     process.destroyForcibly().onExit().join();
-    System.out.print(output());
   }
 }

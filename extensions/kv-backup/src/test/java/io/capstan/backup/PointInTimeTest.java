@@ -231,12 +231,9 @@ class PointInTimeTest {
     List<String> words = new ArrayList<>(List.of(("backup " + command).split(" ", -1)));
     words.add(2, location.toString());
     String[] all = words.toArray(String[]::new);
-    String output =
-        Set.of("list", "verify", "remove").contains(all[1])
-            ? Bank.kv(exit, all)
-            : bank.run(exit, all);
-    System.out.print("$ " + command + "\n" + output);
-    return output;
+    return Set.of("list", "verify", "remove").contains(all[1])
+        ? Bank.kv(exit, all)
+        : bank.run(exit, all);
   }
 
   private static void assertContains(String expected, String output) {

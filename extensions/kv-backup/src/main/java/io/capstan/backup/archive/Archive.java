@@ -166,11 +166,15 @@ public record Archive(BackupStorage storage) {
    * @param backups all complete backups of the location
    */
   public void prune(List<BackupManifest> backups) throws IOException {
-    for (String name : chainNames("")) {
-      // A follower resumes from the last segment.
+    List<String> names = chainNames("");
+    List<Chain> chains = chains("");
+    for (String name : names) {
       long unneeded =
-          chain(name).stream()
+          chains.stream()
+              .filter(chain -> chain.name().equals(name))
               .flatMap(chain -> chain.windows(backups).stream())
+              .filter(window -> !window.isEmpty() || !window.chain().hasEnded(chains))
+              // A follower resumes from the last segment.
               .mapToLong(window -> Math.min(window.skipped(), window.chain().lastSequence() - 1))
               .min()
               .orElse(Long.MAX_VALUE);

@@ -35,6 +35,23 @@ public record Chain(String name, List<Segment> segments, ChainState state) {
         .findFirst();
   }
 
+  /** Returns the text that identifies the cluster, the keyspace and its feed. */
+  public String feed() {
+    return name.substring(0, name.lastIndexOf('-'));
+  }
+
+  /**
+   * Returns true if a wrong clock has ended this chain, or another one has taken over after a gap.
+   */
+  boolean hasEnded(List<Chain> all) {
+    return state.hasAmbiguousMillis()
+        || all.stream()
+            .anyMatch(
+                other ->
+                    other.feed().equals(feed())
+                        && !Positions.reaches(state.getNext(), other.state.getOrigin()));
+  }
+
   public long lastSequence() {
     return segments.stream().mapToLong(Segment::last).max().orElse(0);
   }

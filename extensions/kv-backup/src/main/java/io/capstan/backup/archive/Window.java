@@ -34,9 +34,8 @@ public record Window(
         .orElseThrow();
   }
 
-  /** Returns the text that identifies the cluster, the keyspace and its feed. */
   public String feed() {
-    return chain.name().substring(0, chain.name().lastIndexOf('-'));
+    return chain.feed();
   }
 
   /** Returns the last sequence number that this window does not need. */
