@@ -1,4 +1,5 @@
-// A customer's visit to examples/shop, during which two of the three nodes stop and return.
+// A customer's visit to examples/shop, during which two of the three nodes stop and return, and
+// the commands of its README undo an accidental delete.
 
 const assert = require('node:assert/strict');
 const {execFileSync} = require('node:child_process');
@@ -6,6 +7,14 @@ const {readFileSync} = require('node:fs');
 const {run} = require('../support/browser.cjs');
 
 const {KV, KV_HOME} = process.env;
+
+/** Returns the blocks of commands in a section of the README. */
+const readme = heading => readFileSync(`${__dirname}/../../examples/shop/README.md`, 'utf8')
+  .split('\n## ').find(section => section.startsWith(heading)).match(/(^ {4}.*\n)+/gm);
+
+/** Runs commands at the pace of a user, because the README notes the time to the second. */
+const type = commands => execFileSync('sh',
+  ['-ec', commands.replaceAll('./kv', '"$KV"').replace(/before=.*/, 'sleep 2; $&; sleep 1')], {stdio: 'inherit'});
 
 run(async shop => {
   const {page} = shop;
@@ -17,6 +26,7 @@ run(async shop => {
 
   await shop.sees('#products-receipt', 'EVENTUAL');
   await shop.sees('#stock-receipt', 'STRONG');
+  await shop.sees('#live-receipt', 'live');
   for (let i = 0; i < 4; i++) await shop.press("Add Ship's bell");
   await shop.press('Check out €338.00');
   await shop.sees('#message', 'Please log in');
@@ -27,6 +37,7 @@ run(async shop => {
   await page.getByRole('button', {name: 'Check out €253.50'}).dblclick();
   await shop.sees('#message', 'Thank you');
   await shop.sees('#orders', "3 × Ship's bell");
+  await shop.sees('#live', "3 × Ship's bell");
   await shop.sees('#orders-receipt', 'SESSION');
   await shop.sees('#products small', /^0 in stock/);
   await shop.press('Add Mooring rope');
@@ -67,6 +78,26 @@ run(async shop => {
   await shop.press('Check out €129.00');
   await shop.sees('#message', 'You ordered 1 × Anchor');
   await shop.sees('#products small', '498 in stock');
+
+  const buy = async (product, price) => {
+    await shop.press(`Add ${product}`);
+    await shop.press(`Check out ${price}`);
+    await shop.sees('#message', `You ordered 1 × ${product}`);
+    await shop.sees('#live li:first-child', product);
+  };
+  const [archive, accident, undo] = readme('Undo an accidental delete');
+  assert.equal(undo.trim().split('\n').length, 3);
+  type(archive);
+  await buy('Storm lantern', '€32.00');
+  const restarted = page.waitForResponse(async response => response.url().endsWith('/live-orders')
+    && !await response.request().headerValue('last-event-id'), {timeout: 300_000});
+  type(`${accident} left=$(./kv scan -k shop-orders --level strong); test -z "$left"\n${undo}`);
+  await restarted;
+  await shop.sees('#live-receipt', 'live');
+  await buy('Compass', '€59.00');
+  await shop.sees('#orders', 'Storm lantern');
+  await shop.sees('#products small', /^39 in stock/);
+  assert.equal(await page.locator('#orders li').count(), 7);
 
   await shop.press('Log out');
   await logIn('<i>Ann</i> {#%}');

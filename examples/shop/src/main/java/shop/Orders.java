@@ -12,6 +12,7 @@ import io.capstan.Keyspace;
 import io.capstan.OutOfBoundsException;
 import io.capstan.Session;
 import io.capstan.TransactionContext;
+import io.capstan.Watch;
 import io.capstan.spring.CapstanJson;
 import jakarta.servlet.http.HttpServletRequest;
 import java.time.Duration;
@@ -89,16 +90,23 @@ class Orders {
   }
 
   private Order placeOnce(TransactionContext tx, Order order) {
-    Key byId = Key.of(order.customer(), "by-id", order.id());
-    Optional<Order> earlier = tx.get(orders, byId);
+    Optional<Order> earlier = tx.get(orders, byId(order));
     if (earlier.isPresent()) {
       return earlier.get();
     }
     checkDailyLimit(tx, order);
     order.lines().forEach(line -> stock.take(tx, line.product(), line.quantity()));
-    tx.put(orders, byId, order);
+    tx.put(orders, byId(order), order);
     tx.put(orders, Key.of(order.customer(), "by-time", order.placed(), order.id()), order);
     return order;
+  }
+
+  static Key byId(Order order) {
+    return Key.of(order.customer(), "by-id", order.id());
+  }
+
+  Watch<Key, Order> watch() {
+    return orders.watch();
   }
 
   /** Counts recent orders. A concurrent checkout changes the range, so the limit always holds. */

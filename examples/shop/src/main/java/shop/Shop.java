@@ -3,6 +3,7 @@ package shop;
 import io.capstan.KeyspaceSpec;
 import io.capstan.Level;
 import io.capstan.Quorum;
+import java.time.Duration;
 import org.slf4j.LoggerFactory;
 import org.springframework.boot.SpringApplication;
 import org.springframework.boot.autoconfigure.SpringBootApplication;
@@ -12,6 +13,9 @@ import org.springframework.core.env.Environment;
 /** The application and its keyspaces, which the starter creates if they are missing. */
 @SpringBootApplication
 public class Shop {
+  /** The retention of the change feeds, which serve live orders and point-in-time restores. */
+  private static final Duration FEED = Duration.ofHours(24);
+
   public static void main(String[] arguments) {
     Environment environment = SpringApplication.run(Shop.class, arguments).getEnvironment();
     LoggerFactory.getLogger(Shop.class)
@@ -41,12 +45,12 @@ public class Shop {
   /** The last item must not be sold twice. */
   @Bean
   KeyspaceSpec stockKeyspace() {
-    return KeyspaceSpec.strong("shop-stock").defaultLevel(Level.STRONG);
+    return KeyspaceSpec.strong("shop-stock").defaultLevel(Level.STRONG).feed(FEED);
   }
 
   /** Customers must see their own orders, which any replica that has caught up can serve. */
   @Bean
   KeyspaceSpec ordersKeyspace() {
-    return KeyspaceSpec.strong("shop-orders").hashTags().defaultLevel(Level.SESSION);
+    return KeyspaceSpec.strong("shop-orders").hashTags().defaultLevel(Level.SESSION).feed(FEED);
   }
 }

@@ -31,6 +31,18 @@ async function loadCustomer() {
   if (state.customer) await load('orders');
 }
 
+// The browser reconnects by itself, and resumes after the last event.
+function followOrders() {
+  const show = (textContent, className) => Object.assign($('live-receipt'), {textContent, className});
+  const events = new EventSource('api/live-orders');
+  events.addEventListener('live', () => show('live', ''));
+  events.onerror = () => show('reconnecting', 'failed');
+  events.onmessage = event => {
+    $('live').prepend(orderItem(JSON.parse(event.data)));
+    $('live').children[5]?.remove();
+  };
+}
+
 // A read at EVENTUAL may miss the latest write, so the page applies its own changes to the cart.
 async function setQuantity(id, quantity) {
   if (quantity > 0) {
@@ -69,6 +81,10 @@ function element(tag, ...children) {
   return node;
 }
 
+const cell = (text, note = '') => element('div', text, element('small', note));
+const orderItem = order => element('li',
+  cell(order.lines.map(describe).join(', '), new Date(order.placed).toLocaleString()), cell(total(order.lines)));
+
 function cartButton(verb, product, change) {
   return Object.assign(element('button', verb), {
     id: `${verb}-${product.id}`,
@@ -80,7 +96,6 @@ function cartButton(verb, product, change) {
 
 function render() {
   const focused = document.activeElement.id;
-  const cell = (text, note = '') => element('div', text, element('small', note));
   const lines = state.products.map(product => ({product, quantity: state.cart[product.id]})).filter(line => line.quantity);
   $('products').replaceChildren(...state.products.map(product => element('li',
     cell(product.name, product.description),
@@ -88,8 +103,7 @@ function render() {
     cartButton('Add', product, 1))));
   $('cart').replaceChildren(...lines.map(line => element('li',
     cell(describe(line)), cell(total([line])), cartButton('Remove', line.product, -1))));
-  $('orders').replaceChildren(...state.orders.map(order => element('li',
-    cell(order.lines.map(describe).join(', '), new Date(order.placed).toLocaleString()), cell(total(order.lines)))));
+  $('orders').replaceChildren(...state.orders.map(orderItem));
   Object.assign($('checkout'), {disabled: !lines.length, textContent: `Check out ${lines.length ? total(lines) : ''}`});
   $('customer').textContent = state.customer;
   $('login').hidden = state.customer !== null;
@@ -105,3 +119,4 @@ let actions = load('cart', cartPath);
 load('products');
 load('stock');
 loadCustomer();
+followOrders();

@@ -57,10 +57,28 @@ final class Browser {
     return send(shop, "DELETE", path, "");
   }
 
+  /** Returns the first line of the live orders that starts with the prefix, without it. */
+  static String live(ApplicationContext shop, String lastId, String prefix) {
+    HttpRequest request =
+        HttpRequest.newBuilder(uri(shop, "/api/live-orders"))
+            .header("Last-Event-ID", lastId)
+            .build();
+    try (var lines = HTTP.sendAsync(request, BodyHandlers.ofLines()).join().body()) {
+      return lines
+          .filter(line -> line.startsWith(prefix))
+          .findFirst()
+          .orElseThrow()
+          .substring(prefix.length());
+    }
+  }
+
+  private static URI uri(ApplicationContext shop, String path) {
+    return URI.create(
+        "http://127.0.0.1:" + shop.getEnvironment().getProperty("local.server.port") + path);
+  }
+
   private Response send(ApplicationContext shop, String method, String path, String json) {
-    URI uri =
-        URI.create(
-            "http://127.0.0.1:" + shop.getEnvironment().getProperty("local.server.port") + path);
+    URI uri = uri(shop, path);
     try {
       HttpRequest request =
           HttpRequest.newBuilder(uri)

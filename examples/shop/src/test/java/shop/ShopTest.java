@@ -143,6 +143,15 @@ class ShopTest {
   }
 
   @Test
+  void liveOrdersResumeOnTheOtherInstanceAndNameNoCustomer() {
+    String bookmark = Browser.live(east, "", "id:");
+    buy(logIn(east, "zoe"), east, "shackle").expect(200);
+
+    assertThat(Browser.live(west, bookmark, "data:{")).contains("Shackle").doesNotContain("zoe");
+    assertThat(Browser.live(west, "not a bookmark", "id:")).isEmpty();
+  }
+
+  @Test
   void theActuatorReportsCapstansHealthAndRequests() {
     Browser operator = new Browser();
     assertThat(operator.get(east, "/actuator/health").json("components.capstan.status"))
