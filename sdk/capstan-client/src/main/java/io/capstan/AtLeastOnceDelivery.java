@@ -27,6 +27,6 @@ record AtLeastOnceDelivery<K, V>(
     } finally {
       progress.advance(handled);
     }
-    progress.save();
+    progress.saveIfDue();
   }
 }

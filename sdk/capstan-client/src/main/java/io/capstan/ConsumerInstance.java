@@ -177,7 +177,11 @@ final class ConsumerInstance {
     backoffNanos = Math.min(BACKOFF_MAX_NANOS, Math.max(BACKOFF_MIN_NANOS, backoffNanos * 2));
     retryNanos = ticker.nanos() + backoffNanos;
     report(
-        "failed, and will retry in " + TimeUnit.NANOSECONDS.toMillis(backoffNanos) + " ms", thrown);
+        "failed, and will retry in %d ms%s"
+            .formatted(
+                TimeUnit.NANOSECONDS.toMillis(backoffNanos),
+                progress.pendingKey().map(key -> " from key " + key).orElse("")),
+        thrown);
   }
 
   private void report(String action, Throwable thrown) {

@@ -2,6 +2,7 @@ package io.capstan;
 
 import io.capstan.client.Feed;
 import io.capstan.client.consumer.Assignment;
+import io.capstan.runtime.Ticker;
 import io.capstan.v1.ChangesResult;
 import io.capstan.v1.ConsumerRecord;
 import io.capstan.v1.FeedBookmark;
@@ -10,6 +11,7 @@ import io.capstan.watch.FeedBookmarks;
 import io.capstan.watch.WatchPositions;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /** One instance's place in the feed, both as stored and as handled. Confined to its thread. */
@@ -27,6 +29,7 @@ final class ConsumerProgress {
   private @Nullable ConsumerPages pages;
   private Feed.@Nullable Page page;
   private int handled;
+  private long savedNanos = Ticker.system().nanos();
 
   ConsumerProgress(ConsumerSettings settings, String instance, ConsumerLag lag, Runnable wake) {
     this.settings = settings;
@@ -158,9 +161,25 @@ final class ConsumerProgress {
     }
     if (settings.store().advance(settings.id(), instance, stored.share(), position)) {
       committed(0);
+      savedNanos = Ticker.system().nanos();
     } else {
       invalidate();
     }
+  }
+
+  /** Like {@link #save}, but lets the pages of a backlog share a write. */
+  void saveIfDue() {
+    if (page().result().getFeed().getCaughtUp()
+        || Ticker.system().nanos() - savedNanos >= ConsumerDelivery.BATCH_TIME.toNanos()) {
+      save();
+    }
+  }
+
+  /** Returns the key of the first pending change, for a message. */
+  Optional<String> pendingKey() {
+    return pending() == 0
+        ? Optional.empty()
+        : Optional.of(Failures.printed(page().changes().get(handled).getKey().toStringUtf8()));
   }
 
   private void recordLag() {

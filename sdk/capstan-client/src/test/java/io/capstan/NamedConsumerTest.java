@@ -88,6 +88,7 @@ class NamedConsumerTest {
   }
 
   @Test
+  @Tag("slow")
   void misuseIsRefused() {
     assertThrows(IllegalArgumentException.class, () -> test.client.consumer("a}b", source));
     assertThrows(IllegalArgumentException.class, () -> test.consumer().storedIn(test.name).reset());
@@ -315,6 +316,7 @@ class NamedConsumerTest {
   }
 
   @Test
+  @Tag("slow")
   void aLostBookmarkRowIsAGap() {
     test.consumer().listen(this::record);
     test.awaitOwners(1);
