@@ -136,7 +136,7 @@ final class ConsumerInstance {
       return;
     }
     Optional<Assignment> current =
-        applied.state().flatMap(state -> settings.store().rebalance(state, id));
+        applied.state().flatMap(state -> settings.store().rebalance(state, id, settings.keys()));
     if (current.isEmpty()) {
       fatal = ConsumerSettings.absent();
     } else if (!current.get().definition().getKeys().equals(settings.keys())) {

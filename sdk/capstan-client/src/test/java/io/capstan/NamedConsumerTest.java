@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.capstan.client.ScanRange;
 import io.capstan.client.consumer.ConsumerStore;
 import io.capstan.server.testing.Await;
 import io.capstan.server.testing.TestNode;
@@ -14,6 +15,7 @@ import io.capstan.v1.AlterKeyspaceRequest;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -160,6 +162,81 @@ class NamedConsumerTest {
     test.awaitCaughtUp();
     handle.close();
     assertEquals(Optional.of("2 "), test.effects.get("a"));
+  }
+
+  @Test
+  void anInstanceWithTheOldPrefixSkipsNothingAfterAReset() {
+    var old = test.consumer().instanceTimeout(Duration.ofHours(1)).prefix("a");
+    ConsumerHandle handle = old.listen(this::record);
+    test.awaitOwners(1);
+    var changed = test.consumer().prefix("b");
+    changed.reset();
+    IntStream.range(0, 16).forEach(i -> source.put("b" + i, "1"));
+    source.put("a", "1");
+    assertContains(
+        Callers.failure(RefusedException.class, handle.ended().toCompletableFuture()),
+        "another prefix");
+
+    assertEquals(16, drain(changed).size());
+  }
+
+  @Test
+  @Tag("slow")
+  void aResetToNowRepeatsNoEffect() {
+    test.consumer().transact(test.appending(test.client));
+    var resets =
+        Callers.start(
+            () -> {
+              for (int i = 0; i < 20; i++) {
+                var before = test.effects.get("a");
+                Await.until("the instance works", () -> !test.effects.get("a").equals(before));
+                test.consumer().reset();
+              }
+              return true;
+            });
+    for (int i = 0; !resets.isDone(); i++) {
+      source.put("a", "" + i);
+    }
+    resets.join();
+    test.awaitCaughtUp();
+    List<String> handled = List.of(test.effects.get("a").orElseThrow().split(" ", -1));
+    assertEquals(handled.stream().distinct().count(), handled.size());
+  }
+
+  @Test
+  @Tag("slow")
+  void restoringBookmarksAndEffectsDuringATransactionReplaysEachChangeOnce() {
+    String store = test.name + "-store";
+    var consumer = test.consumer().storedIn(store);
+    consumer.reset();
+    var backup = Map.of(store, copyOf(store), test.effects.name(), copyOf(test.effects.name()));
+    consumer.transact(
+        (tx, event) -> {
+          if (event.key().equals("blocks")) {
+            recordAndBlock(event);
+          }
+          tx.increment(test.effects, "count", 1);
+        });
+    source.put("a", "1");
+    Await.until("the first change has committed", () -> test.effects.exists("count"));
+    source.put("blocks", "1");
+    awaitEvent();
+    Await.result(test.raw.admin().replaceKeyspaces(backup));
+    assertFalse(test.effects.exists("count"));
+    release.complete(true);
+
+    Await.untilPollingSlowly("the consumer has caught up", () -> consumer.lag().isZero());
+    assertEquals(Optional.of("2"), test.effects.get("count"));
+  }
+
+  private io.capstan.v1.Keyspace copyOf(String keyspace) {
+    String copy = keyspace + "-copy";
+    test.client.keyspaces().ensure(KeyspaceSpec.strong(copy).hashTags());
+    test.raw
+        .keyspace(keyspace)
+        .scan(ScanRange.all())
+        .forEachRemaining(row -> test.raw.keyspace(copy).put(row.key(), row.value()));
+    return Await.result(test.raw.keyspaceAsync(copy).described()).orElseThrow();
   }
 
   @Test

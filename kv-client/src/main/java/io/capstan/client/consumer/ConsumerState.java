@@ -82,6 +82,22 @@ public record ConsumerState(
     return shares.values().stream().reduce(record.getUnassigned(), FeedBookmarks::update);
   }
 
+  /** Raises the positions of a new record to at least this state's, if they have the same feed. */
+  ConsumerRecord advance(ConsumerRecord next) {
+    FeedBookmark start = next.getUnassigned();
+    FeedBookmark reached = bookmark();
+    if (next.getClusterIncarnation() != record.getClusterIncarnation()
+        || next.getKeyspaceIncarnation() != record.getKeyspaceIncarnation()
+        || start.getId() != reached.getId()) {
+      return next;
+    }
+    for (FeedCursor cursor : reached.getCursorsList()) {
+      FeedBookmark part = FeedBookmarks.within(start, FeedBookmarks.slices(cursor));
+      start = FeedBookmarks.update(start, FeedBookmarks.advance(part, cursor.getPosition()));
+    }
+    return next.toBuilder().setUnassigned(start).build();
+  }
+
   /** Returns true if each slice has exactly one cursor, which only other writers can violate. */
   public boolean isIntact() {
     int stored =

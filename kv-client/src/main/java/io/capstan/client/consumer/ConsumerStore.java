@@ -7,8 +7,10 @@ import io.capstan.client.Expected;
 import io.capstan.client.Keyspace;
 import io.capstan.client.Level;
 import io.capstan.client.RequestOptions;
+import io.capstan.client.Row;
 import io.capstan.client.ScanRange;
 import io.capstan.client.TransactionContext;
+import io.capstan.error.CapstanException;
 import io.capstan.ring.SliceRanges;
 import io.capstan.ring.Token;
 import io.capstan.v1.ConsumerRecord;
@@ -21,6 +23,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Function;
 import java.util.regex.Matcher;
 import org.jspecify.annotations.Nullable;
 
@@ -107,7 +110,21 @@ public final class ConsumerStore {
   /** Creates or repositions a consumer. Its instances lose their slices, and claim them again. */
   public void reset(ConsumerId id, KeyRange keys, StartPosition start) {
     ConsumerRecord record = ConsumerFeed.newRecord(client, id, keys, start);
-    client.transact(tx -> replace(tx, id, record));
+    client.transact(
+        tx -> replace(tx, id, start == StartPosition.NOW ? withoutRewind(tx, id, record) : record));
+  }
+
+  /** Advances a new record past the changes that instances have handled since it was made. */
+  private ConsumerRecord withoutRewind(
+      TransactionContext tx, ConsumerId id, ConsumerRecord record) {
+    List<Row> stored = tx.scan(keyspace(), ScanRange.prefix(id.recordKey()));
+    try {
+      return ConsumerState.decode(id, stored.iterator())
+          .map(state -> state.advance(record))
+          .orElse(record);
+    } catch (CapstanException unreadable) {
+      return record; // a reset also repairs overwritten rows
+    }
   }
 
   /** Deletes a consumer, and returns false if it did not exist. Heartbeats are left to expire. */
@@ -148,9 +165,11 @@ public final class ConsumerStore {
    * ones inside. This reads no live peer's bookmark, and so does not conflict with its commits.
    *
    * @param seen a recent state, which may be stale
+   * @param keys the instance's keys. It gets no slices if a reset has changed them, because it
+   *     could otherwise store its progress past changes that it has filtered out
    * @return empty if the consumer was deleted
    */
-  public Optional<Assignment> rebalance(ConsumerState seen, String instance) {
+  public Optional<Assignment> rebalance(ConsumerState seen, String instance, KeyRange keys) {
     ConsumerId id = seen.id();
     return client.transactAndGet(
         tx -> {
@@ -162,7 +181,12 @@ public final class ConsumerStore {
                           !other.equals(instance)
                               && tx.get(keyspace(), id.heartbeatKey(other)).isEmpty())
                   .toList();
-          return assign(tx, id, instance, seen.target(instance), evicted);
+          return assign(
+              tx,
+              id,
+              instance,
+              record -> record.getKeys().equals(keys) ? seen.target(instance) : SliceRanges.NONE,
+              evicted);
         });
   }
 
@@ -170,7 +194,7 @@ public final class ConsumerStore {
   public void leave(ConsumerId id, String instance) {
     client.transact(
         tx -> {
-          var unused = assign(tx, id, instance, SliceRanges.NONE, List.of());
+          var unused = assign(tx, id, instance, record -> SliceRanges.NONE, List.of());
           tx.delete(keyspace(), id.heartbeatKey(instance));
         });
   }
@@ -179,7 +203,7 @@ public final class ConsumerStore {
       TransactionContext tx,
       ConsumerId id,
       String instance,
-      SliceRange target,
+      Function<ConsumerRecord, SliceRange> targetOf,
       List<String> evicted) {
     Optional<byte[]> stored =
         tx.getAll(keyspace(), List.of(id.recordKey(), id.shareKey(instance))).get(0);
@@ -192,6 +216,7 @@ public final class ConsumerStore {
       free = withShare(tx, id, other, free);
       write(tx, id.shareKey(other), null);
     }
+    SliceRange target = targetOf.apply(record);
     FeedBookmark share = FeedBookmarks.within(free, target);
     write(tx, id.shareKey(instance), share.getCursorsCount() == 0 ? null : share.toByteArray());
     write(
