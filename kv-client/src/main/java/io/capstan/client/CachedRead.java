@@ -56,6 +56,7 @@ final class CachedRead {
     if (staleness > boundMillis) {
       return bypass();
     }
+    rows.invalidateDeleted(keys, proof);
     List<CompletableFuture<Entry>> found = new ArrayList<>(keys.size());
     for (ByteString key : keys) {
       CompletableFuture<Entry> entry = rows.get(key);

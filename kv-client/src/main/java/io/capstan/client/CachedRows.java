@@ -6,10 +6,12 @@ import com.github.benmanes.caffeine.cache.AsyncCache;
 import com.github.benmanes.caffeine.cache.Caffeine;
 import com.google.protobuf.ByteString;
 import io.capstan.client.CacheFreshness.Mark;
+import io.capstan.ring.KeyRanges;
 import io.capstan.ring.KeySlices;
 import io.capstan.session.SessionToken;
 import io.capstan.v1.ChangesResult;
-import io.capstan.v1.DeleteRange;
+import io.capstan.v1.KeyRange;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -21,7 +23,7 @@ import org.jspecify.annotations.Nullable;
  * <p>An entry is added before its <em>fill</em>, a STRONG read, is sent, and any change of the key
  * removes it. An entry that is present therefore reflects all changes that have been received.
  *
- * <p>Keys are Latin-1 strings, which sort like their bytes, and stay fast if their hashes collide.
+ * <p>Keys are Latin-1 strings, which stay fast if their hashes collide.
  */
 final class CachedRows implements NearCache.PageListener {
   /** The approximate heap usage of an entry, beyond its key, value and session floors. */
@@ -29,6 +31,10 @@ final class CachedRows implements NearCache.PageListener {
 
   /** The size from which G1 may give an array whole regions, of up to twice its size. */
   private static final int HUMONGOUS_BYTES = 512 << 10;
+
+  static final int DELETIONS_MAX = 128;
+
+  private record Deletion(KeyRange range, long endNanos) {}
 
   /** A completed fill, which has identity because its rows come from one state of each shard. */
   static final class Fill {
@@ -54,6 +60,12 @@ final class CachedRows implements NearCache.PageListener {
   private final io.capstan.v1.Keyspace keyspace;
   private final CacheFreshness freshness;
   private final AsyncCache<String, Entry> entries;
+
+  /**
+   * The client's range deletions, latest first. The last of a full list stands for all earlier
+   * ones.
+   */
+  private volatile List<Deletion> deletions = List.of();
 
   CachedRows(io.capstan.v1.Keyspace keyspace, long maxBytes, CacheFreshness freshness) {
     this.keyspace = keyspace;
@@ -117,18 +129,29 @@ final class CachedRows implements NearCache.PageListener {
     entries.synchronous().invalidate(text(key));
   }
 
-  void invalidate(DeleteRange range) {
-    String prefix = text(range.getPrefix());
-    String start = text(range.getStart());
-    String end = text(range.getEnd());
-    entries
-        .asMap()
-        .keySet()
-        .removeIf(
-            key ->
-                key.startsWith(prefix)
-                    && key.compareTo(start) >= 0
-                    && (end.isEmpty() || key.compareTo(end) < 0));
+  /** Records the end of a range deletion. Finding its entries now would visit the whole cache. */
+  synchronized void deleted(KeyRange range) {
+    List<Deletion> latest = new ArrayList<>(deletions);
+    latest.removeIf(earlier -> earlier.range.equals(range));
+    latest.add(0, new Deletion(range, now().nanos()));
+    if (latest.size() > DELETIONS_MAX) {
+      latest.remove(DELETIONS_MAX);
+      int last = DELETIONS_MAX - 1;
+      latest.set(last, new Deletion(KeyRanges.ALL, latest.get(last).endNanos));
+    }
+    deletions = latest;
+  }
+
+  /** Removes the keys that are in a deleted range, unless the feed has passed that deletion. */
+  void invalidateDeleted(List<ByteString> keys, Mark proof) {
+    List<Deletion> latest = deletions;
+    for (int i = 0; i < latest.size() && proof.nanos() - latest.get(i).endNanos <= 0; i++) {
+      for (ByteString key : keys) {
+        if (KeyRanges.contains(latest.get(i).range, key)) {
+          invalidate(key);
+        }
+      }
+    }
   }
 
   private static String text(ByteString key) {

@@ -3,6 +3,8 @@ package io.capstan.client;
 import io.capstan.client.retry.Request;
 import io.capstan.protocol.TransactSteps;
 import io.capstan.ring.BatchKeys;
+import io.capstan.ring.KeyRanges;
+import io.capstan.v1.DeleteRange;
 import io.capstan.v1.Operation;
 import io.capstan.v1.Transact;
 import java.util.Map;
@@ -37,7 +39,10 @@ record OwnWrites(Map<String, NearCache> caches) {
       case TOUCH -> rows.invalidate(write.getTouch().getKey());
       case GET_AND_SET -> rows.invalidate(write.getGetAndSet().getKey());
       case BATCH_WRITE -> BatchKeys.of(write.getBatchWrite()).forEach(rows::invalidate);
-      case DELETE_RANGE -> rows.invalidate(write.getDeleteRange());
+      case DELETE_RANGE -> {
+        DeleteRange range = write.getDeleteRange();
+        rows.deleted(KeyRanges.of(range.getPrefix(), range.getStart(), range.getEnd()));
+      }
       default -> {}
     }
   }

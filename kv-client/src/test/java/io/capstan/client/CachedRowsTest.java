@@ -1,10 +1,12 @@
 package io.capstan.client;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.protobuf.ByteString;
+import io.capstan.ring.KeyRanges;
 import io.capstan.ring.KeySlices;
 import io.capstan.ring.SliceRanges;
 import io.capstan.runtime.Ticker;
@@ -104,6 +106,26 @@ class CachedRowsTest {
     assertEquals(200, wait.millis());
     millis += 61_000;
     assertEquals(CachePollWait.MILLIS_MAX, wait.millis());
+  }
+
+  @Test
+  void aRangeDeletionInvalidatesItsKeysUntilTheFeedHasPassedIt() {
+    rows.deleted(KeyRanges.prefix(ByteString.copyFromUtf8("other")));
+    assertTrue(staysCached());
+    rows.deleted(KeyRanges.prefix(KEY));
+    for (int i = 0; i < 2 * CachedRows.DELETIONS_MAX; i++) {
+      assertFalse(staysCached());
+      rows.deleted(KeyRanges.prefix(ByteString.copyFromUtf8("other" + i)));
+    }
+    millis = 2;
+    rows.onPage(page(SLICE, true), 1_000_000);
+    assertTrue(staysCached());
+  }
+
+  private boolean staysCached() {
+    var unused = rows.putIfAbsent(KEY, CompletableFuture.completedFuture(entry(1)));
+    rows.invalidateDeleted(List.of(KEY), rows.proof(List.of(KEY)));
+    return rows.get(KEY) != null;
   }
 
   private long age() {

@@ -233,6 +233,22 @@ class NearCacheTest {
   }
 
   @Test
+  @Tag("slow")
+  void theCacheFollowsItsNameToAReplacement() {
+    String copy = name + "-copy";
+    other.keyspaces().ensure(KeyspaceSpec.strong(copy).feed(HOUR));
+    other.keyspace(copy).put("k", "restored");
+    awaitCached("k", null);
+    try (var raw = CapstanClient.builder().seeds(node.address).deadline(Await.LONGEST).build()) {
+      var replacement = Await.result(raw.keyspaceAsync(copy).described()).orElseThrow();
+      Await.result(raw.admin().replaceKeyspace(name, replacement));
+    }
+    awaitCached("k", "restored");
+    remote.put("k", "later");
+    awaitCached("k", "later");
+  }
+
+  @Test
   void aKeyspaceWithoutAFeedIsReadWithAWarning() {
     var warning = new CompletableFuture<String>();
     var builder = CapstanClient.builder().seeds(node.address).deadline(Await.LONGEST);
