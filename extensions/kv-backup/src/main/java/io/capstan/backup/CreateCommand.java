@@ -177,6 +177,15 @@ final class CreateCommand implements Callable<Integer> {
           "backups of another cluster with the same name stay until you remove them (%d); see: kv backup list %s"
               .formatted(others, location));
     }
+    for (BackupManifest backup : all) {
+      if (backup.getFeedsCount() > 0
+          && !backup.getEnded().isEmpty()
+          && !inventory.hasAllFiles(backup)) {
+        terminal.warn(
+            "backup %s lacks files, and keeps all later changes in the archive until you run: kv backup remove %s %s"
+                .formatted(backup.getId(), location, backup.getId()));
+      }
+    }
     warnOfFutureDates(BackupIds.after(complete, created.getId()));
     List<String> expired =
         new ArrayList<>(

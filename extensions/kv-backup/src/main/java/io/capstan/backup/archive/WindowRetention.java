@@ -13,7 +13,8 @@ public final class WindowRetention {
 
   /**
    * Returns a window of each backup that must stay, so that all times from a horizon on remain
-   * restorable. Of the backups before the horizon, the latest is kept.
+   * restorable. Of the backups before the horizon, the latest is kept. So is one after the horizon,
+   * which will take its place: otherwise the first backup and all changes since would stay forever.
    *
    * @param unwanted the IDs of the backups that would otherwise be removed
    */
@@ -42,6 +43,7 @@ public final class WindowRetention {
             .anyMatch(
                 other ->
                     other.feed().equals(window.feed())
+                        && (other.fromMillis() > horizonMillis || from == horizonMillis)
                         && other.contains(from)
                         && other.contains(window.untilMillis()));
   }

@@ -129,13 +129,32 @@ class ArchiveTest {
   }
 
   @ParameterizedTest
-  @CsvSource({"0, [001]", "9, [001]", "10, [010]", "20, []", "99, []"})
-  void retentionKeepsTheLatestBackupBeforeTheHorizon(long horizon, String kept) throws IOException {
+  @CsvSource({"0, [001]", "9, '[001, 010]'", "10, [010]", "20, []", "99, []"})
+  void retentionKeepsTheLatestBackupBeforeTheHorizonAndOneAfter(long horizon, String kept)
+      throws IOException {
     List<BackupManifest> backups = List.of(first, backUp(10), backUp(20));
     append(30, 1);
     var needed =
         WindowRetention.needed(chain().windows(backups), List.of("001", "010"), any -> horizon);
     assertEquals(kept, needed.stream().map(window -> window.backup().getId()).toList().toString());
+  }
+
+  @Test
+  void retentionAdvancesIfTheWindowIsLongerThanTheLatestBackups() throws IOException {
+    List<BackupManifest> backups = new ArrayList<>(List.of(first));
+    for (int now = 2; now <= 20; now++) {
+      long horizon = now - 5L;
+      List<String> expired = new ArrayList<>(backups.stream().map(BackupManifest::getId).toList());
+      append(now, 1);
+      backups.add(backUp(now));
+      WindowRetention.needed(chain().windows(backups), expired, any -> horizon)
+          .forEach(window -> expired.remove(window.backup().getId()));
+      backups.removeIf(backup -> expired.contains(backup.getId()));
+
+      long oldest = backups.get(0).getFeeds(0).getClockMillis();
+      assertTrue(oldest <= Math.max(1, horizon) && oldest >= horizon - 5, oldest + " at " + now);
+      assertTrue(backups.size() <= 3);
+    }
   }
 
   private Chain chain() throws IOException {
