@@ -60,6 +60,9 @@ final class FeedArchiver {
   /** The start of the window that the chain extends, or empty if it lacks a backup. */
   private OptionalLong fromMillis = OptionalLong.empty();
 
+  /** The number of clock resets that {@link #fromMillis} accounts for. */
+  private int checkedResets;
+
   private boolean announced;
 
   FeedArchiver(
@@ -153,6 +156,9 @@ final class FeedArchiver {
       terminal.warn(
           "keyspace \"%s\" cannot be restored to times from %s until its next backup, because a clock was wrong or was reset"
               .formatted(name, Instant.ofEpochMilli(chain.state().getAmbiguousMillis())));
+    } else if (chain.state().getResetMillisCount() > checkedResets) {
+      flush();
+      findWindow(chain);
     } else if (ticker.nanos() - flushedNanos >= interval.toNanos()
         || (fromMillis.isPresent() && !hasCaughtUp())) {
       flush();
@@ -186,6 +192,7 @@ final class FeedArchiver {
             .filter(window -> window.unbroken() && !isAhead(window.fromMillis()))
             .mapToLong(Window::fromMillis)
             .min();
+    checkedResets = chain.stored().getResetMillisCount();
     announced &= fromMillis.isPresent();
     checkDueNanos = ticker.nanos() + CHECK_NANOS;
   }

@@ -40,7 +40,12 @@ final class FeedMarks {
             archive.chainNames(Chain.prefix(cluster, incarnation, keyspace.getFeed().getId()))) {
           mark.putSequences(chain, archive.sequence(chain));
         }
-        end(keyspace).ifPresent(end -> marks.put(keyspace, mark.setBookmark(end.bookmark())));
+        end(keyspace)
+            .ifPresent(
+                end ->
+                    marks.put(
+                        keyspace,
+                        mark.setBookmark(end.bookmark()).setResetMillis(end.resetMillis())));
       }
     }
   }

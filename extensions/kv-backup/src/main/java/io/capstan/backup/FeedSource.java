@@ -35,8 +35,8 @@ final class FeedSource {
   private final Feed feed;
   private final long id;
 
-  /** The end of a feed, and a time that no change before it exceeds. */
-  record End(FeedBookmark bookmark, long clockMillis) {}
+  /** The end of a feed, a time that no change before it exceeds, and its last clock reset or 0. */
+  record End(FeedBookmark bookmark, long clockMillis, long resetMillis) {}
 
   interface Reader {
     /** Takes a page, and returns true to get the next one of the same slices. */
@@ -80,7 +80,10 @@ final class FeedSource {
       }
       end = FeedBookmarks.update(end, page.getNext());
     }
-    return new End(end, pages.stream().mapToLong(FeedPage::getClockMillis).max().orElseThrow());
+    return new End(
+        end,
+        pages.stream().mapToLong(FeedPage::getClockMillis).max().orElseThrow(),
+        pages.stream().flatMap(page -> page.getResetMillisList().stream()).reduce(0L, Math::max));
   }
 
   /** Returns true if the feed still has all changes after a bookmark. */

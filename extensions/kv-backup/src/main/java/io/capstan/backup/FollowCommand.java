@@ -21,6 +21,7 @@ import io.capstan.watch.FeedBookmarks;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.LinkedHashSet;
+import java.util.List;
 import java.util.Set;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
@@ -191,6 +192,21 @@ final class FollowCommand implements Callable<Integer> {
     var unused = await(client.admin().exportUsers());
   }
 
+  /** Keeps only the last interrupted backup, because attempts can fail for days. */
+  private static void removeFailedAttempts(BackupRepository backups, ClusterView cluster)
+      throws IOException {
+    List<String> failed =
+        backups.readable().stream()
+            .filter(backup -> backup.getEnded().isEmpty())
+            .filter(backup -> Manifests.cluster(backup).equals(Manifests.cluster(cluster)))
+            .map(BackupManifest::getId)
+            .toList();
+    if (failed.size() > 1) {
+      var unused =
+          backups.storage().whileLocked(() -> backups.remove(failed.subList(0, failed.size() - 1)));
+    }
+  }
+
   /** Takes a backup through a storage of its own, whose lock ends with the backup. */
   private BackupManifest backUp(CapstanClient client, StopSignal stop) {
     BackupStorage storage = location.open(terminal);
@@ -198,6 +214,7 @@ final class FollowCommand implements Callable<Integer> {
         Progress progress = new Progress(terminal)) {
       BackupRepository backups = BackupRepository.openOrMake(storage);
       backups.lock(terminal);
+      removeFailedAttempts(backups, await(client.cluster()));
       return storage.whileLocked(
           new BackupRun(client, backups, without, Clocks.system(), stop, progress)::run);
     } catch (IOException e) {

@@ -253,7 +253,10 @@ final class RestoreCommand implements Callable<Integer> {
         "backup %s of %s, cluster %s"
             .formatted(backup.getId(), backup.getBegun(), Manifests.cluster(backup)));
     if (point != null) {
-      terminal.say("with the changes up to " + point.time());
+      // "5m ago" and "latest" mean another time in the next run.
+      terminal.say(
+          "with the changes up to %s; to repeat or resume this restore, pass exactly that time"
+              .formatted(point.time()));
     }
     if (BackupIds.isInFuture(backup.getId(), now)) {
       terminal.warn("this backup is dated in the future; this machine's clock reads " + now);

@@ -233,7 +233,7 @@ final class RestorePoints {
                       "keyspace \"%s\" has no restorable window yet".formatted(name),
                       "run: " + follow));
     }
-    if (before.get().chain().state().hasAmbiguousMillis()) {
+    if (before.get().hasWrongClock()) {
       return Overlay.ambiguous(time, name);
     }
     if (after.isPresent()) {

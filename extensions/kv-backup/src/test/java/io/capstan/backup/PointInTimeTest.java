@@ -45,13 +45,19 @@ import org.junit.jupiter.api.io.TempDir;
 @Timeout(300)
 class PointInTimeTest {
   @TempDir private Path root;
+  private volatile long clockErrorMillis;
   private Bank bank;
   private Path location;
 
   @BeforeEach
   void start() throws IOException {
     location = root.resolve("backups");
-    bank = new Bank(root, 1, Seams.system(), "--strong-shards=2");
+    bank =
+        new Bank(
+            root,
+            1,
+            Seams.system().withClock(() -> Instant.now().plusMillis(clockErrorMillis)),
+            "--strong-shards=2");
     bank.run(0, "keyspace", "create", "orders", "--feed", "1h");
     put("orders", "a", "1");
   }
@@ -199,6 +205,38 @@ class PointInTimeTest {
       backup(0, "restore -k orders --as copy --at now");
       assertEquals(Map.of("a", "1", "b", "3"), bank.rows("copy"));
     }
+  }
+
+  @Test
+  void aClockResetThatNoFollowerSawEndsTheWindowEvenAfterAMerge() {
+    backup(0, "follow --once");
+    String before = now();
+    clockErrorMillis = 30_000;
+    put("orders", "cause", "1");
+    clockErrorMillis = 0;
+    bank.run(0, "admin", "clock", "--reset");
+    put("orders", "effect", "1");
+    String between = now();
+    bank.run(0, "admin", "shard", "merge", "0", "1");
+    backup(0, "follow --once");
+
+    assertContains("is ambiguous", backup(2, "restore -k orders --as torn --at " + between));
+    backup(0, "restore -k orders --as early --at " + before);
+    assertEquals(Map.of("a", "1"), bank.rows("early"));
+    backup(0, "restore -k orders --as late --at latest");
+    assertEquals(bank.rows("orders"), bank.rows("late"));
+  }
+
+  @Test
+  void failedBackupsOfAFollowerDoNotAccumulate() throws IOException {
+    backup(0, "create");
+    var complete = backups().readable().get(0);
+    for (String id : List.of("20200101T000000Z", "20200102T000000Z")) {
+      backups().write(complete.toBuilder().setId(id).clearEnded().build());
+    }
+    bank.run(0, "keyspace", "create", "carts", "--feed", "1h");
+    assertContains("no member", backup(5, "follow --once --without unknown"));
+    assertEquals(List.of("20200102T000000Z", complete.getId()), backups().ids());
   }
 
   private void assertEmptyFeed(String keyspace, Duration retention) {

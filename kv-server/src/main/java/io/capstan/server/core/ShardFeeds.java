@@ -7,6 +7,7 @@ import io.capstan.server.core.history.History;
 import java.util.Collection;
 import java.util.Collections;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
@@ -67,6 +68,15 @@ public final class ShardFeeds {
 
   void setClock(long millis) {
     clockMillis = millis;
+  }
+
+  /** Returns the commit clock to shard time. If that sets it back, the feeds record the time. */
+  void resetClock(long beforeMillis, ShardTime time, MutableRows rows) {
+    clockMillis = 0;
+    long millis = clockMillis(time);
+    if (millis < beforeMillis) {
+      running.keySet().forEach(keyspace -> writer(keyspace, time, rows).addResets(List.of(millis)));
+    }
   }
 
   void raiseClock(long commitMillis, ShardTime time) {

@@ -273,8 +273,9 @@ public final class ShardState {
       case OPEN_SESSION -> openSession(command.getUser(), at);
       case DROP_KEYSPACE -> dropKeyspace(command.getKeyspaceIncarnation(), rows);
       case RESET_TIME -> {
+        long clockBefore = feeds.clockMillis(time);
         time = time.reset(entry.getTimeMillis());
-        feeds.setClock(0);
+        feeds.resetClock(clockBefore, time, rows);
         yield Outcomes.DONE;
       }
       case RAISE_VERSIONS -> raiseVersions(command.getRaiseVersions(), at, rows);

@@ -6,6 +6,8 @@ import io.capstan.backup.v1.FeedMark;
 import io.capstan.client.routing.ClusterView;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.stream.LongStream;
 
 /**
  * A listing of consecutive segments of one feed.
@@ -77,9 +79,21 @@ public record Chain(String name, List<Segment> segments, ChainState state) {
         completeMillis = Math.max(completeMillis, segment.completeMillis());
       }
     }
-    if (state.hasAmbiguousMillis()) {
-      completeMillis = Math.min(completeMillis, state.getAmbiguousMillis());
-    }
-    return new Window(backup, mark, this, completeMillis - 1, reached == lastSequence());
+    OptionalLong ambiguous = ambiguousMillis(mark);
+    long untilMillis = Math.min(completeMillis, ambiguous.orElse(Long.MAX_VALUE)) - 1;
+    return new Window(
+        backup, mark, this, untilMillis, reached == lastSequence() && ambiguous.isEmpty());
+  }
+
+  /** Returns the time from which the commit times after a backup are unreliable, if any. */
+  OptionalLong ambiguousMillis(FeedMark mark) {
+    return LongStream.concat(
+            state.hasAmbiguousMillis()
+                ? LongStream.of(state.getAmbiguousMillis())
+                : LongStream.empty(),
+            state.getResetMillisList().stream()
+                .mapToLong(Long::longValue)
+                .filter(millis -> millis > mark.getResetMillis()))
+        .min();
   }
 }

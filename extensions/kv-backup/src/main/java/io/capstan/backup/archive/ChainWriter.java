@@ -89,6 +89,7 @@ public final class ChainWriter {
   /** Buffers the next page of some slices, or ends the chain if its times are unreliable. */
   public void add(ChangesResult result, long nowMillis) {
     FeedPage page = result.getFeed();
+    addResets(state, page.getResetMillisList());
     SliceRange slices = FeedBookmarks.span(page.getNext());
     for (int slice = slices.getFirst(); slice < SliceRanges.end(slices); slice++) {
       checkTime(slice, page.getClockMillis(), nowMillis);
@@ -115,6 +116,14 @@ public final class ChainWriter {
   private void checkTime(int slice, long millis, long nowMillis) {
     if (millis < completeMillis[slice] || millis > nowMillis + CLOCK_LEAD_MILLIS_MAX) {
       markAmbiguous(state, Math.min(millis, state.getCompleteMillis()));
+    }
+  }
+
+  private static void addResets(ChainState.Builder state, List<Long> resets) {
+    for (long millis : resets) {
+      if (!state.getResetMillisList().contains(millis)) {
+        state.addResetMillis(millis);
+      }
     }
   }
 
@@ -209,6 +218,7 @@ public final class ChainWriter {
         .setNext(Positions.max(after.getNext(), other.getNext()))
         .setCompleteMillis(Math.max(after.getCompleteMillis(), other.getCompleteMillis()));
     written.addAll(other.getWrittenKeyspacesList());
+    addResets(after, other.getResetMillisList());
     if (other.hasAmbiguousMillis()) {
       markAmbiguous(after, other.getAmbiguousMillis());
       markAmbiguous(state, other.getAmbiguousMillis());

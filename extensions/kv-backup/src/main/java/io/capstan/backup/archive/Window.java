@@ -11,7 +11,8 @@ import java.util.List;
 /**
  * The commit times to which one backup and one chain can restore a keyspace, both ends included.
  *
- * @param unbroken false if a segment after the backup is missing
+ * @param unbroken false if a segment after the backup is missing, or a wrong clock has ended the
+ *     window
  */
 public record Window(
     BackupManifest backup, FeedMark mark, Chain chain, long untilMillis, boolean unbroken) {
@@ -25,6 +26,10 @@ public record Window(
 
   public boolean contains(long millis) {
     return fromMillis() <= millis && millis <= untilMillis;
+  }
+
+  public boolean hasWrongClock() {
+    return chain.ambiguousMillis(mark).isPresent();
   }
 
   public Keyspace keyspace() {

@@ -71,6 +71,7 @@ final class FeedPages {
         .setCaughtUp(caughtUp)
         .setCompleteMillis(caughtUp ? applied.getCompleteMillis() : 0)
         .setClockMillis(applied.getCommitClockMillis())
+        .addAllResetMillis(head.getResetMillisList())
         .setRetainedBytes(head.getBytes())
         .setOldestMillis(
             head.getBytes() == 0

@@ -21,6 +21,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.TreeSet;
 
 /** The changes that one entry makes to one feed. Confined to the apply thread. */
 public final class FeedWriter {
@@ -35,6 +36,8 @@ public final class FeedWriter {
   // Trimming starts late or goes further than necessary, so that most entries skip it.
   private static final long TRIM_DELAY_MILLIS = 1000;
   private static final int SPARE_BYTES_DIVISOR = 64;
+
+  private static final int RESETS_MAX = 16;
 
   private final Records.Writable records;
   private final FeedHead.Builder head;
@@ -103,6 +106,16 @@ public final class FeedWriter {
     interrupted = true;
   }
 
+  /** Records times to which a commit clock was set back, and keeps the latest. */
+  public void addResets(List<Long> millis) {
+    var resets = new TreeSet<>(head.getResetMillisList());
+    resets.addAll(millis);
+    while (resets.size() > RESETS_MAX) {
+      resets.pollFirst();
+    }
+    head.clearResetMillis().addAllResetMillis(resets);
+  }
+
   /** Appends a change, and assigns its slice and position. */
   public void append(Change.Builder change, FeedEvent.Builder event) {
     int slice = ShardLayout.sliceOf(head.getConfig().getHashTags(), change.getKey().toByteArray());
@@ -164,6 +177,7 @@ public final class FeedWriter {
       return;
     }
     head.setEnd(Math.max(head.getEnd(), source.getEnd()));
+    addResets(source.getResetMillisList());
     if (!source.getRunning()) {
       stop();
     } else if (item.hasBatch()) {
