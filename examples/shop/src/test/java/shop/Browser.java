@@ -65,6 +65,7 @@ final class Browser {
             .build();
     try (var lines = HTTP.sendAsync(request, BodyHandlers.ofLines()).join().body()) {
       return lines
+          .map(line -> line.replaceFirst(": ?", ":")) // the space is optional
           .filter(line -> line.startsWith(prefix))
           .findFirst()
           .orElseThrow()
