@@ -82,29 +82,51 @@ public final class Feed {
   public CompletionStage<FeedBookmark> now(KeyRange keys) {
     return keyspace
         .view()
-        .thenCompose(view -> ends(view, keys, ShardLayout.slicesOf(described(view), keys)));
+        .thenCompose(
+            view ->
+                locate(
+                    keys,
+                    FeedBookmarks.oldest(0, ShardLayout.slicesOf(described(view), keys)),
+                    /* atEnd= */ true));
   }
 
-  private CompletionStage<FeedBookmark> ends(ClusterView view, KeyRange keys, SliceRange slices) {
-    return ShardedReads.allOf(
-            divide(view, FeedBookmarks.oldest(0, slices)).stream()
-                .map(part -> end(keys, FeedBookmarks.span(part)).toCompletableFuture())
-                .toList())
+  /** Returns the bookmark before the keys' oldest retained changes, which expires with them. */
+  public CompletionStage<FeedBookmark> oldest(KeyRange keys) {
+    return now(keys)
+        .thenCompose(
+            now ->
+                locate(
+                    keys,
+                    FeedBookmarks.oldest(now.getId(), FeedBookmarks.span(now)),
+                    /* atEnd= */ false));
+  }
+
+  /** Asks each shard of a bookmark for the position of its first change, or of its end. */
+  private CompletionStage<FeedBookmark> locate(KeyRange keys, FeedBookmark from, boolean atEnd) {
+    return divide(from)
+        .thenCompose(
+            parts ->
+                ShardedReads.allOf(
+                    parts.stream()
+                        .map(part -> locateInShard(keys, part, atEnd).toCompletableFuture())
+                        .toList()))
         .thenApply(parts -> parts.stream().reduce(this::join).orElseThrow());
   }
 
-  /** Reads the end of one shard's slices, which takes further requests if it has been split. */
-  private CompletionStage<FeedBookmark> end(KeyRange keys, SliceRange slices) {
-    FeedRead.Builder now =
-        FeedRead.newBuilder().setNow(true).setFrom(FeedBookmarks.oldest(0, slices));
-    return read(ReadChanges.newBuilder().setKeys(keys).setFeed(now).build())
+  /** Takes further requests if the shard has been split. */
+  private CompletionStage<FeedBookmark> locateInShard(
+      KeyRange keys, FeedBookmark from, boolean atEnd) {
+    FeedRead.Builder probe = FeedBookmarks.probe(from).toBuilder().setNow(atEnd);
+    return read(ReadChanges.newBuilder().setKeys(keys).setFeed(probe).build())
         .thenCompose(
             page -> {
-              FeedBookmark first = page.getFeed().getNext();
-              SliceRange rest = SliceRanges.remove(slices, FeedBookmarks.span(first));
+              FeedBookmark first = FeedBookmarks.before(from, page);
+              SliceRange rest =
+                  SliceRanges.remove(FeedBookmarks.span(from), FeedBookmarks.span(first));
               return rest.getCount() == 0
                   ? CompletableFuture.completedFuture(first)
-                  : end(keys, rest).thenApply(others -> join(first, others));
+                  : locateInShard(keys, FeedBookmarks.within(from, rest), atEnd)
+                      .thenApply(others -> join(first, others));
             });
   }
 
@@ -124,10 +146,7 @@ public final class Feed {
 
   List<FeedBookmark> divide(ClusterView view, FeedBookmark bookmark) {
     FeedBookmarks.check(bookmark);
-    return view.layout().parts(described(view), FeedBookmarks.span(bookmark)).stream()
-        .map(part -> FeedBookmarks.within(bookmark, part.slices()))
-        .filter(part -> part.getCursorsCount() > 0)
-        .toList();
+    return FeedBookmarks.divide(bookmark, view.layout(), described(view));
   }
 
   /**

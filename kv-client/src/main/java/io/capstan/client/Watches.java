@@ -21,7 +21,6 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.function.ToLongFunction;
-import java.util.function.UnaryOperator;
 import java.util.stream.IntStream;
 
 /**
@@ -93,8 +92,7 @@ public final class Watches {
           requireStrong(view, "retains no changes; watch from now on");
           return described(view).hasHistory()
               ? inHistory(view, keys, revisions -> Math.max(1, revisions.getCompacted()))
-              : inFeed(
-                  view, keys, now -> FeedBookmarks.oldest(now.getId(), FeedBookmarks.span(now)));
+              : inFeed(view, keys, feed -> feed.oldest(keys));
         });
   }
 
@@ -110,7 +108,7 @@ public final class Watches {
           requireStrong(view, "cannot combine a scan with a watch; start the watch, and then scan");
           return described(view).hasHistory()
               ? end(view, keys).thenApply(HistoryWatch::withScan)
-              : inFeed(view, keys, FeedBookmarks::withScan);
+              : inFeed(view, keys, feed -> feed.now(keys).thenApply(FeedBookmarks::withScan));
         });
   }
 
@@ -140,17 +138,15 @@ public final class Watches {
     }
     return described(view).hasHistory()
         ? inHistory(view, keys, revisions -> revisions.getRevision() + 1)
-        : inFeed(view, keys, now -> now);
+        : inFeed(view, keys, feed -> feed.now(keys));
   }
 
   private CompletionStage<WatchPosition> inFeed(
-      ClusterView view, KeyRange keys, UnaryOperator<FeedBookmark> fromNow) {
+      ClusterView view, KeyRange keys, Function<Feed, CompletionStage<FeedBookmark>> start) {
     requireWatchable(view);
-    return keyspace
-        .feed()
-        .boundIn(view)
-        .now(keys)
-        .thenApply(now -> WatchPositions.inFeed(origin(view).build(), keys, fromNow.apply(now)));
+    return start
+        .apply(keyspace.feed().boundIn(view))
+        .thenApply(from -> WatchPositions.inFeed(origin(view).build(), keys, from));
   }
 
   private CompletionStage<WatchPosition> inHistory(

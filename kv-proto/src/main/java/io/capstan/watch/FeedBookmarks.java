@@ -5,12 +5,15 @@ import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.limits.Limits;
 import io.capstan.ring.KeyRanges;
+import io.capstan.ring.ShardLayout;
 import io.capstan.ring.SliceRanges;
 import io.capstan.ring.Token;
 import io.capstan.v1.Change;
+import io.capstan.v1.ChangesResult;
 import io.capstan.v1.FeedBookmark;
 import io.capstan.v1.FeedCursor;
 import io.capstan.v1.FeedEvent;
+import io.capstan.v1.FeedRead;
 import io.capstan.v1.Keyspace;
 import io.capstan.v1.SliceRange;
 import java.util.ArrayList;
@@ -27,7 +30,10 @@ public final class FeedBookmarks {
     return keyspace.getFeed().getRetentionMillis() > 0;
   }
 
-  /** Returns the bookmark before the oldest retained change. */
+  /**
+   * Returns a bookmark that stands for the oldest change that is retained when it is read. It hides
+   * trimming, so a watch replaces it with the result of {@link #before}.
+   */
   public static FeedBookmark oldest(long feed, SliceRange slices) {
     return of(feed, List.of(over(FeedCursor.getDefaultInstance(), slices)));
   }
@@ -59,6 +65,34 @@ public final class FeedBookmarks {
   /** Returns the part for some slices, which may have no cursors. */
   public static FeedBookmark within(FeedBookmark bookmark, SliceRange slices) {
     return map(bookmark, cursor -> over(cursor, SliceRanges.intersection(slices(cursor), slices)));
+  }
+
+  /** Divides a bookmark among a keyspace's shards, in slice order. */
+  public static List<FeedBookmark> divide(
+      FeedBookmark bookmark, ShardLayout layout, Keyspace keyspace) {
+    return layout.parts(keyspace, span(bookmark)).stream()
+        .map(part -> within(bookmark, part.slices()))
+        .filter(part -> part.getCursorsCount() > 0)
+        .toList();
+  }
+
+  /** Returns the cheapest read that checks a bookmark and finds its first change. */
+  public static FeedRead probe(FeedBookmark from) {
+    return FeedRead.newBuilder().setFrom(from).setLimit(1).setKeysOnly(true).build();
+  }
+
+  /**
+   * Returns the bookmark just before the changes and rows of a page, for the slices that it covers.
+   */
+  public static FeedBookmark before(FeedBookmark from, ChangesResult page) {
+    FeedBookmark next = page.getFeed().getNext();
+    FeedBookmark covered = within(from, span(next));
+    if (isScanning(covered)) {
+      return covered;
+    }
+    return page.getChangesCount() == 0
+        ? next
+        : advance(covered, page.getChanges(0).getEvent().getPosition());
   }
 
   /** Returns a bookmark in which the slices of {@code part} have its cursors and id. */

@@ -205,6 +205,25 @@ class FeedWatchTest {
   }
 
   @Test
+  void aBookmarkOfTheOldestChangeExpiresWithThatChange() {
+    client.keyspaces().ensure(KeyspaceSpec.strong("oldest").feed(HOUR).feedBytes(4096));
+    Keyspace<String, String> small = client.keyspace("oldest");
+    Watch<String, String> watch = small.watch("k");
+    watch.open().close(); // starts the shard's feed
+    small.put("k", "x".repeat(3000));
+    try (var unread = watch.fromOldest().open()) {
+      Bookmark start = unread.bookmark();
+      small.put("k", "y".repeat(3000));
+      try (Capstan other = open()) {
+        assertRefused(
+            Failure.REVISION_COMPACTED,
+            "no longer has",
+            other.keyspace("oldest").watch("k").from(start));
+      }
+    }
+  }
+
+  @Test
   @Tag("slow")
   void aSubscriberThatFallsBehindFails() {
     client.keyspaces().ensure(KeyspaceSpec.strong("small").feed(HOUR).feedBytes(4096));

@@ -69,13 +69,20 @@ public final class KeyspaceWatch {
 
   private CompletionStage<KeyspaceWatch> openPart(ReadChanges planned, WatchRequest.Start start) {
     return source
-        .send(planned.toBuilder().setMaxBytes(1).build())
+        .send(WatchStarts.probe(planned))
         .thenCompose(
             probe -> {
-              add(WatchStarts.resolve(planned, probe, start));
-              return uncovered(planned, probe)
-                  .map(rest -> openPart(rest, start))
-                  .orElse(completedFuture(this));
+              ReadChanges first = WatchStarts.resolve(planned, probe, start);
+              CompletionStage<KeyspaceWatch> others =
+                  uncovered(planned, probe)
+                      .map(rest -> openPart(rest, start))
+                      .orElse(completedFuture(this));
+              if (planned.getFeed().getNow() && start == WatchRequest.Start.START_OLDEST) {
+                // With the feed's id, a second probe finds the position of the oldest change.
+                return others.thenCompose(opened -> openPart(first, start));
+              }
+              add(first);
+              return others;
             });
   }
 

@@ -45,8 +45,8 @@ final class WatchStarts {
         resume
             .map(at -> WatchPositions.feedOf(at, keyspace, keys))
             .orElse(FeedBookmarks.oldest(0, slices));
-    return layout.parts(keyspace, slices).stream()
-        .map(part -> FeedRead.newBuilder().setFrom(FeedBookmarks.within(from, part.slices())))
+    return FeedBookmarks.divide(from, layout, keyspace).stream()
+        .map(part -> FeedRead.newBuilder().setFrom(part))
         .map(
             read ->
                 ReadChanges.newBuilder()
@@ -94,7 +94,15 @@ final class WatchStarts {
     return reads;
   }
 
-  /** Returns the request for the first page, given the response to a planned read. */
+  /** Returns the variant of a planned read that transfers no values. */
+  static ReadChanges probe(ReadChanges planned) {
+    FeedRead feed = planned.getFeed();
+    return planned.hasFeed() && !feed.getNow()
+        ? planned.toBuilder().setFeed(FeedBookmarks.probe(feed.getFrom())).build()
+        : planned.toBuilder().setMaxBytes(1).build();
+  }
+
+  /** Returns the request for the first page, given the response to a {@link #probe}. */
   static ReadChanges resolve(ReadChanges planned, ChangesResult probe, WatchRequest.Start start) {
     if (!planned.hasFeed()) {
       return planned.hasFrom() ? planned : planned.toBuilder().setFrom(probe.getNext()).build();
@@ -103,7 +111,7 @@ final class WatchStarts {
     SliceRange slices = FeedBookmarks.span(now);
     FeedBookmark from =
         !planned.getFeed().getNow()
-            ? FeedBookmarks.within(planned.getFeed().getFrom(), slices)
+            ? FeedBookmarks.before(planned.getFeed().getFrom(), probe)
             : switch (start) {
               case START_OLDEST -> FeedBookmarks.oldest(now.getId(), slices);
               case START_SCAN -> FeedBookmarks.withScan(now);

@@ -3,11 +3,14 @@ package io.capstan.server.coordinator.strong;
 import com.google.protobuf.ByteString;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
+import io.capstan.log.v1.FeedHead;
 import io.capstan.runtime.Ticker;
 import io.capstan.runtime.Timers;
 import io.capstan.server.coordinator.request.OperationRequest;
+import io.capstan.server.core.ShardTime;
 import io.capstan.server.core.feed.FeedCommands;
 import io.capstan.server.core.feed.FeedView;
+import io.capstan.server.core.feed.Positions;
 import io.capstan.server.core.transaction.Claim;
 import io.capstan.server.strong.apply.FeedSnapshot;
 import io.capstan.server.strong.request.LockWaits;
@@ -35,6 +38,8 @@ import java.util.function.Supplier;
 final class FeedPoll {
   /** The collaborators of all polls. Polls that have waited resume on {@code readers}. */
   record Environment(LockWaits waits, Ticker ticker, Timers timers, Executor readers) {}
+
+  private static final long EXPIRING_MILLIS = 5_000;
 
   private final Environment environment;
   private final ShardReplica replica;
@@ -177,7 +182,7 @@ final class FeedPoll {
     acquired = snapshot.applied().getOwnership().getAcquired();
     ChangesResult.Builder page =
         new FeedPages(snapshot, keyspace.getIncarnation(), request)
-            .read(start(snapshot.feed(), bookmark));
+            .read(pastExpiring(snapshot, start(snapshot.feed(), bookmark)));
     page.getFeedBuilder()
         .setCurrent(isStrong && awaitedTransactions && page.getFeed().getCaughtUp());
     return page.build();
@@ -205,6 +210,23 @@ final class FeedPoll {
       throw interrupted(keyspace);
     }
     return bookmark;
+  }
+
+  /**
+   * Starts a reader of the oldest change after those that are about to be trimmed. A busy feed is
+   * trimmed every second, which would otherwise overtake the reader's next request.
+   */
+  static FeedBookmark pastExpiring(FeedSnapshot snapshot, FeedBookmark bookmark) {
+    if (bookmark.getCursorsCount() != 1 || bookmark.getCursors(0).getPosition() != 0) {
+      return bookmark;
+    }
+    FeedHead head = snapshot.feed().head();
+    long retention = head.getConfig().getSettings().getRetentionMillis();
+    ShardTime time = ShardTime.of(snapshot.applied());
+    long sinceMillis =
+        time.toWall(time.millis()) - retention + Math.min(EXPIRING_MILLIS, retention / 10);
+    long position = Math.min(Positions.ofTime(Math.max(0, sinceMillis)), head.getEnd());
+    return position > head.getFloor() ? FeedBookmarks.advance(bookmark, position) : bookmark;
   }
 
   private ChangesResult withinMaxBytes(ChangesResult page) {

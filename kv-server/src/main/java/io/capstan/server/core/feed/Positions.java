@@ -25,8 +25,12 @@ public final class Positions {
 
   /** Returns the position of a new batch. */
   static long ofBatch(long end, long wallMillis, int slice) {
-    long byTime = (Math.min(wallMillis, MILLIS_MAX) * NUMBERS_PER_MILLI) << NUMBER_SHIFT;
-    return Math.max(end, byTime) | ((long) slice << Byte.SIZE);
+    return Math.max(end, ofTime(wallMillis)) | ((long) slice << Byte.SIZE);
+  }
+
+  /** Returns the lowest position of the changes from a time on. */
+  public static long ofTime(long wallMillis) {
+    return (Math.min(wallMillis, MILLIS_MAX) * NUMBERS_PER_MILLI) << NUMBER_SHIFT;
   }
 
   /** Returns the lowest position of the next batch number. */

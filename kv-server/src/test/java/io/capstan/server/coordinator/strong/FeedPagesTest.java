@@ -174,6 +174,20 @@ class FeedPagesTest {
   }
 
   @Test
+  void aReaderFromTheOldestChangeOutlastsTheNextTrimming() {
+    for (int second = 0; second < 70; second++) {
+      nowMillis += 1000;
+      write(put("k", "" + second));
+    }
+    FeedBookmark oldest = FeedBookmarks.oldest(1, SliceRanges.ALL);
+    bookmark = replica.rows.readFeed(KEYSPACE, snapshot -> FeedPoll.pastExpiring(snapshot, oldest));
+    bookmark = FeedBookmarks.before(oldest, read(1));
+    nowMillis += 3000;
+    apply();
+    assertEquals("PUT k14", drain().get(0));
+  }
+
+  @Test
   void theOldestChangesMakeRoomForLargeValues() {
     apply(configure(1, 2, 60_000, 3 << 20));
     for (int i = 0; i < 5; i++) {

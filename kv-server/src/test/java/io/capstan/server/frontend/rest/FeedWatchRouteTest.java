@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.gson.JsonObject;
 import io.capstan.ring.KeyRanges;
+import io.capstan.ring.SliceRanges;
 import io.capstan.server.frontend.rest.ApiClient.Event;
 import io.capstan.server.frontend.rest.ApiClient.Watch;
 import io.capstan.server.testing.Await;
@@ -16,6 +17,8 @@ import io.capstan.v1.ChangeShardsRequest;
 import io.capstan.v1.GetClusterRequest;
 import io.capstan.v1.WatchRequest;
 import io.capstan.v1.WatchResponse;
+import io.capstan.watch.FeedBookmarks;
+import io.capstan.watch.WatchPositions;
 import io.grpc.Context;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
@@ -116,6 +119,15 @@ class FeedWatchRouteTest {
   @ValueSource(strings = {"oldest", "scan"})
   void everyEventIdResumesWithExactlyTheRemainingChanges(String from) throws IOException {
     resumeAfterEachEvent("strong/watch?prefix=" + from + "&from=" + from, "", put(from, 10, ""));
+  }
+
+  @Test
+  void theFirstIdOfAWatchFromTheOldestChangeHasFixedPositions() throws IOException {
+    try (Watch watch = api.watch("strong/watch?prefix=fixed&from=oldest")) {
+      var start = WatchPositions.parse(watch.next("ready").id()).orElseThrow().getFeed();
+      assertEquals(SliceRanges.ALL, FeedBookmarks.span(start));
+      assertTrue(start.getCursorsList().stream().allMatch(cursor -> cursor.getPosition() > 0));
+    }
   }
 
   @Test
