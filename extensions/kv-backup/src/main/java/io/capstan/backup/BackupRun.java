@@ -370,16 +370,38 @@ final class BackupRun {
     try {
       return copySlices(cluster, node, slices);
     } catch (CapstanException e) {
-      boolean unreachable =
-          e.failure() == Failure.UNAVAILABLE || e.failure() == Failure.DEADLINE_EXCEEDED;
-      throw CommandFailed.unavailable(
-          "cannot read the EVENTUAL keyspaces from node %s: %s".formatted(node, e.getMessage()),
-          unreachable
-              ? ("start it, or wait until it is ready; or add --without %s, which omits rows that"
-                      + " only that node has")
-                  .formatted(node)
-              : "fix the cause and run the same command again");
+      throw unreadable(node, e);
     }
+  }
+
+  /** Fails early if a node with EVENTUAL rows is down. Needs no lock. */
+  void requireReplicas() {
+    ClusterView cluster = await(client.admin().latestCluster());
+    if (!has(cluster, Mode.MODE_EVENTUAL)) {
+      return;
+    }
+    for (String node : holders(cluster, slice -> true).keySet()) {
+      try {
+        var unused = await(client.admin().nodeStatus(node));
+      } catch (CapstanException e) {
+        if (isUnreachable(e)) {
+          throw unreadable(node, e);
+        }
+      }
+    }
+  }
+
+  private static boolean isUnreachable(CapstanException e) {
+    return e.failure() == Failure.UNAVAILABLE || e.failure() == Failure.DEADLINE_EXCEEDED;
+  }
+
+  private static CommandFailed unreadable(String node, CapstanException e) {
+    return CommandFailed.unavailable(
+        "cannot read the EVENTUAL keyspaces from node %s: %s".formatted(node, e.getMessage()),
+        isUnreachable(e)
+            ? "start it, or wait until it is ready; or add --without %s, which omits rows that only that node has"
+                .formatted(node)
+            : "fix the cause and run the same command again");
   }
 
   /** Copies a node's slices, restarting with a new checkpoint after a retryable failure. */

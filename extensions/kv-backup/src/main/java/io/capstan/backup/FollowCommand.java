@@ -213,10 +213,11 @@ final class FollowCommand implements Callable<Integer> {
     try (storage;
         Progress progress = new Progress(terminal)) {
       BackupRepository backups = BackupRepository.openOrMake(storage);
+      var run = new BackupRun(client, backups, without, Clocks.system(), stop, progress);
+      run.requireReplicas(); // repeated attempts must not keep a restore from the lock
       backups.lock(terminal);
       removeFailedAttempts(backups, await(client.cluster()));
-      return storage.whileLocked(
-          new BackupRun(client, backups, without, Clocks.system(), stop, progress)::run);
+      return storage.whileLocked(run::run);
     } catch (IOException e) {
       throw storage.failure(e);
     }

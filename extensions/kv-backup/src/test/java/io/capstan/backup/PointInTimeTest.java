@@ -168,6 +168,7 @@ class PointInTimeTest {
     Map<String, String> expected = bank.rows("orders");
     String time = now();
     put("orders", "large1", "later");
+    bank.run(0, "admin", "shard", "merge", "0", "1");
     backup(0, "follow --once");
     bank.close();
 
@@ -237,6 +238,18 @@ class PointInTimeTest {
     bank.run(0, "keyspace", "create", "carts", "--feed", "1h");
     assertContains("no member", backup(5, "follow --once --without unknown"));
     assertEquals(List.of("20200102T000000Z", complete.getId()), backups().ids());
+  }
+
+  @Test
+  void aFollowerStartsNoBackupThatAStoppedNodeWouldFail() throws IOException {
+    bank.close();
+    bank = new Bank(root.resolve("three"), 3, Seams.system());
+    bank.run(0, "keyspace", "create", "orders", "--feed", "1h");
+    bank.stop("n2");
+
+    assertContains("--without n2", backup(5, "follow --once"));
+    assertEquals(List.of(), backups().ids());
+    assertContains("orders can be restored", backup(0, "follow --once --without n2"));
   }
 
   private void assertEmptyFeed(String keyspace, Duration retention) {
