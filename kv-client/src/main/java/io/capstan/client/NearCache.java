@@ -3,10 +3,10 @@ package io.capstan.client;
 import io.capstan.client.routing.ClusterView;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
+import io.capstan.protocol.FeedOptions;
 import io.capstan.ring.KeyRanges;
 import io.capstan.runtime.Futures;
 import io.capstan.v1.ChangesResult;
-import io.capstan.watch.FeedBookmarks;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
@@ -128,7 +128,7 @@ public final class NearCache {
   private CompletionStage<Void> follow(ClusterView view) {
     Feed feed = source.feed().boundIn(view);
     var described = view.keyspace(source.name()).orElseThrow();
-    if (!FeedBookmarks.hasFeed(described)) {
+    if (!FeedOptions.isOn(described)) {
       throw CapstanException.of(
           Failure.OPERATION_UNSUPPORTED,
           "it has no change feed; if it is STRONG and has no history, run kv keyspace alter %s --feed 1h"

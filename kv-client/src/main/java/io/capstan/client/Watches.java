@@ -3,6 +3,7 @@ package io.capstan.client;
 import io.capstan.client.routing.ClusterView;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
+import io.capstan.protocol.FeedOptions;
 import io.capstan.v1.Change;
 import io.capstan.v1.FeedBookmark;
 import io.capstan.v1.HistoryResult;
@@ -129,7 +130,7 @@ public final class Watches {
   private static boolean isWatchable(io.capstan.v1.Keyspace described) {
     return described.getMode() == Mode.MODE_EVENTUAL
         || described.hasHistory()
-        || FeedBookmarks.hasFeed(described);
+        || FeedOptions.isOn(described);
   }
 
   private CompletionStage<WatchPosition> end(ClusterView view, KeyRange keys) {

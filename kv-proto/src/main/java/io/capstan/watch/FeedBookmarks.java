@@ -25,11 +25,6 @@ import org.jspecify.annotations.Nullable;
 public final class FeedBookmarks {
   private FeedBookmarks() {}
 
-  /** Returns true if the keyspace's change feed is on. */
-  public static boolean hasFeed(Keyspace keyspace) {
-    return keyspace.getFeed().getRetentionMillis() > 0;
-  }
-
   /**
    * Returns a bookmark that stands for the oldest change that is retained when it is read. It hides
    * trimming, so a watch replaces it with the result of {@link #before}.

@@ -14,6 +14,7 @@ import io.capstan.client.shell.StopSignal;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.protocol.Feature;
+import io.capstan.protocol.FeedOptions;
 import io.capstan.runtime.Ticker;
 import io.capstan.server.storage.StoreException;
 import io.capstan.v1.CheckpointFile;
@@ -24,7 +25,6 @@ import io.capstan.v1.Mode;
 import io.capstan.v1.Node;
 import io.capstan.v1.Slice;
 import io.capstan.v1.Store;
-import io.capstan.watch.FeedBookmarks;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
@@ -168,7 +168,7 @@ final class BackupRun {
       } else {
         // Formats 1 and 2 have no field for a feed that was turned off, or for a swap in progress.
         var recorded = keyspace.toBuilder().clearReplacingEpoch();
-        complete.addKeyspaces(FeedBookmarks.hasFeed(keyspace) ? recorded : recorded.clearFeed());
+        complete.addKeyspaces(FeedOptions.isOn(keyspace) ? recorded : recorded.clearFeed());
       }
     }
     return complete.build();

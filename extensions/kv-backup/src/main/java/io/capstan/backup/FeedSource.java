@@ -6,6 +6,7 @@ import io.capstan.client.CapstanClient;
 import io.capstan.client.Feed;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
+import io.capstan.protocol.FeedOptions;
 import io.capstan.ring.SliceRanges;
 import io.capstan.v1.ChangesResult;
 import io.capstan.v1.FeedBookmark;
@@ -50,7 +51,7 @@ final class FeedSource {
 
   /** Returns true if the keyspace has a feed, and is not being restored. */
   static boolean isReadable(Keyspace keyspace) {
-    return FeedBookmarks.hasFeed(keyspace)
+    return FeedOptions.isOn(keyspace)
         && !keyspace.hasLoad()
         && keyspace.getReplacingEpoch() == 0
         && !TargetKeyspaces.isTemporary(keyspace.getName());

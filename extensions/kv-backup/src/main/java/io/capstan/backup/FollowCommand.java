@@ -13,11 +13,11 @@ import io.capstan.client.shell.Terminal;
 import io.capstan.client.shell.data.ConnectionFlags;
 import io.capstan.client.shell.output.Durations;
 import io.capstan.error.CapstanException;
+import io.capstan.protocol.FeedOptions;
 import io.capstan.runtime.Clocks;
 import io.capstan.runtime.Poll;
 import io.capstan.runtime.Ticker;
 import io.capstan.v1.Keyspace;
-import io.capstan.watch.FeedBookmarks;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.LinkedHashSet;
@@ -168,19 +168,19 @@ final class FollowCommand implements Callable<Integer> {
                   () ->
                       CommandFailed.usage(
                           "there is no keyspace \"" + name + "\"", "see: kv keyspace list"));
-      if (!FeedBookmarks.hasFeed(keyspace)) {
+      if (!FeedOptions.isOn(keyspace)) {
         throw CommandFailed.usage(
             FeedSource.whyMissing(keyspace) + ", so it cannot be archived", hint);
       }
     }
-    if (cluster.keyspaces().stream().noneMatch(FeedBookmarks::hasFeed)) {
+    if (cluster.keyspaces().stream().noneMatch(FeedOptions::isOn)) {
       if (once) {
         throw CommandFailed.usage("no keyspace has a change feed", hint);
       }
       terminal.warn("no keyspace has a change feed yet; " + hint);
     } else if (wanted.isEmpty()) {
       cluster.keyspaces().stream()
-          .filter(keyspace -> !FeedBookmarks.hasFeed(keyspace))
+          .filter(keyspace -> !FeedOptions.isOn(keyspace))
           .forEach(
               keyspace ->
                   terminal.say(FeedSource.whyMissing(keyspace) + ", so it is not archived"));

@@ -10,9 +10,9 @@ import io.capstan.client.shell.CommandFailed;
 import io.capstan.client.shell.Terminal;
 import io.capstan.client.shell.output.FileErrors;
 import io.capstan.error.CapstanException;
+import io.capstan.protocol.FeedOptions;
 import io.capstan.runtime.Ticker;
 import io.capstan.v1.Keyspace;
-import io.capstan.watch.FeedBookmarks;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Collection;
@@ -130,7 +130,7 @@ final class Follower {
             .keyspace(archiver.name())
             .map(
                 now ->
-                    FeedBookmarks.hasFeed(now)
+                    FeedOptions.isOn(now)
                         ? "was replaced, restored or recovered, or its feed was restarted"
                         : "no longer has a change feed")
             .orElse("was dropped");

@@ -8,9 +8,9 @@ import io.capstan.backup.v1.StoredCheckpoint;
 import io.capstan.backup.v1.StoredFile;
 import io.capstan.client.routing.ClusterView;
 import io.capstan.protocol.EventualTags;
+import io.capstan.protocol.FeedOptions;
 import io.capstan.ring.KeyspaceIncarnations;
 import io.capstan.util.Sha256;
-import io.capstan.watch.FeedBookmarks;
 import java.io.IOException;
 import java.util.regex.Pattern;
 
@@ -39,7 +39,7 @@ final class Manifests {
         .anyMatch(
             each ->
                 KeyspaceIncarnations.hasEventualTags(each.getIncarnation())
-                    || FeedBookmarks.hasFeed(each))) {
+                    || FeedOptions.isOn(each))) {
       return FORMAT_WITH_TAGS_OR_FEEDS;
     }
     return cluster.layout().hasChanged() ? FORMAT_WITH_SPLITS : FORMAT;

@@ -6,11 +6,11 @@ import io.capstan.backup.v1.BackupManifest;
 import io.capstan.client.routing.ClusterView;
 import io.capstan.client.shell.CommandFailed;
 import io.capstan.client.shell.Terminal;
+import io.capstan.protocol.FeedOptions;
 import io.capstan.runtime.Clocks;
 import io.capstan.runtime.Poll;
 import io.capstan.runtime.Ticker;
 import io.capstan.v1.Keyspace;
-import io.capstan.watch.FeedBookmarks;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
@@ -150,8 +150,8 @@ final class RestorePoints {
         .or(() -> live.keyspace(name))
         .map(
             keyspace ->
-                FeedBookmarks.hasFeed(keyspace)
-                        || live.keyspace(name).filter(FeedBookmarks::hasFeed).isPresent()
+                FeedOptions.isOn(keyspace)
+                        || live.keyspace(name).filter(FeedOptions::isOn).isPresent()
                     ? "keyspace \"%s\" has no archived changes after an intact backup"
                         .formatted(name)
                     : FeedSource.whyMissing(keyspace))

@@ -11,13 +11,13 @@ import io.capstan.client.Scanner;
 import io.capstan.client.routing.ClusterView;
 import io.capstan.client.shell.Terminal;
 import io.capstan.error.CapstanException;
+import io.capstan.protocol.FeedOptions;
 import io.capstan.protocol.KeyspaceDefinition;
 import io.capstan.util.Sha256;
 import io.capstan.v1.AlterKeyspaceRequest;
 import io.capstan.v1.Keyspace;
 import io.capstan.v1.KeyspaceOptions;
 import io.capstan.v1.Mode;
-import io.capstan.watch.FeedBookmarks;
 import java.util.List;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
@@ -90,9 +90,8 @@ final class TargetKeyspaces {
       return;
     }
     ClusterView cluster = await(client.admin().latestCluster());
-    Keyspace model = cluster.keyspace(live).filter(FeedBookmarks::hasFeed).orElse(source);
-    if (!FeedBookmarks.hasFeed(model)
-        || cluster.keyspace(name).filter(FeedBookmarks::hasFeed).isPresent()) {
+    Keyspace model = cluster.keyspace(live).filter(FeedOptions::isOn).orElse(source);
+    if (!FeedOptions.isOn(model) || cluster.keyspace(name).filter(FeedOptions::isOn).isPresent()) {
       return;
     }
     var request =

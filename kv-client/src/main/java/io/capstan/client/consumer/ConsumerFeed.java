@@ -5,6 +5,7 @@ import io.capstan.client.CapstanClient;
 import io.capstan.client.Feed;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
+import io.capstan.protocol.FeedOptions;
 import io.capstan.v1.Change;
 import io.capstan.v1.ChangesResult;
 import io.capstan.v1.ConsumerRecord;
@@ -187,7 +188,7 @@ public final class ConsumerFeed {
   private boolean hasSameFeed() {
     return await(client.cluster())
         .keyspace(id.keyspace())
-        .filter(FeedBookmarks::hasFeed)
+        .filter(FeedOptions::isOn)
         .filter(keyspace -> keyspace.getIncarnation() == record.getKeyspaceIncarnation())
         .filter(keyspace -> keyspace.getFeed().getId() == record.getUnassigned().getId())
         .isPresent();

@@ -469,7 +469,9 @@ public final class ClusterState {
     if (incarnation != 0 && present.getIncarnation() != incarnation) {
       throw CapstanException.of(
           Failure.KEYSPACE_GONE,
-          "keyspace '" + name + "' was dropped and recreated; its previous data is gone");
+          "keyspace '"
+              + name
+              + "' was dropped and recreated, or replaced by a restore; read its rows again");
     }
     return present;
   }

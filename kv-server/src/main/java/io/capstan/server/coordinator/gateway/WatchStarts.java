@@ -2,6 +2,7 @@ package io.capstan.server.coordinator.gateway;
 
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
+import io.capstan.protocol.FeedOptions;
 import io.capstan.ring.KeyRanges;
 import io.capstan.ring.ShardLayout;
 import io.capstan.v1.ChangesResult;
@@ -36,7 +37,7 @@ final class WatchStarts {
     if (keyspace.hasHistory()) {
       return ofHistory(layout.initialShardsOf(keyspace, keys).boxed().toList(), request, resume);
     }
-    if (!FeedBookmarks.hasFeed(keyspace) && (resume.isEmpty() || !keyspace.hasFeed())) {
+    if (!FeedOptions.isOn(keyspace) && (resume.isEmpty() || !keyspace.hasFeed())) {
       throw unwatchable(keyspace);
     }
     require(request.getRevision() == 0, "a change feed has no revisions; omit revision");

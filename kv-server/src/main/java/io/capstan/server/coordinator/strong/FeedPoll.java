@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.log.v1.FeedHead;
+import io.capstan.protocol.FeedOptions;
 import io.capstan.runtime.Ticker;
 import io.capstan.runtime.Timers;
 import io.capstan.server.coordinator.request.OperationRequest;
@@ -77,14 +78,14 @@ final class FeedPoll {
   static void check(Keyspace keyspace, FeedRead read) {
     long id = read.getNow() ? 0 : read.getFrom().getId();
     boolean canHaveFeed = keyspace.getMode() == Mode.MODE_STRONG && !keyspace.hasHistory();
-    if (!FeedBookmarks.hasFeed(keyspace) && (id == 0 || !canHaveFeed)) {
+    if (!FeedOptions.isOn(keyspace) && (id == 0 || !canHaveFeed)) {
       throw CapstanException.of(
           Failure.OPERATION_UNSUPPORTED,
           "keyspace '%s' has no change feed; if it is STRONG and has no history, turn one on with kv keyspace alter %s --feed 24h"
               .formatted(keyspace.getName(), keyspace.getName()));
     }
     long current = keyspace.getFeed().getId();
-    if (!read.getNow() && (id < current || (id == current && !FeedBookmarks.hasFeed(keyspace)))) {
+    if (!read.getNow() && (id < current || (id == current && !FeedOptions.isOn(keyspace)))) {
       throw interrupted(keyspace);
     }
   }

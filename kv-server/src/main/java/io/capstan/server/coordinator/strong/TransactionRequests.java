@@ -10,6 +10,7 @@ import io.capstan.log.v1.TransactionStep;
 import io.capstan.log.v1.Write;
 import io.capstan.log.v1.WriteOutcome;
 import io.capstan.protocol.Feature;
+import io.capstan.protocol.FeedOptions;
 import io.capstan.protocol.TransactSteps;
 import io.capstan.ring.ShardLayout;
 import io.capstan.ring.ShardLayout.Part;
@@ -30,7 +31,6 @@ import io.capstan.v1.OperationHeader;
 import io.capstan.v1.RequestId;
 import io.capstan.v1.Transact;
 import io.capstan.v1.TransactResult;
-import io.capstan.watch.FeedBookmarks;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
@@ -149,9 +149,9 @@ public final class TransactionRequests {
   }
 
   private static boolean usesFeed(ClusterState state, Keyspace first, OperationRequest request) {
-    return FeedBookmarks.hasFeed(first)
+    return FeedOptions.isOn(first)
         || request.operation().getTransact().getStepsList().stream()
-            .anyMatch(step -> FeedBookmarks.hasFeed(resolve(state, request.header(), step)));
+            .anyMatch(step -> FeedOptions.isOn(resolve(state, request.header(), step)));
   }
 
   private static FeedTransaction summary(Collection<List<TransactionStep>> parts) {
