@@ -34,7 +34,6 @@ import java.util.OptionalLong;
 import java.util.Set;
 import java.util.concurrent.Callable;
 import java.util.stream.Collectors;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -272,10 +271,12 @@ final class RestoreCommand implements Callable<Integer> {
     Set<String> targets =
         latest.getCluster().getKeyspacesList().stream()
             .map(Keyspace::getName)
-            .flatMap(name -> Stream.of(name, TargetKeyspaces.temporaryName(name)))
             .collect(Collectors.toSet());
     for (Keyspace keyspace : cluster.keyspaces()) {
-      if (keyspace.hasLoad() && !targets.contains(keyspace.getName())) {
+      if (keyspace.hasLoad()
+          && !targets.contains(keyspace.getName())
+          && targets.stream()
+              .noneMatch(name -> TargetKeyspaces.isTemporaryOf(name, keyspace.getName()))) {
         throw CommandFailed.usage(
             "keyspace \"%s\" is partially restored from %s, and the latest backup omits it"
                 .formatted(keyspace.getName(), keyspace.getLoad().getSource()),

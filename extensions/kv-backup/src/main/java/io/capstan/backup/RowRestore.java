@@ -17,11 +17,9 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletionStage;
-import java.util.function.Predicate;
 import java.util.function.Supplier;
 
 /** The step of a restore that writes the rows, into the target keyspaces or their replacements. */
@@ -136,22 +134,18 @@ final class RowRestore {
    * Loads all keyspaces under temporary names, then swaps them in. Returns false if interrupted.
    */
   boolean replace(Map<Keyspace, String> names) throws IOException, InterruptedException {
-    Map<String, Keyspace> sources = new LinkedHashMap<>();
-    names.forEach((source, name) -> sources.put(TargetKeyspaces.temporaryName(name), source));
-    List<String> temporary = List.copyOf(sources.keySet());
-    Predicate<Keyspace> stale =
-        left ->
-            !isResumable(left)
-                || !files.resumes(
-                    Objects.requireNonNull(sources.get(left.getName())), left.getName());
-    // This must succeed, or the rows of an earlier attempt would be swapped in.
-    retries.run(() -> TargetKeyspaces.drop(client, temporary, stale));
+    // This must succeed, or the rows of an earlier attempt could be swapped in.
+    retries.run(() -> names.forEach(this::dropEarlierAttempts));
+    List<String> temporary = new ArrayList<>();
     try {
       Set<Keyspace> candidates = files.candidates(names.keySet());
       List<Replacement> replacements = new ArrayList<>();
       for (Map.Entry<Keyspace, String> each : names.entrySet()) {
+        String staging = TargetKeyspaces.stagingName(each.getKey(), each.getValue());
+        temporary.add(staging);
         Optional<Replacement> filled =
-            fillReplacement(each.getKey(), each.getValue(), candidates.contains(each.getKey()));
+            fillReplacement(
+                each.getKey(), each.getValue(), staging, candidates.contains(each.getKey()));
         if (filled.isEmpty()) {
           terminal.say("kv: interrupted: no keyspace was replaced");
           return false;
@@ -167,6 +161,16 @@ final class RowRestore {
     }
   }
 
+  private void dropEarlierAttempts(Keyspace source, String name) {
+    List<String> earlier =
+        await(client.admin().latestCluster()).keyspaces().stream()
+            .map(Keyspace::getName)
+            .filter(candidate -> TargetKeyspaces.isTemporaryOf(name, candidate))
+            .toList();
+    TargetKeyspaces.drop(
+        client, earlier, left -> !isResumable(left) || !files.resumes(source, left.getName()));
+  }
+
   /**
    * A STRONG replacement starts over, because its rows must exceed the versions that the live
    * keyspace has issued since.
@@ -175,9 +179,9 @@ final class RowRestore {
     return replacement.hasLoad() && replacement.getMode() == Mode.MODE_EVENTUAL;
   }
 
-  private Optional<Replacement> fillReplacement(Keyspace source, String name, boolean ingests)
+  private Optional<Replacement> fillReplacement(
+      Keyspace source, String name, String staging, boolean ingests)
       throws IOException, InterruptedException {
-    String staging = TargetKeyspaces.temporaryName(name);
     terminal.say("restoring %s as %s".formatted(name, staging));
     retries.run(() -> TargetKeyspaces.makeReplacement(client, source, staging, name));
     retries.run(() -> versions.raiseReplacement(source, staging, name));

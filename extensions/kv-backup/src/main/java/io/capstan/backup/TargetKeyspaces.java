@@ -13,11 +13,13 @@ import io.capstan.client.shell.Terminal;
 import io.capstan.error.CapstanException;
 import io.capstan.protocol.FeedOptions;
 import io.capstan.protocol.KeyspaceDefinition;
+import io.capstan.runtime.Randoms;
 import io.capstan.util.Sha256;
 import io.capstan.v1.AlterKeyspaceRequest;
 import io.capstan.v1.Keyspace;
 import io.capstan.v1.KeyspaceOptions;
 import io.capstan.v1.Mode;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
@@ -25,6 +27,8 @@ import java.util.function.Predicate;
 
 /** Administrative operations on the keyspaces that a restore writes to. All methods block. */
 final class TargetKeyspaces {
+  private static final int RUN_DIGITS = 6;
+
   private TargetKeyspaces() {}
 
   /** Returns whether rows of one keyspace have the same meaning in the other. */
@@ -74,6 +78,27 @@ final class TargetKeyspaces {
 
   static String temporaryName(String name) {
     return "restoring-" + Sha256.hex(name.getBytes(UTF_8)).substring(0, 16);
+  }
+
+  /**
+   * Returns the name under which one run fills a replacement. It is the run's own, so that
+   * concurrent runs cannot mix their rows, except that an EVENTUAL keyspace needs a fixed name to
+   * resume.
+   */
+  static String stagingName(Keyspace source, String name) {
+    return source.getMode() == Mode.MODE_EVENTUAL
+        ? temporaryName(name)
+        : stem(name) + HexFormat.of().toHexDigits(Randoms.system().nextLong(), RUN_DIGITS);
+  }
+
+  /** Returns true if a keyspace is any run's replacement of the named one. */
+  static boolean isTemporaryOf(String name, String candidate) {
+    return isTemporary(candidate) && candidate.startsWith(stem(name));
+  }
+
+  private static String stem(String name) {
+    String fixed = temporaryName(name);
+    return fixed.substring(0, fixed.length() - RUN_DIGITS);
   }
 
   static boolean isTemporary(String name) {

@@ -347,6 +347,31 @@ class FileRestoreTest {
   }
 
   @Test
+  void aConcurrentReplacementAddsNoRows() {
+    String rival = TargetKeyspaces.temporaryName("strong");
+    var output =
+        new ByteArrayOutputStream() {
+          private boolean hasRival;
+
+          @Override
+          public synchronized void flush() {
+            if (!hasRival && toString(UTF_8).contains("restoring strong as")) {
+              hasRival = true;
+              TargetKeyspaces.make(
+                  client, cluster.cluster().keyspace("strong").orElseThrow(), rival);
+              client.keyspace(rival).put(bytes("rival"), KEY);
+            }
+          }
+        };
+    assertEquals(
+        0, replaceFromBackup(Bank.terminal(output), "strong"), () -> output.toString(UTF_8));
+    assertEquals(SAVED.get("strong"), rows(client, "strong"));
+
+    restore("-k", "strong", "--replace");
+    assertEquals(-1, cluster.run(0, "keyspace", "list").indexOf("restoring-"));
+  }
+
+  @Test
   void progressNamesTheTargetKeyspace() {
     var output = new ByteArrayOutputStream();
     var terminal =
