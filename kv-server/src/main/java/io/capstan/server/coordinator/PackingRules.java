@@ -52,7 +52,8 @@ final class PackingRules {
           Keyspace.HASH_TAGS_FIELD_NUMBER,
           Keyspace.LINEARIZABLE_REGISTER_FIELD_NUMBER,
           Keyspace.HISTORY_FIELD_NUMBER,
-          Keyspace.PINNED_FIELD_NUMBER);
+          Keyspace.PINNED_FIELD_NUMBER,
+          Keyspace.FEED_FIELD_NUMBER);
 
   private static final AllowedFields KEYSPACE_FOR_PUTS =
       new AllowedFields(

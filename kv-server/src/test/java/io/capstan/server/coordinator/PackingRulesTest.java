@@ -62,10 +62,18 @@ class PackingRulesTest {
   @Test
   void unlistedKindsOfKeyspaceTakeTheSinglePath() {
     assertEquals(
-        Set.of("siblings", "load"),
+        Set.of("siblings", "load", "replacing_epoch"),
         deferredFields(PLAIN, keyspace -> PackingRules.allowsGets((Keyspace) keyspace, HEADER)));
     assertEquals(
-        Set.of("mode", "linearizable_register", "siblings", "history", "pinned", "load"),
+        Set.of(
+            "mode",
+            "linearizable_register",
+            "siblings",
+            "history",
+            "pinned",
+            "load",
+            "feed",
+            "replacing_epoch"),
         deferredFields(
             PLAIN, keyspace -> PackingRules.allowsPuts((Keyspace) keyspace, HEADER, PUTS)));
   }
