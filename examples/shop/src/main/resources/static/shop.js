@@ -31,7 +31,7 @@ async function loadCustomer() {
   if (state.customer) await load('orders');
 }
 
-// The browser reconnects by itself, and resumes after the last event.
+// The browser reconnects automatically, and resumes after the last event.
 function followOrders() {
   const show = (textContent, className) => Object.assign($('live-receipt'), {textContent, className});
   const events = new EventSource('api/live-orders');

@@ -5,8 +5,8 @@ import java.util.concurrent.TimeUnit;
 
 /**
  * The wait of a near cache's long polls, which follows the tightest bound of recent reads. A page
- * proves freshness as of its request, so an idle shard's proof gets two waits old. Thread-safe; a
- * lost update costs only misses, which repeat it.
+ * proves freshness as of its request, so an idle shard's proof can be as old as two waits.
+ * Thread-safe; a lost update causes only misses, which repeat the update.
  */
 final class CachePollWait {
   static final int MILLIS_MAX = 1_000;

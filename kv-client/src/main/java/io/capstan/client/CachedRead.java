@@ -26,7 +26,7 @@ final class CachedRead {
   /** The longest wait for a fill, after which the read asks any replica. */
   private static final long FILL_WAIT_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
 
-  /** How far shard time may be ahead of the cluster's clock (state-machine.md R9). */
+  /** The maximum lead of shard time over the cluster's clock (state-machine.md R9). */
   private static final long CLOCK_ALLOWANCE_MILLIS = 500;
 
   private final NearCache cache;

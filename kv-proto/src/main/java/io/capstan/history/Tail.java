@@ -41,10 +41,10 @@ final class Tail {
 
   boolean polling;
 
-  /** Whether a second reader has come, so that the window is worth its memory. */
+  /** Whether a second reader has joined, so that the window is worth its memory. */
   boolean shared;
 
-  /** Whether a reader has come since the last sweep. */
+  /** Whether a reader has joined since the last sweep. */
   boolean used = true;
 
   /** The number of distinct key ranges that were parked when the last page arrived. */
@@ -60,7 +60,7 @@ final class Tail {
   private boolean probing;
   private long narrowedNanos;
 
-  /** The highest target of any hurried reader so far. */
+  /** The highest revision at which any reader has asked for an early page. */
   private long target;
 
   Tail(
@@ -244,7 +244,10 @@ final class Tail {
     }
   }
 
-  /** Moves readers to the tail that has replaced this one, or away from a backlog of others. */
+  /**
+   * Moves readers to the tail that has replaced this one, or reroutes those that are ahead of a
+   * lagging tail.
+   */
   private void handOver() {
     Tail current = dispatcher.current(slot);
     boolean redundant = slot.exact() != null && dispatcher.crowdCovers(slot.log(), selection);

@@ -69,7 +69,7 @@ final class ConsumerHeartbeat {
         settings.store().read(settings.id()), sent + settings.timeout().toNanos());
   }
 
-  /** Beats more often at the start of a handover or an outage. */
+  /** Sends heartbeats more often at the start of a handover or an outage. */
   private void run() {
     long steady = Math.min(settings.timeout().toNanos() / BEATS_PER_TIMEOUT, INTERVAL_MAX_NANOS);
     long hurried = INTERVAL_MIN_NANOS;

@@ -6,7 +6,7 @@ import java.time.Duration;
 import java.time.InstantSource;
 import java.util.BitSet;
 
-/** The lag of one instance, which grows by itself unless progress is recorded. Thread-safe. */
+/** The lag of one instance, which grows with time unless progress is recorded. Thread-safe. */
 final class ConsumerLag {
   /** The time without a response after which a slice no longer counts as caught up. */
   private static final long SILENCE_MILLIS = 5_000;

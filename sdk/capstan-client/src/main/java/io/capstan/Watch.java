@@ -92,7 +92,8 @@ public final class Watch<K, V> implements Flow.Publisher<Changes<K, V>> {
   }
 
   /**
-   * Returns a watch that starts at the oldest retained change. Requires a change feed or history.
+   * Returns a watch that starts at the oldest retained change. A change feed may skip changes that
+   * expire within five seconds. Requires a change feed or history.
    */
   public Watch<K, V> fromOldest() {
     return new Watch<>(keyspace, keys, () -> watches.oldest(keys));

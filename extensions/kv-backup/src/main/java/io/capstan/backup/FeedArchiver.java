@@ -30,7 +30,7 @@ import org.jspecify.annotations.Nullable;
 
 /** The archiving of one keyspace's change feed, in a new chain after each gap. Not thread-safe. */
 final class FeedArchiver {
-  /** The age at which an idle feed's time is advanced. It bounds what a drop cuts off a window. */
+  /** The interval between ticks of an idle feed. It bounds the restorable time lost in a drop. */
   private static final long TICK_NANOS = Duration.ofMillis(750).toNanos();
 
   private static final long CHECK_NANOS = Duration.ofMinutes(10).toNanos();

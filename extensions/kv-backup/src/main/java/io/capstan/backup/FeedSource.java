@@ -101,7 +101,7 @@ final class FeedSource {
   }
 
   /**
-   * Reads a page of every slice, or more. A shard's failure is thrown after the others are read.
+   * Reads at least one page of every slice. A shard's failure is thrown after the others are read.
    */
   void pass(FeedRead.Builder first, Reader reader) throws IOException {
     Deque<FeedRead> left = new ArrayDeque<>();

@@ -207,7 +207,7 @@ final class FollowCommand implements Callable<Integer> {
     }
   }
 
-  /** Takes a backup through a storage of its own, whose lock ends with the backup. */
+  /** Takes a backup through a separate storage instance, whose lock ends with the backup. */
   private BackupManifest backUp(CapstanClient client, StopSignal stop) {
     BackupStorage storage = location.open(terminal);
     try (storage;

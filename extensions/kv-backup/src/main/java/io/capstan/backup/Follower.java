@@ -76,8 +76,8 @@ final class Follower {
   }
 
   /**
-   * Gives each keyspace a turn, and returns true if more changes are waiting. Throws WRONG_CLUSTER,
-   * and only warns of other failures.
+   * Runs one step of each archiver, and returns true if more changes are waiting. Throws
+   * WRONG_CLUSTER, and only warns of other failures.
    */
   boolean step(CapstanClient client) {
     busy = false;

@@ -106,8 +106,8 @@ final class TargetKeyspaces {
   }
 
   /**
-   * Gives a filled keyspace the change feed of the live one whose name it has or will take, or else
-   * that of the backup.
+   * Configures a filled keyspace's change feed like that of the live keyspace whose name it has or
+   * will take, or else as in the backup.
    */
   static void startFeed(
       CapstanClient client, Keyspace source, String name, String live, Terminal terminal) {

@@ -70,7 +70,7 @@ public final class ShardFeeds {
     clockMillis = millis;
   }
 
-  /** Returns the commit clock to shard time. If that sets it back, the feeds record the time. */
+  /** Resets the commit clock to shard time. If that sets it back, the feeds record the time. */
   void resetClock(long beforeMillis, ShardTime time, MutableRows rows) {
     clockMillis = 0;
     long millis = clockMillis(time);

@@ -52,7 +52,8 @@ public final class ShardState {
   private static final long LEASE_TICK_MILLIS = 5000;
 
   /**
-   * The size of the values that the touches of one entry may copy. The entry does not have them.
+   * The maximum size of the values that one entry's touches copy. The entry's size limit does not
+   * cover them, because they come from the store.
    */
   private static final int TOUCHED_BYTES_MAX = 16 << 20;
 

@@ -15,7 +15,7 @@ import java.util.function.Supplier;
 record ConsumerGauge(MeterRegistry registry, String keyspace, String consumer) {
   private record Registered(Meter meter, List<Supplier<Duration>> instances) {}
 
-  /** Static, because several clients can report to one registry. Guarded by itself. */
+  /** Static, because several clients can report to one registry. Guarded by its own monitor. */
   private static final Map<ConsumerGauge, Registered> REGISTERED = new HashMap<>();
 
   /** Adds an instance, and returns the action that removes it. */

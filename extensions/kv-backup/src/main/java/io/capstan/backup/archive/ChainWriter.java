@@ -29,7 +29,7 @@ import org.jspecify.annotations.Nullable;
  * idle feed adds none. Not thread-safe.
  */
 public final class ChainWriter {
-  /** A segment of this size is replaced even by an empty one. */
+  /** A segment up to this size is replaced even by an empty one. */
   private static final int SMALL_BYTES = 16 << 10;
 
   /** The most that a commit time may lead the follower's clock. */

@@ -214,8 +214,8 @@ final class FeedPoll {
   }
 
   /**
-   * Starts a reader of the oldest change after those that are about to be trimmed. A busy feed is
-   * trimmed every second, which would otherwise overtake the reader's next request.
+   * Advances a bookmark for the oldest change past the changes that are about to be trimmed. A busy
+   * feed is trimmed every second, which would otherwise overtake the reader's next request.
    */
   static FeedBookmark pastExpiring(FeedSnapshot snapshot, FeedBookmark bookmark) {
     if (bookmark.getCursorsCount() != 1 || bookmark.getCursors(0).getPosition() != 0) {

@@ -80,7 +80,7 @@ final class WatchCalls {
 
   /**
    * One stream. It reads only while its client accepts data, so a stalled client holds at most a
-   * small page per shard and one large page. Guarded by itself.
+   * small page per shard and one large page. Guarded by its own monitor.
    */
   private final class OpenCall {
     private final ServerCallStreamObserver<WatchResponse> answers;

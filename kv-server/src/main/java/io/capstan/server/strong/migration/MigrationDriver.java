@@ -42,7 +42,7 @@ final class MigrationDriver {
   /** The number of rounds after which the slices are frozen even if many rows keep changing. */
   private static final int CATCH_UP_ROUNDS_MAX = 10;
 
-  /** The same for consecutive rounds that grow, because further ones would lengthen the freeze. */
+  /** The limit on consecutive growing rounds, because further ones would lengthen the freeze. */
   private static final int GROWING_ROUNDS_MAX = 2;
 
   /** The driver's access to the cluster. The methods block, and throw if they fail. */

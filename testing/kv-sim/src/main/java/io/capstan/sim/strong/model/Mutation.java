@@ -25,7 +25,7 @@ record Mutation(
     return action instanceof Action.Touch ? Cause.CAUSE_TOUCH : Cause.CAUSE_PUT;
   }
 
-  /** Returns true if a shard may apply this write out of order with its like. */
+  /** Returns true if a shard may apply this write out of order with other increments. */
   boolean mayCommute() {
     return call.isTransaction && action instanceof Action.Add;
   }
