@@ -28,7 +28,7 @@ public final class FeedSpeedLab implements Lab {
 
   @Override
   public Duration typicalDuration() {
-    return Duration.ofMinutes(4);
+    return Duration.ofMinutes(7);
   }
 
   @Override

@@ -47,7 +47,7 @@ final class IdleWatchers {
     this.watchers = bench.report().setting("KV_FEED_WATCHERS", 10_000);
     this.clients = bench.report().setting("KV_FEED_WATCH_CLIENTS", 1);
     this.period =
-        Duration.ofSeconds(bench.report().setting("KV_FEED_IDLE_SECONDS", bench.brief() ? 1 : 10));
+        Duration.ofSeconds(bench.report().setting("KV_FEED_IDLE_SECONDS", bench.brief() ? 1 : 20));
   }
 
   void measure() {

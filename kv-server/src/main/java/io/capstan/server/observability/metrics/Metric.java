@@ -233,7 +233,7 @@ public enum Metric {
       "capstan_watch_waiting_requests",
       Kind.GAUGE,
       Labels.NONE,
-      "watch requests waiting for a change in STRONG shards; a client's identical watches share one request"),
+      "watch requests waiting for a change in STRONG shards; many watches can share one request"),
 
   WATCH_CHANGES(
       "capstan_watch_sent_changes_total",
