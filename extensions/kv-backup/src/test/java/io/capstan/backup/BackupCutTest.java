@@ -110,6 +110,7 @@ class BackupCutTest {
   void theNextBackupCopiesOnlyTheReplayedRows() throws IOException {
     try (Bank bank = bank(1, "--strong-shards=2")) {
       putMebibytes(bank, 32);
+      bank.run(0, "admin", "compact"); // or a checkpoint's flush may cause a rewrite of these rows
       BackupManifest first = new SteppedBackup().run(bank, root.resolve("copy"));
       assertTrue(
           Poll.system()

@@ -440,8 +440,19 @@ class OnlineRecoveryTest {
               .addShards(0)
               .setAdvances(true)
               .setEpoch(cluster.view().getEpoch());
-      long checkpoint =
-          LossyCluster.retry(() -> backup.beginCheckpoint(begin.build())).getCheckpoint();
+      // A checkpoint omits a replica that is still opening.
+      Await.untilPollingSlowly(
+          "the survivor has applied entries",
+          () ->
+              cluster
+                  .admin(survivor)
+                  .getNodeStatus(GetNodeStatusRequest.getDefaultInstance())
+                  .getShardsList()
+                  .stream()
+                  .anyMatch(shard -> shard.getShard() == 0 && shard.getAppliedIndex() > 0));
+      var begun = LossyCluster.retry(() -> backup.beginCheckpoint(begin.build()));
+      assertEquals(List.of(0), begun.getShardsList());
+      long checkpoint = begun.getCheckpoint();
       List<String> lost = cluster.running.stream().filter(id -> !id.equals(survivor)).toList();
       lost.forEach(cluster::stop);
 
