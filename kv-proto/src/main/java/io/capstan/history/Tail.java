@@ -19,7 +19,7 @@ import java.util.function.Consumer;
  * A series of long polls on behalf of the readers that are parked at it. It polls only while it has
  * readers. Guarded by the dispatcher.
  *
- * <p>Invariant: no change that a parked reader wants lies between its position and {@link #head}.
+ * <p>Invariant: no change that a parked reader wants is between its position and {@link #head}.
  */
 final class Tail {
   private static final long NARROWING_NANOS = TimeUnit.SECONDS.toNanos(10);

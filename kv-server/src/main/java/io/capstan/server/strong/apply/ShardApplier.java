@@ -359,7 +359,7 @@ public final class ShardApplier implements LogApplier {
     waiters.changed(keyspace, added);
   }
 
-  /** Also wakes the feed's readers, which then find that the keyspace is gone. */
+  /** Removes a dropped keyspace's feed and wakes its readers, which then get KEYSPACE_GONE. */
   private void retireFeedIfDropped(int keyspace) {
     FeedHead head = dropped.contains(keyspace) ? feeds.remove(keyspace) : null;
     if (head != null) {
