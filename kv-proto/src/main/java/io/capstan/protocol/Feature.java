@@ -152,7 +152,12 @@ public enum Feature {
   FENCED_REPLACEMENT(
       10,
       "replacing keyspaces together",
-      "`kv backup restore --replace` swaps keyspaces one at a time, and a node that has not learned of a swap can briefly serve the old keyspace.");
+      "`kv backup restore --replace` swaps keyspaces one at a time, and a node that has not learned of a swap can briefly serve the old keyspace."),
+  REGIONS(
+      10,
+      "a region",
+      "Regions, leader preferences and local quorums are refused. A node that still runs release 1, 2 or 3 reads a local quorum as `majority`, so plain gRPC clients must send none."),
+  FOLLOWER_READS(10, "a STRONG read at a follower", "Only leaders serve STRONG reads.");
 
   /** The latest metadata format, in which new clusters start. */
   public static final byte LATEST_FORMAT = 10;

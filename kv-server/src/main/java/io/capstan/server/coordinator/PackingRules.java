@@ -40,7 +40,9 @@ final class PackingRules {
           OperationHeader.SHARD_FIELD_NUMBER,
           OperationHeader.NO_FORWARDING_FIELD_NUMBER,
           OperationHeader.SLICES_FIELD_NUMBER,
-          OperationHeader.SINGLE_SHARD_FIELD_NUMBER);
+          OperationHeader.SINGLE_SHARD_FIELD_NUMBER,
+          OperationHeader.REGION_FIELD_NUMBER,
+          OperationHeader.FOLLOWER_READ_FIELD_NUMBER);
 
   private static final AllowedFields KEYSPACE_FOR_GETS =
       new AllowedFields(

@@ -95,14 +95,15 @@ final class NodeComponents {
     PeerClocks clocks = cluster.startClocks(seams, threads);
     runtime =
         new ReplicaRuntime(
-            seams.ticker(),
-            seams.clock(),
-            threads.timer(),
-            threads.workers(),
-            seams.random(),
-            new NodeEvents(metrics, readiness, this::beginSnapshots),
-            seams.substitutes().logDisk(LogDisk.SYSTEM),
-            new ClusterClock(seams.clock(), clocks, view, seams.ticker()));
+                seams.ticker(),
+                seams.clock(),
+                threads.timer(),
+                threads.workers(),
+                seams.random(),
+                new NodeEvents(metrics, readiness, this::beginSnapshots),
+                seams.substitutes().logDisk(LogDisk.SYSTEM),
+                new ClusterClock(seams.clock(), clocks, view, seams.ticker()))
+            .with(clocks.roundTrips());
 
     strong =
         StrongShards.open(config, seams, storage, cluster, connections, bulk, runtime, threads);

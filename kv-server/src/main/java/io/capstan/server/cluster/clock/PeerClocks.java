@@ -1,6 +1,7 @@
 package io.capstan.server.cluster.clock;
 
 import io.capstan.runtime.Futures;
+import io.capstan.runtime.RoundTrips;
 import io.capstan.runtime.Ticker;
 import java.time.InstantSource;
 import java.util.ArrayList;
@@ -48,6 +49,7 @@ public final class PeerClocks implements AutoCloseable {
   private final long startedNanos;
   private final Map<String, Reading> readings = new ConcurrentHashMap<>();
   private final Set<String> failing = ConcurrentHashMap.newKeySet();
+  private final RoundTrips roundTrips = new RoundTrips();
   private final ScheduledFuture<?> rounds;
   private volatile boolean usedSinceRound;
 
@@ -110,6 +112,11 @@ public final class PeerClocks implements AutoCloseable {
         timers.scheduleWithFixedDelay(this::round, 0, INTERVAL_MILLIS, TimeUnit.MILLISECONDS);
   }
 
+  /** Returns the round trips of the polls, by node id. */
+  public RoundTrips roundTrips() {
+    return roundTrips;
+  }
+
   /** Sets the listener that is called when a member's clock becomes known. It must not block. */
   public void onFirstReading(Runnable listener) {
     firstReading = listener;
@@ -137,6 +144,7 @@ public final class PeerClocks implements AutoCloseable {
       return;
     }
     usedSinceRound = false;
+    roundTrips.retain(nodes);
     for (String node : nodes) {
       try {
         poll(node);
@@ -164,6 +172,7 @@ public final class PeerClocks implements AutoCloseable {
   }
 
   private void addReading(String node, Reading reading) {
+    roundTrips.record(node, reading.answeredNanos - reading.askedNanos);
     boolean first = !readings.containsKey(node);
     readings.merge(node, reading, Reading::newer);
     updateMajority();

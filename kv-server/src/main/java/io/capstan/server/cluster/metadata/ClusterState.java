@@ -152,6 +152,17 @@ public final class ClusterState {
     return Optional.ofNullable(nodes.get(id));
   }
 
+  /** Returns a node's region, which is empty if the node has none or is not a member. */
+  public String regionOf(String id) {
+    Node node = nodes.get(id);
+    return node == null ? "" : node.getRegion();
+  }
+
+  /** Returns true if the replicas of EVENTUAL slices are counted by region. */
+  public boolean hasRegions() {
+    return metadata.getRegionsCount() > 0;
+  }
+
   /** Returns true if every member has the feature, and none can be downgraded to lose it. */
   public boolean supports(Feature feature) {
     return feature.isIn(metadata.getFormat());

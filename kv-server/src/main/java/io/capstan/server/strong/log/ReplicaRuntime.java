@@ -1,5 +1,6 @@
 package io.capstan.server.strong.log;
 
+import io.capstan.runtime.RoundTrips;
 import io.capstan.runtime.Ticker;
 import io.capstan.server.node.scheduling.DiskStalls;
 import io.capstan.server.strong.scheduling.ShardScheduler;
@@ -22,6 +23,7 @@ import java.util.random.RandomGenerator;
  * @param shardClock the wall clock, checked against the other nodes
  * @param scheduler schedules the rounds of all shards on {@code timers} and {@code replies}
  * @param diskStalls times the disk writes of all replicas
+ * @param roundTrips the distances to the other members, by node id
  */
 public record ReplicaRuntime(
     Ticker ticker,
@@ -33,7 +35,8 @@ public record ReplicaRuntime(
     LogDisk logDisk,
     ShardClock shardClock,
     ShardScheduler scheduler,
-    DiskStalls diskStalls) {
+    DiskStalls diskStalls,
+    RoundTrips roundTrips) {
   /** Creates the runtime of a node. */
   public ReplicaRuntime(
       Ticker ticker,
@@ -54,7 +57,23 @@ public record ReplicaRuntime(
         logDisk,
         shardClock,
         ShardScheduler.create(ticker, timers, replies),
-        new DiskStalls());
+        new DiskStalls(),
+        new RoundTrips());
+  }
+
+  public ReplicaRuntime with(RoundTrips measured) {
+    return new ReplicaRuntime(
+        ticker,
+        clock,
+        timers,
+        replies,
+        random,
+        events,
+        logDisk,
+        shardClock,
+        scheduler,
+        diskStalls,
+        measured);
   }
 
   /** Creates a runtime whose shards trust the local clock. */

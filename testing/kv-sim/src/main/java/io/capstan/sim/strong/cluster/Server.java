@@ -118,7 +118,8 @@ final class Server {
         LogDisk.SYSTEM,
         new ClusterClock(seams.clock(), clocks, view, seams.ticker()),
         ShardScheduler.confinedTo(seams.ticker(), process, workers),
-        new DiskStalls());
+        new DiskStalls(),
+        clocks.roundTrips());
   }
 
   void learn(ClusterMetadata metadata) {
