@@ -74,7 +74,7 @@ public interface FaultyNetwork extends Network {
   /**
    * The latest canary received on a link.
    *
-   * @param travelledNanos the time in transit
+   * @param travelledNanos the time in transit, less the latency between regions
    * @param arrived the number of canaries received on the link, including duplicates
    */
   record Canary(long arrivedNanos, long travelledNanos, long arrived) {}

@@ -5,6 +5,7 @@ import io.capstan.jepsen.network.Disturbance.Cut;
 import io.capstan.jepsen.network.Disturbance.Delay;
 import io.capstan.runtime.Ticker;
 import io.grpc.netty.shaded.io.netty.channel.EventLoop;
+import io.grpc.netty.shaded.io.netty.util.concurrent.Future;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -12,6 +13,7 @@ import java.util.List;
 import java.util.Queue;
 import java.util.concurrent.TimeUnit;
 import java.util.random.RandomGenerator;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The fault state and delivery queue of one link. Bytes are delivered in order: immediately, after
@@ -21,6 +23,9 @@ import java.util.random.RandomGenerator;
 final class LinkGate {
   private static final Delay NONE = new Delay(Duration.ZERO, Duration.ZERO);
 
+  /** The rate of a connection with latency, 1 Gbit/s. It only serves to bound memory. */
+  private static final int NANOS_PER_BYTE = 8;
+
   private final EventLoop eventLoop;
   private final Ticker ticker;
   private final RandomGenerator random;
@@ -29,8 +34,11 @@ final class LinkGate {
   private final List<Runnable> watchers = new ArrayList<>();
   private boolean open = true;
   private Delay delay = NONE;
+  private long latencyNanos;
+  private @Nullable Future<?> timer;
 
-  private record Piece(long dueNanos, Runnable delivery) {}
+  /** A delivery, with its time of arrival on a healthy link and the delay that a fault adds. */
+  private record Piece(long arrivalNanos, long faultNanos, Runnable delivery) {}
 
   /** Creates an open gate. {@code random} draws jitter and fates, and must not be shared. */
   LinkGate(EventLoop eventLoop, Ticker ticker, RandomGenerator random) {
@@ -44,6 +52,16 @@ final class LinkGate {
     return open;
   }
 
+  /** Sets the one-way latency of the healthy link, to which faults add their delay. */
+  void setLatency(Duration latency) {
+    latencyNanos = latency.toNanos();
+  }
+
+  /** Returns the bandwidth-delay product: the bytes that one connection may have in transit. */
+  long transitBytesMax() {
+    return open ? latencyNanos / NANOS_PER_BYTE : 0;
+  }
+
   Fates fates() {
     return fates;
   }
@@ -55,14 +73,12 @@ final class LinkGate {
 
   /** Queues a delivery, which runs when it is due and after all earlier deliveries. */
   void pass(Runnable delivery) {
-    waiting.add(new Piece(dueNanos(), delivery));
+    waiting.add(
+        new Piece(
+            ticker.nanos() + latencyNanos, delay.delay().toNanos() + jitterNanos(), delivery));
     if (waiting.size() == 1) {
       deliver();
     }
-  }
-
-  private long dueNanos() {
-    return ticker.nanos() + delay.delay().toNanos() + jitterNanos();
   }
 
   private long jitterNanos() {
@@ -72,13 +88,22 @@ final class LinkGate {
 
   private void deliver() {
     while (open && !waiting.isEmpty()) {
-      long early = waiting.element().dueNanos() - ticker.nanos();
+      Piece next = waiting.element();
+      long early = next.arrivalNanos() + next.faultNanos() - ticker.nanos();
       if (early > 0) {
-        Sockets.logFailure(eventLoop.schedule(this::deliver, early, TimeUnit.NANOSECONDS));
+        deliverIn(early);
         return;
       }
       waiting.remove().delivery().run();
     }
+  }
+
+  private void deliverIn(long nanos) {
+    if (timer != null) {
+      timer.cancel(false);
+    }
+    timer = eventLoop.schedule(this::deliver, nanos, TimeUnit.NANOSECONDS);
+    Sockets.logFailure(timer);
   }
 
   /** Applies a fault until the link heals, replacing any earlier fault of the same type. */
@@ -93,14 +118,16 @@ final class LinkGate {
     }
   }
 
-  /** Removes all faults and runs the queued deliveries immediately. */
+  /** Removes all faults, also from queued deliveries. The latency remains. */
   void heal() {
     open = true;
     delay = NONE;
     fates.heal();
-    for (Piece next = waiting.poll(); next != null; next = waiting.poll()) {
-      next.delivery().run();
+    for (int left = waiting.size(); left > 0; left--) {
+      Piece next = waiting.remove();
+      waiting.add(new Piece(next.arrivalNanos(), 0, next.delivery()));
     }
+    deliver();
     watchers.forEach(Runnable::run);
   }
 }

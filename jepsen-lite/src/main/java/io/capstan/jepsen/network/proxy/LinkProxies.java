@@ -19,6 +19,7 @@ import io.grpc.netty.shaded.io.netty.channel.MultiThreadIoEventLoopGroup;
 import io.grpc.netty.shaded.io.netty.channel.nio.NioIoHandler;
 import io.grpc.netty.shaded.io.netty.channel.socket.nio.NioSocketChannel;
 import java.net.InetSocketAddress;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.LinkedHashMap;
@@ -282,9 +283,18 @@ public final class LinkProxies implements AutoCloseable {
     return dropped;
   }
 
-  /** Removes all link faults and delivers buffered data immediately. */
+  /** Sets the one-way latency of a link, which is not a fault and outlasts {@link #heal}. */
+  void setLatency(Link link, Duration latency) {
+    run(() -> gate(link).setLatency(latency));
+  }
+
+  /** Removes all link faults and delivers the data that they have held back. */
   public void heal() {
-    run(() -> gates.values().forEach(LinkGate::heal));
+    heal(links());
+  }
+
+  void heal(Collection<Link> links) {
+    run(() -> links.forEach(link -> gate(link).heal()));
   }
 
   /** Implements {@link FaultyNetwork#messagesHit}. */

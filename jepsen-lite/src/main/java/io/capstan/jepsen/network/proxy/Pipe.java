@@ -15,9 +15,9 @@ import org.jspecify.annotations.Nullable;
  * One direction of a proxied connection, which copies bytes from one socket to the other through a
  * {@link LinkGate}.
  *
- * <p>At most about {@value #BUFFERED_BYTES_MAX} bytes are buffered; beyond that, TCP backpressure
- * slows the sender. Closing a connection also goes through the link, so the peer does not see the
- * close while the link is cut.
+ * <p>At most about {@value #BUFFERED_BYTES_MAX} bytes are buffered besides those in transit; beyond
+ * that, TCP backpressure slows the sender. Closing a connection also goes through the link, so the
+ * peer does not see the close while the link is cut.
  *
  * <p>Confined to the network's event loop.
  */
@@ -60,7 +60,7 @@ final class Pipe extends ChannelInboundHandlerAdapter {
   }
 
   private void continueReading(Channel source) {
-    if (bufferedBytes < BUFFERED_BYTES_MAX) {
+    if (bufferedBytes < BUFFERED_BYTES_MAX + link.transitBytesMax()) {
       source.read();
     }
   }
@@ -87,7 +87,12 @@ final class Pipe extends ChannelInboundHandlerAdapter {
     if (dropped != null) {
       Sockets.close(context.channel());
     } else {
-      link.pass(() -> end((SocketChannel) context.channel()));
+      // Shutting down the output would discard the writes that are still queued.
+      link.pass(
+          () ->
+              Sockets.whenDone(
+                  target.writeAndFlush(Unpooled.EMPTY_BUFFER),
+                  flushed -> end((SocketChannel) context.channel())));
     }
   }
 

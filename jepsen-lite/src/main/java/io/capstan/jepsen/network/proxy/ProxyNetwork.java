@@ -1,5 +1,6 @@
 package io.capstan.jepsen.network.proxy;
 
+import io.capstan.client.shell.local.RegionLayout;
 import io.capstan.jepsen.cluster.NodePlan;
 import io.capstan.jepsen.network.Disturbance;
 import io.capstan.jepsen.network.DroppedConnections;
@@ -11,13 +12,17 @@ import io.capstan.runtime.Ticker;
 import io.capstan.transport.ChannelFactory;
 import java.net.InetSocketAddress;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
+import java.util.function.Predicate;
 import java.util.random.RandomGenerator;
+import java.util.stream.Collectors;
 
 /**
  * A user-space network in which nodes reach each other through the same {@link LinkProxies} as
@@ -42,6 +47,7 @@ public final class ProxyNetwork implements FaultyNetwork {
   private final Canaries canaries;
   private final Mode mode;
   private final NodeRouting routing;
+  private volatile Optional<RegionLayout> layout = Optional.empty();
   private volatile Map<String, NodePlan> plans = Map.of();
 
   /** Nodes whose host names the other nodes cannot resolve. */
@@ -89,6 +95,35 @@ public final class ProxyNetwork implements FaultyNetwork {
     return new ProxyNetwork(random, ticker, messages, Mode.ALIASES);
   }
 
+  /**
+   * Places all nodes in regions: {@link #attach} labels each node, and links between regions have
+   * half the layout's round trip as their latency, which {@link #heal} keeps.
+   *
+   * @return this network
+   */
+  public ProxyNetwork inRegions(RegionLayout regions) {
+    if (!plans.isEmpty()) {
+      throw new IllegalStateException("regions must be set before nodes are attached");
+    }
+    layout = Optional.of(regions);
+    return this;
+  }
+
+  /** Returns the links into and out of a region. Cutting them isolates its nodes and clients. */
+  public Set<Link> linksAround(String region) {
+    Predicate<String> inside = node -> layout.orElseThrow().regionOf(node).equals(region);
+    return links().stream()
+        .filter(link -> inside.test(link.from()) != inside.test(link.to()))
+        .collect(Collectors.toSet());
+  }
+
+  /** Returns the one-way latency of a link without faults. */
+  public Duration latency(Link link) {
+    return layout
+        .map(all -> all.roundTrip(all.regionOf(link.from()), all.regionOf(link.to())).dividedBy(2))
+        .orElse(Duration.ZERO);
+  }
+
   @Override
   public String name() {
     return "proxy";
@@ -101,7 +136,7 @@ public final class ProxyNetwork implements FaultyNetwork {
     Map<Integer, InetSocketAddress> targets = targets(plan.ports());
     targets.put(canaries.address().getPort(), canaries.address());
     links.attach(node, targets);
-    Link.around(node, plans.keySet()).forEach(this::startCanaries);
+    Link.around(node, plans.keySet()).forEach(this::startLink);
 
     Map<String, String> properties = new HashMap<>(routing.addNode(node));
     routing.addPorts(node, List.of(plan.ports().client(), plan.ports().raft()));
@@ -111,7 +146,7 @@ public final class ProxyNetwork implements FaultyNetwork {
     more.put(node, named);
     plans = Map.copyOf(more);
     plans.values().forEach(this::writeHostsFile);
-    return named;
+    return layout.map(regions -> named.with("region", regions.regionOf(node))).orElse(named);
   }
 
   @Override
@@ -128,7 +163,8 @@ public final class ProxyNetwork implements FaultyNetwork {
     return targets;
   }
 
-  private void startCanaries(Link link) {
+  private void startLink(Link link) {
+    links.setLatency(link, latency(link));
     canaries.start(
         link, links.proxy(link.from(), link.to(), canaries.address().getPort()).address());
   }
@@ -208,7 +244,14 @@ public final class ProxyNetwork implements FaultyNetwork {
 
   @Override
   public Map<Link, Canary> canaries() {
-    return canaries.newest();
+    Map<Link, Canary> newest = new HashMap<>(canaries.newest());
+    newest.replaceAll(
+        (link, canary) ->
+            new Canary(
+                canary.arrivedNanos(),
+                canary.travelledNanos() - latency(link).toNanos(),
+                canary.arrived()));
+    return newest;
   }
 
   @Override

@@ -3,12 +3,14 @@ package io.capstan.jepsen.network.proxy;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.util.Objects.requireNonNull;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
+import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.capstan.client.shell.local.RegionLayout;
 import io.capstan.jepsen.cluster.Await;
 import io.capstan.jepsen.cluster.FreePorts;
 import io.capstan.jepsen.cluster.NodePlan;
@@ -38,6 +40,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongPredicate;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.AfterEach;
@@ -524,6 +527,48 @@ class ProxyNetworkTest {
       assertReads("first,second", connection.far());
       long took = ticker.nanos() - sent;
       assertTrue(took < 2 * delay.toNanos(), took + " ns");
+    }
+  }
+
+  private void useRegions(Duration roundTrip, Ticker ticker) throws IOException {
+    network.close();
+    network =
+        new ProxyNetwork(Randoms.system(), ticker, false)
+            .inRegions(RegionLayout.parse("eu,us").withRoundTrip(roundTrip));
+    caller = network.attach(plan("n1", freePort()));
+    called = network.attach(plan("n2", server.getLocalPort()));
+  }
+
+  @Test
+  void theLatencyBetweenRegionsOutlastsHealing() throws IOException {
+    AtomicLong now = new AtomicLong();
+    useRegions(Duration.ofMillis(20), now::get);
+    assertEquals("us", called.settings().get("region"));
+    try (Connection connection = connect()) {
+      network.disturb(network.linksAround("us"), new Disturbance.Cut());
+      connection.send("far");
+      network.heal();
+      assertSilent(connection.far());
+      Await.system()
+          .until(
+              () -> "the bytes arrive",
+              TIMEOUT,
+              () -> {
+                now.addAndGet(Duration.ofMillis(10).toNanos());
+                return assertDoesNotThrow(() -> connection.far().getInputStream().available()) > 0;
+              });
+    }
+  }
+
+  @Test
+  void megabytesCanBeInTransitBetweenRegions() throws IOException {
+    useRegions(Duration.ofMillis(300), () -> 0);
+    try (SocketChannel near = tunnel(SocketChannel.open().socket()).getChannel()) {
+      near.configureBlocking(false);
+      ByteBuffer bytes = ByteBuffer.allocate(16 << 20);
+      Await.system()
+          .until(
+              () -> "all is sent", TIMEOUT, () -> write(near, bytes) == 0 && !bytes.hasRemaining());
     }
   }
 
