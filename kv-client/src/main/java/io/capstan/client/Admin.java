@@ -44,6 +44,7 @@ import io.capstan.v1.ReplaceKeyspacesRequest;
 import io.capstan.v1.ResetShardTimeRequest;
 import io.capstan.v1.Retention;
 import io.capstan.v1.RotateTokenRequest;
+import io.capstan.v1.SetLeaderRegionsRequest;
 import io.capstan.v1.SetReplicationRequest;
 import io.capstan.v1.SetUserRequest;
 import io.capstan.v1.SetUserResponse;
@@ -479,6 +480,15 @@ public final class Admin {
   public CompletionStage<RecoveryReport> recoverShards(
       String nodeId, RecoverShardsRequest request, Duration timeout) {
     return readAt(nodeId, address -> calls.recoverShards(address, request, timeout));
+  }
+
+  /**
+   * Sets the regions in which leaders should be, the most preferred first. An empty list clears the
+   * preference. Completes before the leaders have moved.
+   */
+  public CompletionStage<Void> setLeaderRegions(List<String> regions) {
+    var request = SetLeaderRegionsRequest.newBuilder().addAllRegions(regions).build();
+    return retries.idempotent((address, limit) -> calls.setLeaderRegions(address, request, limit));
   }
 
   /** Allows a member that lost its disk to rejoin once, under the same id, with an empty disk. */

@@ -47,6 +47,7 @@ import io.capstan.v1.ReplaceKeyspacesRequest;
 import io.capstan.v1.ReplaceKeyspacesResponse;
 import io.capstan.v1.ResetShardTimeRequest;
 import io.capstan.v1.RotateTokenRequest;
+import io.capstan.v1.SetLeaderRegionsRequest;
 import io.capstan.v1.SetReplicationRequest;
 import io.capstan.v1.SetUserRequest;
 import io.capstan.v1.SetUserResponse;
@@ -155,6 +156,11 @@ public final class AdminCalls {
   public CompletableFuture<AdjustedShards> resetShardTime(
       String address, ResetShardTimeRequest request, Duration limit) {
     return call(stub(address, limit), AdminStub::resetShardTime, request);
+  }
+
+  public CompletableFuture<Void> setLeaderRegions(
+      String address, SetLeaderRegionsRequest request, Duration limit) {
+    return call(stub(address, limit), AdminStub::setLeaderRegions, request).thenAccept(set -> {});
   }
 
   public CompletableFuture<Void> allowRejoin(String address, String id, Duration limit) {

@@ -10,6 +10,7 @@ import io.capstan.client.shell.admin.node.ReplicationCommand;
 import io.capstan.client.shell.admin.replica.DigestCommand;
 import io.capstan.client.shell.admin.replica.RebuildCommand;
 import io.capstan.client.shell.admin.shard.ClockCommand;
+import io.capstan.client.shell.admin.shard.LeadersCommand;
 import io.capstan.client.shell.admin.shard.ShardCommand;
 import java.util.ServiceLoader;
 import picocli.CommandLine;
@@ -40,6 +41,7 @@ public final class AdminCommand extends CommandGroup {
             .addSubcommand(new CompactCommand(terminal))
             .addSubcommand(new DigestCommand(terminal))
             .addSubcommand(new HotCommand(terminal))
+            .addSubcommand(new LeadersCommand(terminal))
             .addSubcommand(NodeCommand.create(terminal))
             .addSubcommand(new RebuildCommand(terminal))
             .addSubcommand(new ReplicationCommand(terminal))

@@ -32,6 +32,9 @@ final class MetadataFormats {
         || FeedOptions.areIn(command.getAlterKeyspace())) {
       return Feature.CHANGE_FEEDS;
     }
+    if (command.hasSetLeaderRegions()) {
+      return Feature.REGIONS;
+    }
     if (command.hasReplaceKeyspaces()) {
       return Feature.FENCED_REPLACEMENT;
     }
@@ -67,6 +70,7 @@ final class MetadataFormats {
       case REPLACE_KEYSPACES, FINISH_REPLACEMENT -> Feature.FENCED_REPLACEMENT;
       case ALLOW_REJOIN, REJOIN_NODE -> Feature.REJOIN;
       case PLAN_RECOVERY, FINISH_RECOVERY -> Feature.SHARD_RECOVERY;
+      case SET_LEADER_REGIONS -> Feature.REGIONS;
       case CHANGE_LOAD -> Feature.LOADS;
       case CHANGE_SHARDS -> Feature.RESHARDING;
       case BOOTSTRAP -> command.getBootstrap().getFormat() == 0 ? null : Feature.CLUSTER_FORMAT;

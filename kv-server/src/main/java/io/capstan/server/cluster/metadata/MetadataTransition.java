@@ -85,6 +85,8 @@ public final class MetadataTransition {
       case FINISH_RECOVERY -> RecoveryTransition.finish(state, command.getFinishRecovery());
       case CHANGE_LOAD -> LoadTransition.apply(state, command.getChangeLoad());
       case CHANGE_SHARDS -> ShardTransition.apply(state, command.getChangeShards());
+      case SET_LEADER_REGIONS ->
+          LeaderRegionsTransition.apply(state, command.getSetLeaderRegions().getRegionsList());
       case KIND_NOT_SET ->
           refused(
               state,

@@ -3,6 +3,7 @@ package io.capstan.server.frontend.grpc;
 import com.google.protobuf.TextFormat;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
+import io.capstan.log.v1.MetadataCommand;
 import io.capstan.protocol.EventualTags;
 import io.capstan.protocol.Feature;
 import io.capstan.ring.KeyRanges;
@@ -69,6 +70,8 @@ import io.capstan.v1.ReplaceKeyspacesResponse;
 import io.capstan.v1.ResetShardTimeRequest;
 import io.capstan.v1.Role;
 import io.capstan.v1.RotateTokenRequest;
+import io.capstan.v1.SetLeaderRegionsRequest;
+import io.capstan.v1.SetLeaderRegionsResponse;
 import io.capstan.v1.SetReplicationRequest;
 import io.capstan.v1.SetUserRequest;
 import io.capstan.v1.SetUserResponse;
@@ -358,6 +361,22 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
     onWorker(
         Need.admin("set the replication factor").withDetails(AuditDetails.fields(request)),
         () -> members.setReplication(request),
+        answer);
+  }
+
+  @Override
+  public void setLeaderRegions(
+      SetLeaderRegionsRequest request, StreamObserver<SetLeaderRegionsResponse> answer) {
+    MetadataCommand command = MetadataCommand.newBuilder().setSetLeaderRegions(request).build();
+    onWorker(
+        Need.admin("set the leaders' regions").withDetails(AuditDetails.fields(request)),
+        () -> {
+          Proposals.check(command);
+          return metadata
+              .latestWith(Feature.REGIONS)
+              .thenCompose(state -> metadata.propose(command))
+              .thenApply(done -> SetLeaderRegionsResponse.getDefaultInstance());
+        },
         answer);
   }
 

@@ -76,6 +76,7 @@ public record ClusterDiscovery(
         .addAllSliceReplicas(state.metadata().getSlicesList())
         .setShardPolicy(state.metadata().getShardPolicy())
         .setAnsweredBy(self)
+        .addAllLeaderRegions(state.metadata().getLeaderRegionsList())
         .setFormat(state.metadata().getFormat())
         .setClusterIncarnation(state.incarnation())
         .setMetadataGroup(state.metadataGroup())

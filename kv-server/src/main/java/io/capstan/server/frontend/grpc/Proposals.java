@@ -46,6 +46,8 @@ final class Proposals {
               .getReplaceKeyspaces()
               .getReplacementsList()
               .forEach(each -> Limits.checkKeyspaceName(each.getName()));
+      case SET_LEADER_REGIONS ->
+          size("list of regions", command.getSetLeaderRegions().getSerializedSize());
       case RAISE_FORMAT -> {
         // A member that runs an earlier release proposes the latest format of that release.
         if (!Feature.CLUSTER_FORMAT.isIn(command.getRaiseFormat())

@@ -13,9 +13,7 @@ import io.capstan.v1.GetNodeStatusResponse;
 import io.capstan.v1.Migration;
 import io.capstan.v1.MigrationProgress;
 import io.capstan.v1.Shard;
-import io.capstan.v1.ShardStatus;
 import io.capstan.v1.ShardUsage;
-import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -58,7 +56,7 @@ final class ShardListCommand implements Callable<Integer> {
                 shard ->
                     new Line(
                         shard,
-                        leader(shard, nodes),
+                        ShardText.leader(ShardText.replicas(shard.getId(), nodes)),
                         Optional.ofNullable(usages.get(shard.getId()))))
             .toList();
     if (flags.json()) {
@@ -68,14 +66,6 @@ final class ShardListCommand implements Callable<Integer> {
       printMigrations(nodes);
     }
     return Exit.OK.code();
-  }
-
-  private static String leader(Shard shard, NodeAnswers<GetNodeStatusResponse> nodes) {
-    return ShardText.replicas(shard.getId(), nodes)
-        .filter(replica -> !replica.getLeader().isEmpty())
-        .max(Comparator.comparingLong(ShardStatus::getTerm))
-        .map(ShardStatus::getLeader)
-        .orElse("");
   }
 
   private void printTable(List<Line> lines) {

@@ -94,4 +94,13 @@ final class ShardText {
         .field("slices", shard.getSlices())
         .array("replicas", shard.getReplicasList());
   }
+
+  /** Returns the leader of the latest term that a group's replicas report, or an empty string. */
+  static String leader(Stream<ShardStatus> replicas) {
+    return replicas
+        .filter(replica -> !replica.getLeader().isEmpty())
+        .max(Comparator.comparingLong(ShardStatus::getTerm))
+        .map(ShardStatus::getLeader)
+        .orElse("");
+  }
 }
