@@ -24,6 +24,11 @@ public abstract class ForwardingShardLog implements ShardLog {
   }
 
   @Override
+  public CompletionStage<ReadPoint> followerReadPoint(long deadlineNanos) {
+    return own.followerReadPoint(deadlineNanos);
+  }
+
+  @Override
   public CompletionStage<ReadPoint> tick(long deadlineNanos) {
     return own.tick(deadlineNanos);
   }

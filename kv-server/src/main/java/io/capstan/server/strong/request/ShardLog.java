@@ -36,6 +36,14 @@ public interface ShardLog {
       Level asked, long floorIndex, long boundMillis, long deadlineNanos);
 
   /**
+   * Obtains a STRONG read point at any replica. A follower checks with its leader (reads.md R31),
+   * and fails with NOT_LEADER if it cannot serve the read promptly.
+   */
+  default CompletionStage<ReadPoint> followerReadPoint(long deadlineNanos) {
+    return readPoint(Level.LEVEL_STRONG, 0, 0, deadlineNanos);
+  }
+
+  /**
    * Requests a current staleness bound for the receipt of a following read. Waits briefly for a
    * probe if the replica has been idle.
    *
