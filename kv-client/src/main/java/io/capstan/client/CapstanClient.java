@@ -266,6 +266,7 @@ public final class CapstanClient implements AutoCloseable {
     private Optional<SessionToken> session = Optional.empty();
     private int callsUnderWayMax = CALLS_UNDER_WAY_MAX;
     private Optional<String> preferred = Optional.empty();
+    private String region = "";
     private Optional<String> zone = Optional.empty();
     private Optional<String> clusterId = Optional.empty();
     private Optional<ChannelFactory> channels = Optional.empty();
@@ -370,6 +371,22 @@ public final class CapstanClient implements AutoCloseable {
      */
     public Builder prefer(String nodeId) {
       this.preferred = Optional.of(nodeId);
+      return this;
+    }
+
+    /**
+     * Sets the client's region, as shown by {@code kv admin node list}. Requests go to its nodes
+     * first, and {@link Quorum#LOCAL_MAJORITY} counts its replicas. Requests are refused if the
+     * cluster has regions, but not this one. By default, the client prefers the region that
+     * responds fastest.
+     *
+     * @throws IllegalArgumentException if the name is blank
+     */
+    public Builder region(String name) {
+      if (name.isBlank()) {
+        throw new IllegalArgumentException("a region needs a name, such as eu");
+      }
+      this.region = name;
       return this;
     }
 
@@ -516,6 +533,7 @@ public final class CapstanClient implements AutoCloseable {
                   seeds,
                   seedsOnly,
                   new Router.Preference(preferred, zone),
+                  region,
                   clusterId,
                   session,
                   callsUnderWayMax,

@@ -6,7 +6,13 @@ public enum Quorum {
   KEYSPACE_DEFAULT(io.capstan.v1.Quorum.QUORUM_UNSPECIFIED),
   ONE(io.capstan.v1.Quorum.QUORUM_ONE),
   MAJORITY(io.capstan.v1.Quorum.QUORUM_MAJORITY),
-  ALL(io.capstan.v1.Quorum.QUORUM_ALL);
+  ALL(io.capstan.v1.Quorum.QUORUM_ALL),
+  /**
+   * A majority of the replicas in the client's {@linkplain CapstanClient.Builder#region region}.
+   */
+  LOCAL_MAJORITY(io.capstan.v1.Quorum.QUORUM_LOCAL_MAJORITY),
+  /** A majority of the replicas in every region. */
+  EACH_MAJORITY(io.capstan.v1.Quorum.QUORUM_EACH_MAJORITY);
 
   private final io.capstan.v1.Quorum proto;
 

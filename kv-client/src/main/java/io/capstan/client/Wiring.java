@@ -6,6 +6,7 @@ import io.capstan.client.retry.Requests;
 import io.capstan.client.routing.ClusterView;
 import io.capstan.client.routing.ClusterViews;
 import io.capstan.client.routing.Leaders;
+import io.capstan.client.routing.Locality;
 import io.capstan.client.routing.NodeHealth;
 import io.capstan.client.routing.NodeHealths;
 import io.capstan.client.routing.Router;
@@ -75,6 +76,7 @@ final class Wiring implements AutoCloseable {
   private final ChannelFactory channels;
   private final HeldToken token;
   private final NodeHealths healths;
+  private final Locality locality;
   private final Nodes nodes;
   private final AdminCalls adminCalls;
   private final Map<String, Long> reconnected = new ConcurrentHashMap<>();
@@ -92,6 +94,7 @@ final class Wiring implements AutoCloseable {
   /**
    * The settings collected by the builder.
    *
+   * @param region the client's region, or an empty string
    * @param ownsChannels whether closing the client also closes the channel factory
    * @param nodes notified when a node stops or resumes responding
    * @param fallback notified when the client first falls back to a seed
@@ -100,6 +103,7 @@ final class Wiring implements AutoCloseable {
       List<String> seeds,
       boolean seedsOnly,
       Router.Preference preference,
+      String region,
       Optional<String> clusterId,
       Optional<SessionToken> session,
       int callsUnderWayMax,
@@ -117,6 +121,7 @@ final class Wiring implements AutoCloseable {
     this.settings = settings;
     this.channels = channels;
     this.token = new HeldToken(settings.session());
+    this.locality = new Locality(settings.region());
     this.ticker = ticker;
     this.clock = clock;
     this.timers = manualTimers.orElse(Timers.on(scheduler));
@@ -136,7 +141,8 @@ final class Wiring implements AutoCloseable {
                 ticker,
                 timeouts));
     this.adminCalls = new AdminCalls(nodes, random);
-    Router router = new Router(leaders, healths, new StreamLoad(nodes), settings.preference());
+    Router router =
+        new Router(leaders, healths, new StreamLoad(nodes), settings.preference(), locality);
     this.views =
         new ClusterViews(
             settings.preference().node().isPresent()
@@ -147,7 +153,7 @@ final class Wiring implements AutoCloseable {
     this.time = newClusterTime();
     this.requests =
         new Requests(
-            new Cluster(views, leaders, healths, router, nodes),
+            new Cluster(views, leaders, healths, router, nodes, locality),
             token,
             new Stamps(new Stamper(random), clock),
             time,

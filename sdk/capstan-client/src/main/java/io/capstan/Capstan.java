@@ -311,6 +311,19 @@ public final class Capstan implements AutoCloseable {
     }
 
     /**
+     * Sets the application's region, as shown by {@code kv admin node list}. Requests go to its
+     * nodes first, and {@link Quorum#LOCAL_MAJORITY} counts its replicas. Requests are refused if
+     * the cluster has regions, but not this one. By default, the client prefers the region that
+     * responds fastest.
+     *
+     * @throws IllegalArgumentException if the name is blank
+     */
+    public Builder region(String name) {
+      client.region(name);
+      return this;
+    }
+
+    /**
      * Sets the application's zone, as shown by {@code kv admin node list}. If the consistency level
      * allows it, requests try nodes in this zone first, which reduces latency and cross-zone
      * traffic.

@@ -15,6 +15,8 @@ import java.util.Optional;
  * @param attempts the number of attempts, which is 1 if there was no retry, and 0 if the near cache
  *     answered
  * @param elapsed the time from the call to the response, including retries and backoff
+ * @param servedIn the region of the node that responded, if it has one
+ * @param regions the sorted regions of {@code replicas}, or none in a cluster without regions
  */
 public record Receipt(
     String level,
@@ -23,7 +25,30 @@ public record Receipt(
     List<String> replicas,
     Optional<Duration> staleness,
     int attempts,
-    Duration elapsed) {
+    Duration elapsed,
+    Optional<String> servedIn,
+    List<String> regions) {
+  /** Creates a receipt without regions. */
+  public Receipt(
+      String level,
+      String servedBy,
+      boolean byLeader,
+      List<String> replicas,
+      Optional<Duration> staleness,
+      int attempts,
+      Duration elapsed) {
+    this(
+        level,
+        servedBy,
+        byLeader,
+        replicas,
+        staleness,
+        attempts,
+        elapsed,
+        Optional.empty(),
+        List.of());
+  }
+
   /** Returns true if the near cache answered. The staleness bound then counts from the call. */
   public boolean fromCache() {
     return attempts == 0;
@@ -40,6 +65,8 @@ public record Receipt(
             ? Optional.of(Duration.ofMillis(served.getStalenessBoundMillis()))
             : Optional.empty(),
         receipt.attempts(),
-        receipt.elapsed());
+        receipt.elapsed(),
+        Optional.of(served.getServedIn()).filter(region -> !region.isEmpty()),
+        List.copyOf(served.getRegionsList()));
   }
 }

@@ -54,6 +54,8 @@ enum DemoRequest {
       case ONE -> "cara";
       case MAJORITY -> "dan";
       case ALL -> "fay";
+      case LOCAL_MAJORITY -> "gus";
+      case EACH_MAJORITY -> "hal";
     };
   }
 

@@ -60,6 +60,7 @@ final class Call implements Exchange.Listener {
   private int attempts;
   private boolean levelRaised;
   private boolean resentToHolder;
+  private boolean viewRechecked;
 
   private long sentNanos;
 
@@ -248,7 +249,23 @@ final class Call implements Exchange.Listener {
     }
   }
 
+  /** Fails the call, but only after one refresh, because the view that refuses it may be stale. */
+  private void refuse(CapstanException refusal) {
+    if (viewRechecked) {
+      fail(refusal);
+    } else {
+      viewRechecked = true;
+      retries().failed(refusal);
+      awaitView();
+    }
+  }
+
   private void route(ClusterView view) {
+    CapstanException refusal = callRoute.regionalRefusal(view);
+    if (refusal != null) {
+      refuse(refusal);
+      return;
+    }
     Target target;
     try {
       request.session().ifPresent(session -> session.requireOf(view.newSession()));
@@ -326,6 +343,9 @@ final class Call implements Exchange.Listener {
     long limit = deadline.nodeTimeoutNanos(sentNanos);
     NodeStream stream = context.nodes.stream(to.getAddress());
     OperationHeader header = context.envelope.header(view, target, request, write, limit);
+    if (callRoute.isFollowerRead()) {
+      header = header.toBuilder().setFollowerRead(true).build();
+    }
     levelRaised = header.getLevel() != request.header().getLevel();
     Exchange exchange =
         new Exchange(header, write.toSend().operation(), view.replicaSetOf(target), this);

@@ -1,9 +1,11 @@
 package io.capstan.client.retry;
 
+import io.capstan.client.routing.Affinity;
 import io.capstan.client.routing.ClusterView;
 import io.capstan.client.routing.Target;
 import io.capstan.client.session.WriteId;
 import io.capstan.error.CapstanException;
+import io.capstan.protocol.RegionalQuorums;
 import io.capstan.v1.Node;
 import io.capstan.v1.Shard;
 import java.util.ArrayList;
@@ -34,6 +36,7 @@ final class CallRoute {
   private @Nullable Node node;
   private @Nullable String excludedNodeId;
   private int leaderChanges;
+  private Affinity affinity = Affinity.ANY;
 
   CallRoute(CallContext context, Request request, WriteState write) {
     this.context = context;
@@ -128,12 +131,9 @@ final class CallRoute {
 
   /** Selects the next node, or returns empty if all eligible nodes were tried in this round. */
   Optional<Node> next(ClusterView view, Target resolved) {
+    affinity = context.envelope.affinity(view, resolved, request);
     Optional<Node> next =
-        context.router.route(
-            view,
-            Objects.requireNonNull(destination),
-            context.envelope.affinity(view, resolved, request),
-            tried);
+        context.router.route(view, Objects.requireNonNull(destination), affinity, tried);
     next.ifPresent(this::select);
     return next;
   }
@@ -141,6 +141,20 @@ final class CallRoute {
   private void select(Node next) {
     node = next;
     tried.add(next.getId());
+  }
+
+  /** Returns true if the current node may serve a STRONG read as a follower (reads.md R31). */
+  boolean isFollowerRead() {
+    return affinity == Affinity.LOCAL_VOTER && context.locality.isLocal(node());
+  }
+
+  /**
+   * Returns an error if the view lacks the client's region, or cannot count the request's quorum.
+   */
+  @Nullable CapstanException regionalRefusal(ClusterView view) {
+    return RegionalQuorums.isRegional(request.header().getQuorum()) && !view.hasRegionalQuorums()
+        ? RegionalQuorums.unsupportedBy(view.toProto())
+        : context.locality.misspelling(view);
   }
 
   /** Returns the node of the current attempt. */

@@ -7,11 +7,13 @@ import io.capstan.client.routing.Target;
 import io.capstan.client.session.HeldToken;
 import io.capstan.client.session.InDoubtRows;
 import io.capstan.client.session.Stamps;
+import io.capstan.protocol.Feature;
 import io.capstan.runtime.Ticker;
 import io.capstan.v1.Keyspace;
 import io.capstan.v1.Level;
 import io.capstan.v1.Operation;
 import io.capstan.v1.OperationHeader;
+import io.capstan.v1.Quorum;
 import io.capstan.v1.Receipt;
 import io.capstan.v1.ResponseFrame;
 import io.capstan.v1.Shard;
@@ -27,7 +29,11 @@ final class Envelope {
   private final HeldToken defaultToken;
   private final Ticker ticker;
 
-  Envelope(HeldToken defaultToken, Ticker ticker) {
+  /** The client's region, or an empty string. */
+  private final String region;
+
+  Envelope(HeldToken defaultToken, Ticker ticker, String region) {
+    this.region = region;
     this.ticker = ticker;
     this.defaultToken = defaultToken;
   }
@@ -107,12 +113,15 @@ final class Envelope {
 
   Affinity affinity(ClusterView view, Target target, Request request) {
     if (target.eventual()) {
-      return Affinity.ANY;
+      return namesRegion(view) && request.quorum(view) == Quorum.QUORUM_LOCAL_MAJORITY
+          ? Affinity.OWN_REGION
+          : Affinity.ANY;
     }
     return switch (request.operation().getKindCase()) {
       case GET, BATCH_GET, SCAN, REVERSE_SCAN, HISTORY_READ, READ_CHANGES ->
           switch (level(view, request)) {
-            case LEVEL_STRONG -> Affinity.LEADER;
+            case LEVEL_STRONG ->
+                mayReadAtFollower(view, request) ? Affinity.LOCAL_VOTER : Affinity.LEADER;
             case LEVEL_BOUNDED, LEVEL_EVENTUAL -> Affinity.ANY;
             default -> sessionAffinity(view.holderOf(target), request);
           };
@@ -120,9 +129,23 @@ final class Envelope {
     };
   }
 
-  /** Returns whether nodes other than the leader can serve the request. */
+  private boolean namesRegion(ClusterView view) {
+    return !region.isEmpty() && view.hasRegionalQuorums();
+  }
+
+  private boolean mayReadAtFollower(ClusterView view, Request request) {
+    Operation read = request.operation();
+    return !region.isEmpty()
+        && view.regions().size() > 1
+        && Feature.FOLLOWER_READS.isIn(view.toProto())
+        && !read.hasHistoryRead()
+        && !read.hasReadChanges();
+  }
+
+  /** Returns whether the request can be served without the leader. */
   boolean servedByAny(ClusterView view, Target target, Request request) {
-    return affinity(view, target, request) != Affinity.LEADER;
+    Affinity affinity = affinity(view, target, request);
+    return affinity != Affinity.LEADER && affinity != Affinity.LOCAL_VOTER;
   }
 
   /** Sends a SESSION read to the leader while a follower would wait for the session's own write. */
@@ -152,6 +175,9 @@ final class Envelope {
     long millis = Math.max(1, TimeUnit.NANOSECONDS.toMillis(limitNanos));
     header.setDeadlineMillis((int) Math.min(millis, Integer.MAX_VALUE));
     target.writeTo(header);
+    if (namesRegion(view) && (target.eventual() || mayBeEventual(view, header.getKeyspace()))) {
+      header.setRegion(region);
+    }
     Identity identity = write.identity();
     if (identity != null) {
       identity.writeTo(header);
@@ -162,6 +188,10 @@ final class Envelope {
       header.setSession(floor(view, target, request));
     }
     return header.build();
+  }
+
+  private static boolean mayBeEventual(ClusterView view, String keyspace) {
+    return !keyspace.isEmpty() && (view.isEventual(keyspace) || view.keyspace(keyspace).isEmpty());
   }
 
   /**

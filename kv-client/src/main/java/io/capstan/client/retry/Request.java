@@ -4,8 +4,11 @@ import io.capstan.client.routing.ClusterView;
 import io.capstan.client.routing.Target;
 import io.capstan.client.session.HeldToken;
 import io.capstan.protocol.TransactSteps;
+import io.capstan.v1.Keyspace;
+import io.capstan.v1.KeyspaceOptions;
 import io.capstan.v1.Operation;
 import io.capstan.v1.OperationHeader;
+import io.capstan.v1.Quorum;
 import java.util.Optional;
 import java.util.function.Function;
 
@@ -67,6 +70,16 @@ public record Request(
 
   boolean needsOnlyTheView() {
     return operation.getKindCase() == Operation.KindCase.KIND_NOT_SET;
+  }
+
+  /** Returns the requested quorum, or else the keyspace's default according to {@code view}. */
+  Quorum quorum(ClusterView view) {
+    if (header.getQuorum() != Quorum.QUORUM_UNSPECIFIED) {
+      return header.getQuorum();
+    }
+    KeyspaceOptions options =
+        view.keyspace(header.getKeyspace()).orElse(Keyspace.getDefaultInstance()).getOptions();
+    return isWrite() ? options.getWriteQuorum() : options.getReadQuorum();
   }
 
   boolean isGet() {

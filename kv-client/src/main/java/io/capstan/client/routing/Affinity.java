@@ -9,5 +9,9 @@ public enum Affinity {
   /** The preferred node, then nearby replicas. Followers would wait, so the leader comes first. */
   ANY_LEADER_FIRST,
   /** The preferred node, then any other replica. */
-  ANY
+  ANY,
+  /** Like ANY, but stays in the client's region while a replica there responds. */
+  OWN_REGION,
+  /** Like LEADER, but first a voter in the client's region if the leader is elsewhere. */
+  LOCAL_VOTER
 }

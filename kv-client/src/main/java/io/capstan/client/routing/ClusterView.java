@@ -39,6 +39,7 @@ public final class ClusterView {
   private final Map<String, Keyspace> keyspaces;
   private final SessionToken newSession;
   private final ShardLayout layout;
+  private final List<String> regions;
 
   /** For each slice, the lowest slice that has the same replicas. */
   private final int[] replicaSets;
@@ -47,6 +48,13 @@ public final class ClusterView {
     this.response = response;
     this.layout = ShardLayout.of(response);
     this.nodes = byName(response.getNodesList(), Node::getId);
+    this.regions =
+        response.getNodesList().stream()
+            .map(Node::getRegion)
+            .filter(region -> !region.isEmpty())
+            .distinct()
+            .sorted()
+            .toList();
     this.keyspaces = byName(response.getKeyspacesList(), Keyspace::getName);
     this.newSession =
         SessionToken.empty(
@@ -92,6 +100,16 @@ public final class ClusterView {
 
   public List<Node> nodes() {
     return response.getNodesList();
+  }
+
+  /** Returns the sorted names of the regions that have nodes. */
+  public List<String> regions() {
+    return regions;
+  }
+
+  /** Returns true if the cluster has replica counts by region, which regional quorums need. */
+  public boolean hasRegionalQuorums() {
+    return response.getRegionsCount() > 0;
   }
 
   public List<Keyspace> keyspaces() {

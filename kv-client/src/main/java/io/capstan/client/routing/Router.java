@@ -12,7 +12,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Chooses the node for an attempt among the replicas not yet tried in the current round. Avoided
- * nodes come last. Thread-safe.
+ * nodes come last. The others are ordered by preferred node, region, zone and round trip.
+ * Thread-safe.
  *
  * <p>Without a preference, a request joins a frame that is about to be sent to one of its replicas,
  * because a frame costs much more than an operation. The first request of a frame goes to the less
@@ -24,6 +25,7 @@ public final class Router {
   private final NodeHealths healths;
   private final Load load;
   private final Preference preference;
+  private final Locality locality;
   private final AtomicLong draws = new AtomicLong();
 
   /**
@@ -53,7 +55,9 @@ public final class Router {
     }
   }
 
-  public Router(Leaders leaders, NodeHealths healths, Load load, Preference preference) {
+  public Router(
+      Leaders leaders, NodeHealths healths, Load load, Preference preference, Locality locality) {
+    this.locality = locality;
     this.leaders = leaders;
     this.healths = healths;
     this.load = load;
@@ -65,15 +69,36 @@ public final class Router {
       ClusterView view, Target target, Affinity affinity, Collection<String> tried) {
     String leader = target.eventual() ? null : leaders.leader(view.holderOf(target));
     List<Node> untried = untried(view, replicas(view, target, leader), tried);
+    if (affinity == Affinity.OWN_REGION && !tried.isEmpty() && respondsLocally(view, target)) {
+      // A distant coordinator needs the same replicas, and would use up the deadline during a cut.
+      untried.removeIf(node -> !locality.isLocal(node));
+    }
     List<Node> healthy = filter(untried, this::isHealthy);
     List<Node> candidates = healthy.isEmpty() ? untried : healthy;
     if (candidates.isEmpty()) {
       return Optional.empty();
     }
+    if (affinity == Affinity.LOCAL_VOTER && tried.isEmpty()) {
+      candidates = orAll(filter(candidates, locality::isLocal), candidates);
+    }
     return Optional.of(
-        affinity == Affinity.LEADER
-            ? named(candidates, leader).orElse(candidates.get(0))
-            : reader(candidates, affinity, leader));
+        affinity == Affinity.LEADER || affinity == Affinity.LOCAL_VOTER
+            ? leaderOrNearest(view, candidates, leader)
+            : reader(view, candidates, affinity, leader));
+  }
+
+  private boolean respondsLocally(ClusterView view, Target target) {
+    return untried(view, view.replicasOf(target), List.of()).stream()
+        .anyMatch(node -> locality.isLocal(node) && isHealthy(node));
+  }
+
+  private Node leaderOrNearest(ClusterView view, List<Node> candidates, @Nullable String leader) {
+    Optional<Node> known = named(candidates, leader);
+    return known.isPresent() ? known.get() : nearest(view, candidates).get(0);
+  }
+
+  private List<Node> nearest(ClusterView view, List<Node> nodes) {
+    return view.regions().size() > 1 ? locality.nearest(nodes) : nodes;
   }
 
   private static List<String> replicas(ClusterView view, Target target, @Nullable String leader) {
@@ -90,14 +115,20 @@ public final class Router {
     return isNew ? Stream.concat(listed.stream(), Stream.of(leader)).toList() : listed;
   }
 
-  private Node reader(List<Node> candidates, Affinity affinity, @Nullable String leader) {
+  private Node reader(
+      ClusterView view, List<Node> candidates, Affinity affinity, @Nullable String leader) {
     Optional<Node> wanted = named(candidates, preference.node().orElse(null));
     if (wanted.isPresent()) {
       return wanted.get();
     }
-    List<Node> nodes = orAll(load.nearest(candidates), candidates);
+    // Zones of different regions may share a name, but a zone is better evidence than a
+    // measurement.
+    boolean hasRegion = !locality.region().isEmpty();
+    List<Node> nodes = hasRegion ? nearest(view, candidates) : candidates;
+    nodes = orAll(load.nearest(nodes), nodes);
     nodes = orAll(preference.nodesOfZone(nodes), nodes);
-    if (affinity != Affinity.ANY) {
+    nodes = hasRegion ? nodes : nearest(view, nodes);
+    if (affinity == Affinity.ANY_LEADER_FIRST || affinity == Affinity.ANY_LEADER_LAST) {
       boolean wantsLeader = affinity == Affinity.ANY_LEADER_FIRST;
       List<Node> best = filter(nodes, node -> node.getId().equals(leader) == wantsLeader);
       nodes = orAll(best, nodes);

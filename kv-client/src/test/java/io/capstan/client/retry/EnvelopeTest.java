@@ -60,7 +60,7 @@ class EnvelopeTest {
             known -> chosenBefore,
             1);
     ByteString sent =
-        new Envelope(session, () -> 0)
+        new Envelope(session, () -> 0, "")
             .header(view, chosenBefore, read, new WriteState(read), 1)
             .getSession();
     assertEquals(Optional.of(seen), SessionToken.parse(sent.toByteArray()).exact(9, token));
@@ -109,7 +109,7 @@ class EnvelopeTest {
 
   @Test
   void aWriteToAJournaledKeyspaceCarriesTheLatestSeenVersion() {
-    Envelope envelope = new Envelope(new HeldToken(Optional.empty()), () -> 0);
+    Envelope envelope = new Envelope(new HeldToken(Optional.empty()), () -> 0, "");
     ClusterView view = journalled(7);
     assertEquals(ByteString.EMPTY, seenByAWrite(envelope, view));
     Stamp read = new Stamp(HybridTime.ofMillis(2), 1, 2, 3);
@@ -125,7 +125,7 @@ class EnvelopeTest {
 
   @Test
   void scannedRowsCountAsSeenUnlessTheScanIsKeysOnly() {
-    Envelope envelope = new Envelope(new HeldToken(Optional.empty()), () -> 0);
+    Envelope envelope = new Envelope(new HeldToken(Optional.empty()), () -> 0, "");
     Stamp version = new Stamp(HybridTime.ofMillis(2), 1, 2, 3);
     var row =
         ScanResult.Row.newBuilder().setKey(KEY).setVersion(ByteString.copyFrom(version.toBytes()));

@@ -51,7 +51,7 @@ final class SingleShardBatchTest {
   @Test
   void aBatchInAKeyspaceWithHistoryIsNeverInDoubt() {
     HeldToken session = new HeldToken(Optional.empty());
-    Envelope envelope = new Envelope(session, () -> 0);
+    Envelope envelope = new Envelope(session, () -> 0, "");
 
     envelope.markInDoubt(view, batch("history"));
     assertTrue(session.inDoubt().isEmpty());

@@ -25,7 +25,7 @@ class SkewRecoveryTest {
   private static String errorInSessionAt(long millis) {
     Stamp seen = new Stamp(HybridTime.ofMillis(millis), 1, 2, 3);
     Envelope envelope =
-        new Envelope(new HeldToken(Optional.of(SessionToken.empty(5).withTime(seen))), () -> 0);
+        new Envelope(new HeldToken(Optional.of(SessionToken.empty(5).withTime(seen))), () -> 0, "");
     Stamps stamps = new Stamps(new Stamper(Randoms.seeded(1)), () -> Instant.ofEpochMilli(1_000));
     Request put =
         new Request(

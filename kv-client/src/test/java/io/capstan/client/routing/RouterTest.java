@@ -42,7 +42,8 @@ class RouterTest {
             new Leaders(),
             new NodeHealths(() -> 0, (address, responding) -> {}),
             new OpenFrameAt(open),
-            new Router.Preference(preferred, Optional.empty()));
+            new Router.Preference(preferred, Optional.empty()),
+            new Locality(""));
     return IntStream.range(0, 50)
         .mapToObj(i -> router.route(view, Target.shard(0), affinity, List.of()))
         .map(node -> node.orElseThrow().getId())
