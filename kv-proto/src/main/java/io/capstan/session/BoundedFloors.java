@@ -6,6 +6,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.SortedMap;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -147,7 +148,7 @@ final class BoundedFloors<K extends Comparable<K>, F extends Comparable<F>> {
 
   /** Returns the per-key maximum of both maps. */
   BoundedFloors<K, F> merge(BoundedFloors<K, F> other) {
-    return merge(other.floors, other.forgotten);
+    return other.isEmpty() ? this : merge(other.floors, other.forgotten);
   }
 
   private BoundedFloors<K, F> merge(List<Map.Entry<K, F>> more, @Nullable F alsoForgotten) {
@@ -187,6 +188,14 @@ final class BoundedFloors<K extends Comparable<K>, F extends Comparable<F>> {
   BoundedFloors<K, F> only(K key) {
     int at = find(floors, key);
     return new BoundedFloors<>(limit, at < 0 ? List.of() : List.of(floors.get(at)), forgotten);
+  }
+
+  /** Returns a map with only the floors of some keys, and the highest evicted floor. */
+  BoundedFloors<K, F> filter(Predicate<K> wanted) {
+    return floors.isEmpty()
+        ? this
+        : new BoundedFloors<>(
+            limit, floors.stream().filter(each -> wanted.test(each.getKey())).toList(), forgotten);
   }
 
   /**

@@ -8,6 +8,7 @@ import io.capstan.version.Stamp;
 import java.nio.charset.StandardCharsets;
 import java.util.Comparator;
 import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.BinaryOperator;
@@ -31,13 +32,17 @@ import org.jspecify.annotations.Nullable;
  * answer requires all replicas. An exported token also records which keyspaces the evicted stamps
  * came from ({@link #evictedIn}). Tokens derived from it omit that record, which is safe.
  *
+ * <p>Rows can also be settled in one region only, or in every region. The token then holds a
+ * <em>mark</em>: their latest stamp per keyspace and {@link SettledScope}.
+ *
  * <p>The token identifies the cluster by the fingerprint of its name and, if known, by its
  * {@linkplain ClusterIncarnation incarnation}, because the floors are meaningless in the logs of a
  * new cluster with the same name. The incarnation is encoded as a group with an unreachable log
  * index, so that readers that are unaware of incarnations preserve it as an ordinary group.
  *
  * <p>A floor is never lost: it is either listed or replaced by a stricter requirement. A token has
- * at most {@value TokenCodec#BYTES_MAX} bytes. {@link TokenCodec} defines the format.
+ * at most {@value TokenCodec#BYTES_MAX} bytes besides its marks. {@link TokenCodec} defines the
+ * format.
  */
 public final class SessionToken {
   /** The floor of a group whose index may have been dropped. Only a STRONG read satisfies it. */
@@ -61,24 +66,32 @@ public final class SessionToken {
   /** The stand-in for a keyspace incarnation that denotes every keyspace. */
   public static final int ALL_KEYSPACES = 0;
 
+  static final BoundedFloors<KeyId, Stamp> NO_MARKS = BoundedFloors.none(KEYS_MAX);
+
   private final long clusterFingerprint;
   private final BoundedFloors<Long, Long> groups;
   private final BoundedFloors<KeyId, Stamp> keys;
+
+  /** The marks, with the id of their scope in place of a key's hash. */
+  private final BoundedFloors<KeyId, Stamp> marks;
+
   private final EvictionScope scope;
 
   SessionToken(
       long clusterFingerprint, BoundedFloors<Long, Long> groups, BoundedFloors<KeyId, Stamp> keys) {
-    this(clusterFingerprint, groups, keys, EvictionScope.NONE);
+    this(clusterFingerprint, groups, keys, NO_MARKS, EvictionScope.NONE);
   }
 
   private SessionToken(
       long clusterFingerprint,
       BoundedFloors<Long, Long> groups,
       BoundedFloors<KeyId, Stamp> keys,
+      BoundedFloors<KeyId, Stamp> marks,
       EvictionScope scope) {
     this.clusterFingerprint = clusterFingerprint;
     this.groups = groups;
     this.keys = keys;
+    this.marks = marks;
     this.scope = scope;
   }
 
@@ -146,21 +159,25 @@ public final class SessionToken {
 
   /** Returns true if the session has seen nothing. */
   public boolean isEmpty() {
-    return keys.isEmpty()
+    return !hasStamps()
         && groups.forgotten().isEmpty()
         && groups.size() == (clusterIncarnation() == ClusterIncarnation.UNKNOWN ? 0 : 1);
   }
 
   /** Returns the latest stamp seen. The session's next write must have a later stamp. */
   public Optional<Stamp> latestStamp() {
-    return keys.highest();
+    return marks.isEmpty()
+        ? keys.highest()
+        : Stream.of(keys, marks).flatMap(each -> each.highest().stream()).reduce(later());
   }
 
   /** Returns the part of this token that is needed to read one key of an EVENTUAL keyspace. */
   public SessionToken projectKey(int keyspaceIncarnation, long keyHash) {
     BoundedFloors<KeyId, Stamp> key = keys.only(new KeyId(keyspaceIncarnation, keyHash));
     return with(
-        incarnation(clusterIncarnation()), key.merge(keys.only(settled(keyspaceIncarnation))));
+        incarnation(clusterIncarnation()),
+        key.merge(keys.only(settled(keyspaceIncarnation))),
+        marksIn(keyspaceIncarnation));
   }
 
   /** Returns the part of this token that is needed to read multiple keys of EVENTUAL keyspaces. */
@@ -179,12 +196,13 @@ public final class SessionToken {
     floors.exact().forEach((hash, stamp) -> exact.put(new KeyId(keyspaceIncarnation, hash), stamp));
     return with(
         incarnation(clusterIncarnation()),
-        floors.evicted().map(base::forgetThrough).orElse(base).raiseAll(exact));
+        floors.evicted().map(base::forgetThrough).orElse(base).raiseAll(exact),
+        marksIn(keyspaceIncarnation));
   }
 
   /** Returns true if the session has seen any stamp of an EVENTUAL keyspace. */
   public boolean hasStamps() {
-    return !keys.isEmpty();
+    return !keys.isEmpty() || !marks.isEmpty();
   }
 
   /**
@@ -310,7 +328,7 @@ public final class SessionToken {
   /** Returns this token with a scope for its evicted stamp, if it has one and the scope fits. */
   SessionToken within(EvictionScope narrowed) {
     return evicted().isPresent() && narrowed.fitsBeside(groups)
-        ? new SessionToken(clusterFingerprint, groups, keys, narrowed)
+        ? new SessionToken(clusterFingerprint, groups, keys, marks, narrowed)
         : this;
   }
 
@@ -370,7 +388,9 @@ public final class SessionToken {
    */
   public SessionToken merge(SessionToken other) {
     checkNotForeign(other);
-    return equals(other) ? this : with(groups.merge(other.groups), keys.merge(other.keys));
+    return equals(other)
+        ? this
+        : with(groups.merge(other.groups), keys.merge(other.keys), marks.merge(other.marks));
   }
 
   /**
@@ -409,7 +429,7 @@ public final class SessionToken {
    */
   public SessionToken projectStrong(long lineage) {
     BoundedFloors<Long, Long> incarnation = incarnation(clusterIncarnation());
-    return with(groups.only(lineage).merge(incarnation), BoundedFloors.none(KEYS_MAX));
+    return with(groups.only(lineage).merge(incarnation), BoundedFloors.none(KEYS_MAX), NO_MARKS);
   }
 
   /**
@@ -475,7 +495,8 @@ public final class SessionToken {
   /**
    * Merges the token of a response whose rows are all settled. Their latest stamp per keyspace is
    * stored under a pseudo-key of no keyspace, which readers that are unaware of it treat as a key
-   * that is never read.
+   * that is never read. If the response has a mark for the keyspace, the mark stands for them
+   * instead.
    *
    * @param answer the response's token, in the form for clients that are unaware of settled rows
    */
@@ -484,14 +505,59 @@ public final class SessionToken {
     BoundedFloors<KeyId, Stamp> merged = keys.without(answer.keys);
     for (Map.Entry<KeyId, Stamp> each : answer.keys.listed()) {
       int keyspace = each.getKey().incarnation();
-      merged = merged.raise(keyspace == 0 ? each.getKey() : settled(keyspace), each.getValue());
+      if (keyspace == 0) {
+        merged = merged.raise(each.getKey(), each.getValue());
+      } else if (answer.marksIn(keyspace).isEmpty()) {
+        merged = merged.raise(settled(keyspace), each.getValue());
+      }
     }
-    return with(groups.merge(answer.groups), merged);
+    return with(groups.merge(answer.groups), merged, marks.merge(answer.marks));
+  }
+
+  /** Returns a token that also records rows up to a stamp that are settled in the given scope. */
+  public SessionToken withSettled(int keyspaceIncarnation, SettledScope where, Stamp stamp) {
+    return where.equals(SettledScope.GLOBAL)
+        ? with(groups, keys.raise(settled(keyspaceIncarnation), stamp))
+        : with(groups, keys, marks.raise(new KeyId(keyspaceIncarnation, where.id()), stamp));
+  }
+
+  /** Returns the latest stamp of a keyspace's rows in each scope other than the global one. */
+  public Map<SettledScope, Stamp> settledInRegions(int keyspaceIncarnation) {
+    if (marks.isEmpty()) {
+      return Map.of();
+    }
+    Map<SettledScope, Stamp> stamps = new LinkedHashMap<>();
+    marksIn(keyspaceIncarnation)
+        .listed()
+        .forEach(each -> stamps.put(new SettledScope(each.getKey().keyHash()), each.getValue()));
+    return stamps;
+  }
+
+  /** Returns the latest stamp of a keyspace's marks, including any that were evicted. */
+  public Optional<Stamp> latestMark(int keyspaceIncarnation) {
+    return marksIn(keyspaceIncarnation).highest();
+  }
+
+  /** Returns the latest stamp of the evicted marks, whose keyspaces and regions are unknown. */
+  public Optional<Stamp> evictedMarks() {
+    return marks.forgotten();
+  }
+
+  private BoundedFloors<KeyId, Stamp> marksIn(int keyspaceIncarnation) {
+    return marks.filter(mark -> mark.incarnation() == keyspaceIncarnation);
   }
 
   /** Returns the pseudo-key for a keyspace's settled rows, or {@link #TIME} for incarnation 0. */
   private static KeyId settled(int keyspaceIncarnation) {
     return new KeyId(0, keyspaceIncarnation);
+  }
+
+  BoundedFloors<KeyId, Stamp> marks() {
+    return marks;
+  }
+
+  SessionToken withMarks(BoundedFloors<KeyId, Stamp> newMarks) {
+    return new SessionToken(clusterFingerprint, groups, keys, newMarks, scope);
   }
 
   EvictionScope scope() {
@@ -508,7 +574,14 @@ public final class SessionToken {
 
   private SessionToken with(
       BoundedFloors<Long, Long> newGroups, BoundedFloors<KeyId, Stamp> newKeys) {
-    return new SessionToken(clusterFingerprint, newGroups, newKeys);
+    return with(newGroups, newKeys, marks);
+  }
+
+  private SessionToken with(
+      BoundedFloors<Long, Long> newGroups,
+      BoundedFloors<KeyId, Stamp> newKeys,
+      BoundedFloors<KeyId, Stamp> newMarks) {
+    return new SessionToken(clusterFingerprint, newGroups, newKeys, newMarks, EvictionScope.NONE);
   }
 
   @Override
@@ -517,6 +590,7 @@ public final class SessionToken {
         && clusterFingerprint == that.clusterFingerprint
         && groups.equals(that.groups)
         && keys.equals(that.keys)
+        && marks.equals(that.marks)
         && scope.equals(that.scope);
   }
 
@@ -527,6 +601,7 @@ public final class SessionToken {
 
   @Override
   public String toString() {
-    return String.format("session of %016x: groups %s, keys %s", clusterFingerprint, groups, keys);
+    return String.format("session of %016x: groups %s, keys %s", clusterFingerprint, groups, keys)
+        + (marks.isEmpty() ? "" : ", marks " + marks);
   }
 }

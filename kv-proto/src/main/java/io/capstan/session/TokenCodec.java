@@ -32,6 +32,10 @@ import java.util.zip.CRC32C;
  * checksum     4 bytes   CRC-32C of all preceding bytes
  * </pre>
  *
+ * <p>A token with marks has format 2, which releases 1 to 3 reject. Before its checksum, it has a
+ * varint count, the marks in the form of keys and, if bit 2 of the flags is set, the highest stamp
+ * of an evicted mark.
+ *
  * <p>The cluster incarnation is encoded as a group whose lineage is the incarnation and whose log
  * index is 2^63 - 2.
  *
@@ -42,7 +46,7 @@ import java.util.zip.CRC32C;
  * <p>The decoder verifies the checksum first, and still validates every field.
  */
 final class TokenCodec {
-  /** The maximum encoded size, with full lists and maximum-length varints. */
+  /** The maximum size in format 1, with full lists and maximum-length varints. */
   static final int BYTES_MAX =
       TokenCodec.HEADER_BYTES
           + SessionToken.GROUPS_MAX * TokenCodec.GROUP_BYTES_MAX
@@ -52,8 +56,10 @@ final class TokenCodec {
           + Integer.BYTES;
 
   private static final int FORMAT = 1;
+  private static final int FORMAT_WITH_MARKS = 2;
   private static final int GROUPS_DROPPED = 1;
   private static final int KEYS_EVICTED = 2;
+  private static final int MARKS_EVICTED = 4;
 
   /** The format, flags, fingerprint and two counts, the second of which may need two bytes. */
   private static final int HEADER_BYTES = 2 + Long.BYTES + 3;
@@ -67,16 +73,25 @@ final class TokenCodec {
 
   private TokenCodec() {}
 
+  /** Returns the most that format 2 adds for a number of marks. */
+  private static int marksBytes(int count) {
+    return 2 + count * KEY_BYTES + Stamp.BYTES;
+  }
+
   static byte[] encode(SessionToken token) {
     Map<Long, Long> scope = token.scope().toGroups();
     BoundedFloors<Long, Long> groups = token.groups().raiseAll(scope);
+    BoundedFloors<KeyId, Stamp> marks = token.marks();
     ByteBuffer out =
         ByteBuffer.allocate(
             BYTES_MAX
+                + (marks.isEmpty() ? 0 : marksBytes(marks.size()))
                 + 1 // the padding
                 - (SessionToken.GROUPS_MAX - groups.size()) * GROUP_BYTES_MAX
                 - (SessionToken.KEYS_MAX - token.keys().size()) * KEY_BYTES);
-    out.put((byte) FORMAT).put((byte) flags(token)).putLong(token.clusterFingerprint());
+    out.put((byte) (marks.isEmpty() ? FORMAT : FORMAT_WITH_MARKS))
+        .put((byte) flags(token))
+        .putLong(token.clusterFingerprint());
     if (scope.isEmpty()) {
       putVarint(out, groups.size());
     } else {
@@ -87,14 +102,23 @@ final class TokenCodec {
       out.putLong(group.getKey());
       putVarint(out, group.getValue());
     }
-    for (Map.Entry<KeyId, Stamp> key : token.keys().listed()) {
+    putKeys(out, token.keys());
+    token.groups().forgotten().ifPresent(index -> putVarint(out, index));
+    token.keys().forgotten().ifPresent(stamp -> stamp.write(out));
+    if (!marks.isEmpty()) {
+      putVarint(out, marks.size());
+      putKeys(out, marks);
+      marks.forgotten().ifPresent(stamp -> stamp.write(out));
+    }
+    out.putInt(checksum(out.array(), out.position()));
+    return Arrays.copyOf(out.array(), out.position());
+  }
+
+  private static void putKeys(ByteBuffer out, BoundedFloors<KeyId, Stamp> keys) {
+    for (Map.Entry<KeyId, Stamp> key : keys.listed()) {
       out.putInt(key.getKey().incarnation()).putLong(key.getKey().keyHash());
       key.getValue().write(out);
     }
-    token.groups().forgotten().ifPresent(index -> putVarint(out, index));
-    token.keys().forgotten().ifPresent(stamp -> stamp.write(out));
-    out.putInt(checksum(out.array(), out.position()));
-    return Arrays.copyOf(out.array(), out.position());
   }
 
   static SessionToken decode(byte[] bytes) {
@@ -114,8 +138,10 @@ final class TokenCodec {
   }
 
   private static void checkIntegrity(byte[] bytes) {
-    if (bytes.length < CHECKSUM_BYTES || bytes.length > BYTES_MAX) {
-      throw malformed(bytes.length + " bytes, not " + CHECKSUM_BYTES + " to " + BYTES_MAX);
+    boolean hasMarks = bytes.length > 0 && bytes[0] == FORMAT_WITH_MARKS;
+    int bytesMax = BYTES_MAX + (hasMarks ? marksBytes(SessionToken.KEYS_MAX) : 0);
+    if (bytes.length < CHECKSUM_BYTES || bytes.length > bytesMax) {
+      throw malformed(bytes.length + " bytes, not " + CHECKSUM_BYTES + " to " + bytesMax);
     }
     int end = bytes.length - CHECKSUM_BYTES;
     if (ByteBuffer.wrap(bytes).getInt(end) != checksum(bytes, end)) {
@@ -125,11 +151,12 @@ final class TokenCodec {
 
   private static SessionToken read(ByteBuffer in) {
     int format = in.get();
-    if (format != FORMAT) {
-      throw malformed("format " + format + "; this release reads " + FORMAT);
+    boolean hasMarks = format == FORMAT_WITH_MARKS;
+    if (format != FORMAT && !hasMarks) {
+      throw malformed("format " + format + "; this release reads 1 and 2");
     }
     int flags = in.get();
-    if ((flags & ~(GROUPS_DROPPED | KEYS_EVICTED)) != 0) {
+    if ((flags & ~(GROUPS_DROPPED | KEYS_EVICTED | (hasMarks ? MARKS_EVICTED : 0))) != 0) {
       throw malformed("unknown flags " + flags);
     }
     long fingerprint = in.getLong();
@@ -143,11 +170,19 @@ final class TokenCodec {
     Stamp evicted = (flags & KEYS_EVICTED) == 0 ? null : Stamp.read(in);
     EvictionScope scope = padded ? EvictionScope.fromGroups(groups) : EvictionScope.NONE;
     groups.entrySet().removeIf(group -> EvictionScope.isEntry(group.getKey(), group.getValue()));
-    return new SessionToken(
-            fingerprint,
-            BoundedFloors.of(SessionToken.GROUPS_MAX, groups, dropped),
-            BoundedFloors.of(SessionToken.KEYS_MAX, keys, evicted))
-        .within(scope);
+    SessionToken token =
+        new SessionToken(
+                fingerprint,
+                BoundedFloors.of(SessionToken.GROUPS_MAX, groups, dropped),
+                BoundedFloors.of(SessionToken.KEYS_MAX, keys, evicted))
+            .within(scope);
+    return hasMarks ? token.withMarks(readMarks(in, flags)) : token;
+  }
+
+  private static BoundedFloors<KeyId, Stamp> readMarks(ByteBuffer in, int flags) {
+    SortedMap<KeyId, Stamp> marks = readKeys(in, readCount(in, SessionToken.KEYS_MAX));
+    return BoundedFloors.of(
+        SessionToken.KEYS_MAX, marks, (flags & MARKS_EVICTED) == 0 ? null : Stamp.read(in));
   }
 
   private static SortedMap<Long, Long> readGroups(ByteBuffer in, int count) {
@@ -205,7 +240,8 @@ final class TokenCodec {
 
   private static int flags(SessionToken token) {
     return (token.groups().forgotten().isPresent() ? GROUPS_DROPPED : 0)
-        | (token.keys().forgotten().isPresent() ? KEYS_EVICTED : 0);
+        | (token.keys().forgotten().isPresent() ? KEYS_EVICTED : 0)
+        | (token.evictedMarks().isPresent() ? MARKS_EVICTED : 0);
   }
 
   private static int checksum(byte[] bytes, int length) {

@@ -35,7 +35,9 @@ public final class TokenCompaction {
         return shorter;
       }
     }
-    SessionToken keyless = token.latestStamp().map(token::withEvicted).orElse(token);
+    // An evicted stamp requires all replicas, which covers every mark.
+    SessionToken keyless =
+        token.latestStamp().map(token::withEvicted).orElse(token).withMarks(SessionToken.NO_MARKS);
     return fits(keyless, bytesMax) ? keyless : keyless.withUnknownFloors();
   }
 

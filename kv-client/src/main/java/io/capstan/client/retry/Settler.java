@@ -186,7 +186,10 @@ final class Settler {
             .setKeyspace(key.keyspace())
             .setLevel(Level.LEVEL_SESSION)
             .setWantReceipt(true)
-            .setQuorum(Quorum.QUORUM_MAJORITY)
+
+            // For a session with marks, the node raises ONE to a local or global majority.
+            .setQuorum(
+                session.hasMarks(key.incarnation()) ? Quorum.QUORUM_ONE : Quorum.QUORUM_MAJORITY)
             .build(),
         view -> view.targetOf(key.keyspace(), key.bytes()),
         DEADLINE_NANOS,

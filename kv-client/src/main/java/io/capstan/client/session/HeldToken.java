@@ -314,6 +314,11 @@ public final class HeldToken {
     }
   }
 
+  /** Returns true if the session has used a keyspace from a region (regions.md Q18). */
+  public boolean hasMarks(int keyspaceIncarnation) {
+    return held().latestMark(keyspaceIncarnation).isPresent();
+  }
+
   /** Forgets an unsettled row whose tombstone all replicas have garbage-collected. */
   public void purged(int keyspaceIncarnation, ByteString key, Stamp stamp) {
     synchronized (unsettled) {

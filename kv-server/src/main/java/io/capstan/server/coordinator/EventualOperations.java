@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.limits.Limits;
+import io.capstan.runtime.RoundTrips;
 import io.capstan.runtime.Ticker;
 import io.capstan.server.cluster.metadata.ClusterState;
 import io.capstan.server.coordinator.crdt.ReadResources;
@@ -51,6 +52,7 @@ public final class EventualOperations implements EventualPath {
   private static final long SCAN_BYTES = 2L * Limits.SCAN_BYTES_MAX;
 
   private final String self;
+  private final RoundTrips roundTrips;
   private final RowBudget readBudget;
   private final RowBudget writeBudget;
   private final WriteStamps stamps;
@@ -75,6 +77,7 @@ public final class EventualOperations implements EventualPath {
       ClockSkew skew,
       WriteStamps stamps,
       StalenessChecks checks,
+      RoundTrips roundTrips,
       Ticker ticker,
       Executor workers,
       ScheduledExecutorService timers,
@@ -85,6 +88,7 @@ public final class EventualOperations implements EventualPath {
     this.writeBudget = new RowBudget(Math.min(budgetBytes, WRITE_BYTES_MAX), turns, deadlines);
     ReadResources resources = new ReadResources(readBudget, turns, deadlines, ticker);
     this.self = self;
+    this.roundTrips = roundTrips;
     this.stamps = stamps;
     this.retries = new PlacementRetries(placements, ticker, workers);
     this.reads = new EventualReads(quorum, skew, checks, turns);
@@ -111,7 +115,7 @@ public final class EventualOperations implements EventualPath {
       return CompletableFuture.completedFuture(PackedGetsResponse.ALL_DEFERRED);
     }
     return read(
-        new EventualContext(state, self, keyspace, first),
+        new EventualContext(state, self, keyspace, first, roundTrips),
         0,
         context -> packedGets.getAll(context, keys));
   }
@@ -124,7 +128,7 @@ public final class EventualOperations implements EventualPath {
     }
     long bytes = puts.getSerializedSize() + (long) puts.getKeysCount() * Footprints.REQUEST_BYTES;
     return write(
-            new EventualContext(state, self, keyspace, first),
+            new EventualContext(state, self, keyspace, first, roundTrips),
             bytes,
             context -> packedPuts.putAll(context, puts))
         // Puts that were rejected after a wait get their own errors from the single path.
@@ -141,7 +145,8 @@ public final class EventualOperations implements EventualPath {
         state,
         keyspace,
         stamped,
-        (placed, found) -> dispatchWithinBudget(new EventualContext(placed, self, found, stamped)));
+        (placed, found) ->
+            dispatchWithinBudget(new EventualContext(placed, self, found, stamped, roundTrips)));
   }
 
   private CompletionStage<OperationResponse> dispatchWithinBudget(EventualContext context) {

@@ -93,6 +93,13 @@ public final class EventualNode {
     view.advance(cluster);
     view.fetchBy(machine.fetch());
     ScheduledExecutorService threads = machine.threads();
+    PeerClocks clocks =
+        new PeerClocks(
+            () -> view.others(config.node().id()),
+            machine.clockOf(),
+            machine.runtime().clock(),
+            machine.runtime().ticker(),
+            machine.runtime().timers());
     shards =
         new EventualShards(
             config,
@@ -102,13 +109,8 @@ public final class EventualNode {
             view,
             machine.peers(),
             machine.exports(),
-            new PeerClocks(
-                () -> view.others(config.node().id()),
-                machine.clockOf(),
-                machine.runtime().clock(),
-                machine.runtime().ticker(),
-                machine.runtime().timers()),
-            machine.runtime(),
+            clocks,
+            machine.runtime().with(clocks.roundTrips()),
             Tracing.OFF,
             new EventualThreads(
                 new WriterThreads(threads, machine.writers()),

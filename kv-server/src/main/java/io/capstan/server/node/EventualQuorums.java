@@ -32,6 +32,7 @@ record EventualQuorums(QuorumOperations operations, HintStore hints, HintDeliver
             runtime.ticker(),
             runtime.timers(),
             eventual.hedgeAfter(),
+            runtime.roundTrips(),
             incarnation -> replicas.view.get().eventual(incarnation).getLinearizableRegister());
     CrdtHints crdtHints =
         new CrdtHints(

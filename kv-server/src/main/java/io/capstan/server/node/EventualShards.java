@@ -108,6 +108,7 @@ final class EventualShards implements AutoCloseable {
             substitutes.writeStamps(
                 new GuardedStamps(skew, new Stamper(runtime.random())), runtime.clock()),
             checks,
+            runtime.roundTrips(),
             ticker,
             runtime.replies(),
             runtime.timers(),

@@ -6,6 +6,7 @@ import io.capstan.log.v1.Bootstrap;
 import io.capstan.log.v1.ClusterMetadata;
 import io.capstan.log.v1.MetadataCommand;
 import io.capstan.runtime.Randoms;
+import io.capstan.runtime.RoundTrips;
 import io.capstan.runtime.Stamper;
 import io.capstan.runtime.Threads;
 import io.capstan.runtime.Ticker;
@@ -219,6 +220,7 @@ public final class OneNode {
             whileMute,
             timers,
             Duration.ofMillis(5),
+            new RoundTrips(),
             incarnation -> state().eventual(incarnation).getLinearizableRegister());
     PeerClocks clocks =
         new PeerClocks(
@@ -236,6 +238,7 @@ public final class OneNode {
         skew,
         stamps,
         new StalenessChecks(placements, quorum, skew, Ticker.system(), this::work, 0),
+        new RoundTrips(),
         Ticker.system(),
         this::work,
         timers,

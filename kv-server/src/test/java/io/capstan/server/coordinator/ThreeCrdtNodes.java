@@ -10,6 +10,7 @@ import io.capstan.ring.CrdtKey;
 import io.capstan.ring.PartKey;
 import io.capstan.ring.Token;
 import io.capstan.runtime.Randoms;
+import io.capstan.runtime.RoundTrips;
 import io.capstan.runtime.Stamper;
 import io.capstan.server.cluster.clock.PeerClocks;
 import io.capstan.server.cluster.metadata.ClusterState;
@@ -93,6 +94,7 @@ public final class ThreeCrdtNodes implements AutoCloseable {
             () -> nanos,
             timers,
             Duration.ofHours(1),
+            new RoundTrips(),
             incarnation -> false);
     PeerClocks clocks =
         new PeerClocks(
@@ -113,6 +115,7 @@ public final class ThreeCrdtNodes implements AutoCloseable {
             skew,
             new GuardedStamps(skew, stamper),
             new StalenessChecks(placements, quorum, skew, () -> 0, Runnable::run, 0),
+            new RoundTrips(),
             () -> nanos,
             task -> workers.execute(task),
             timers,

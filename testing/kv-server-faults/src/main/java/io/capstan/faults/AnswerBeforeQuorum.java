@@ -5,6 +5,7 @@ import io.capstan.log.v1.Command;
 import io.capstan.log.v1.WriteOutcome;
 import io.capstan.server.coordinator.strong.ShardReplica;
 import io.capstan.server.core.Row;
+import io.capstan.server.core.quorum.QuorumRule;
 import io.capstan.server.eventual.quorum.ReplicaKey;
 import io.capstan.server.eventual.quorum.SliceQuorums;
 import io.capstan.server.eventual.quorum.WriteResult;
@@ -15,7 +16,6 @@ import io.capstan.server.strong.request.ReadPoint;
 import io.capstan.server.strong.request.ShardLog;
 import io.capstan.v1.Level;
 import io.capstan.version.LogVersion;
-import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -48,12 +48,12 @@ public final class AnswerBeforeQuorum implements BrokenMode {
     return new ForwardingSliceQuorums(own) {
       @Override
       public CompletionStage<WriteResult> write(
-          ReplicaKey key, Row row, List<String> nodes, int needed, long deadlineNanos) {
-        return super.write(key, row, nodes, 1, deadlineNanos)
+          ReplicaKey key, Row row, QuorumRule needed, long deadlineNanos) {
+        return super.write(key, row, QuorumRule.of(needed.replicas(), 1), deadlineNanos)
             .thenApply(
                 done ->
                     new WriteResult(
-                        Set.copyOf(nodes.subList(0, needed)),
+                        Set.copyOf(needed.completion(node -> false, node -> true)),
                         done.hinted(),
                         done.superseded(),
                         done.existed()));

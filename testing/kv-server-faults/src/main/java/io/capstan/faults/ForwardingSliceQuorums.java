@@ -1,7 +1,7 @@
 package io.capstan.faults;
 
 import io.capstan.server.core.Row;
-import io.capstan.server.core.quorum.PageQuorum;
+import io.capstan.server.core.quorum.QuorumRule;
 import io.capstan.server.core.quorum.SessionFloor;
 import io.capstan.server.eventual.quorum.PageRequest;
 import io.capstan.server.eventual.quorum.ReadResult;
@@ -10,7 +10,6 @@ import io.capstan.server.eventual.quorum.RowPage;
 import io.capstan.server.eventual.quorum.SliceQuorums;
 import io.capstan.server.eventual.quorum.WriteResult;
 import java.util.Collection;
-import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletionStage;
 
@@ -24,19 +23,23 @@ public abstract class ForwardingSliceQuorums implements SliceQuorums {
 
   @Override
   public CompletionStage<WriteResult> write(
-      ReplicaKey key, Row row, List<String> nodes, int needed, long deadlineNanos) {
-    return own.write(key, row, nodes, needed, deadlineNanos);
+      ReplicaKey key, Row row, QuorumRule needed, long deadlineNanos) {
+    return own.write(key, row, needed, deadlineNanos);
   }
 
   @Override
   public CompletionStage<ReadResult> read(
-      ReplicaKey key, List<String> nodes, int needed, SessionFloor floor, long deadlineNanos) {
-    return own.read(key, nodes, needed, floor, deadlineNanos);
+      ReplicaKey key,
+      QuorumRule needed,
+      QuorumRule settled,
+      SessionFloor floor,
+      long deadlineNanos) {
+    return own.read(key, needed, settled, floor, deadlineNanos);
   }
 
   @Override
   public CompletionStage<Map<String, RowPage>> pages(
-      PageRequest request, Collection<PageQuorum.Need> needs, long deadlineNanos) {
+      PageRequest request, Collection<QuorumRule> needs, long deadlineNanos) {
     return own.pages(request, needs, deadlineNanos);
   }
 }

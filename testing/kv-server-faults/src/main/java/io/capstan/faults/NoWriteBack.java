@@ -1,6 +1,7 @@
 package io.capstan.faults;
 
 import io.capstan.server.core.quorum.LastWriteWins;
+import io.capstan.server.core.quorum.QuorumRule;
 import io.capstan.server.core.quorum.SessionFloor;
 import io.capstan.server.eventual.quorum.ReadResult;
 import io.capstan.server.eventual.quorum.ReplicaKey;
@@ -38,16 +39,20 @@ public final class NoWriteBack implements BrokenMode {
 
     @Override
     public CompletionStage<ReadResult> read(
-        ReplicaKey key, List<String> nodes, int needed, SessionFloor floor, long deadlineNanos) {
+        ReplicaKey key,
+        QuorumRule needed,
+        QuorumRule settled,
+        SessionFloor floor,
+        long deadlineNanos) {
       if (!floor.equals(SessionFloor.NONE)) {
-        return super.read(key, nodes, needed, floor, deadlineNanos);
+        return super.read(key, needed, settled, floor, deadlineNanos);
       }
       CompletionStage<ReadResult> latest =
           CompletableFuture.completedFuture(new ReadResult(Optional.empty(), Set.of(), true));
-      for (String node : nodes.subList(0, needed)) {
+      for (String node : needed.completion(none -> false, any -> true)) {
+        QuorumRule alone = QuorumRule.all(List.of(node));
         latest =
-            latest.thenCombine(
-                super.read(key, List.of(node), 1, floor, deadlineNanos), Quorums::later);
+            latest.thenCombine(super.read(key, alone, alone, floor, deadlineNanos), Quorums::later);
       }
       return latest;
     }

@@ -1,6 +1,7 @@
 package io.capstan.faults;
 
 import io.capstan.server.coordinator.strong.ShardReplica;
+import io.capstan.server.core.quorum.QuorumRule;
 import io.capstan.server.core.quorum.SessionFloor;
 import io.capstan.server.eventual.quorum.ReadResult;
 import io.capstan.server.eventual.quorum.ReplicaKey;
@@ -9,7 +10,6 @@ import io.capstan.server.strong.request.ForwardingShardLog;
 import io.capstan.server.strong.request.ReadPoint;
 import io.capstan.server.strong.request.ShardLog;
 import io.capstan.v1.Level;
-import java.util.List;
 import java.util.concurrent.CompletionStage;
 
 /**
@@ -44,8 +44,12 @@ public final class StaleSessionFloor implements BrokenMode {
     return new ForwardingSliceQuorums(own) {
       @Override
       public CompletionStage<ReadResult> read(
-          ReplicaKey key, List<String> nodes, int needed, SessionFloor floor, long deadlineNanos) {
-        return super.read(key, nodes, needed, SessionFloor.NONE, deadlineNanos);
+          ReplicaKey key,
+          QuorumRule needed,
+          QuorumRule settled,
+          SessionFloor floor,
+          long deadlineNanos) {
+        return super.read(key, needed, settled, SessionFloor.NONE, deadlineNanos);
       }
     };
   }

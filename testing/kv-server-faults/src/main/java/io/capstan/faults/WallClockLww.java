@@ -3,6 +3,7 @@ package io.capstan.faults;
 import com.google.protobuf.ByteString;
 import io.capstan.server.coordinator.eventual.WriteStamps;
 import io.capstan.server.core.Row;
+import io.capstan.server.core.quorum.QuorumRule;
 import io.capstan.server.eventual.quorum.ReplicaKey;
 import io.capstan.server.eventual.quorum.SliceQuorums;
 import io.capstan.server.eventual.quorum.WriteResult;
@@ -10,7 +11,6 @@ import io.capstan.version.HybridTime;
 import io.capstan.version.Stamp;
 import io.capstan.version.Version;
 import java.time.InstantSource;
-import java.util.List;
 import java.util.concurrent.CompletionStage;
 
 /**
@@ -52,8 +52,8 @@ public final class WallClockLww implements BrokenMode {
     return new ForwardingSliceQuorums(own) {
       @Override
       public CompletionStage<WriteResult> write(
-          ReplicaKey key, Row row, List<String> nodes, int needed, long deadlineNanos) {
-        return super.write(key, row, nodes, needed, deadlineNanos)
+          ReplicaKey key, Row row, QuorumRule needed, long deadlineNanos) {
+        return super.write(key, row, needed, deadlineNanos)
             .thenApply(
                 done -> new WriteResult(done.stored(), done.hinted(), false, done.existed()));
       }

@@ -4,9 +4,11 @@ import com.google.protobuf.ByteString;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.ring.Token;
+import io.capstan.runtime.RoundTrips;
 import io.capstan.runtime.Threads;
 import io.capstan.runtime.Ticker;
 import io.capstan.server.core.Row;
+import io.capstan.server.core.quorum.QuorumRule;
 import io.capstan.server.core.quorum.SessionFloor;
 import io.capstan.server.eventual.antientropy.SliceComparison;
 import io.capstan.server.eventual.hints.HintStore;
@@ -70,6 +72,7 @@ final class ThreeReplicas implements AutoCloseable {
             Ticker.system(),
             timers,
             Duration.ofHours(1),
+            new RoundTrips(),
             incarnation -> false);
     quorums = mode.sliceQuorums(own);
   }
@@ -153,12 +156,17 @@ final class ThreeReplicas implements AutoCloseable {
   }
 
   CompletionStage<WriteResult> write(String key, Row row, int needed) {
-    return quorums.write(key(key), row, NODES, needed, Long.MAX_VALUE);
+    return quorums.write(key(key), row, QuorumRule.of(NODES, needed), Long.MAX_VALUE);
   }
 
   ReadResult read(String key, int needed, SessionFloor floor) {
     return quorums
-        .read(key(key), NODES, needed, floor, Long.MAX_VALUE)
+        .read(
+            key(key),
+            QuorumRule.of(NODES, needed),
+            QuorumRule.majority(NODES),
+            floor,
+            Long.MAX_VALUE)
         .toCompletableFuture()
         .join();
   }

@@ -5,6 +5,7 @@ import io.capstan.faults.ForwardingSliceQuorums;
 import io.capstan.server.coordinator.eventual.WriteStamps;
 import io.capstan.server.core.Row;
 import io.capstan.server.core.quorum.LastWriteWins;
+import io.capstan.server.core.quorum.QuorumRule;
 import io.capstan.server.core.quorum.SessionFloor;
 import io.capstan.server.eventual.antientropy.Rebuild.Held;
 import io.capstan.server.eventual.merkle.KeyspaceSlice;
@@ -44,7 +45,9 @@ enum PlantedBug {
       return new Substitutes() {
         @Override
         public List<Held> rebuiltSlices(List<Held> own) {
-          return own.stream().map(held -> new Held(held.slice(), held.others(), 1)).toList();
+          return own.stream()
+              .map(held -> new Held(held.slice(), QuorumRule.of(held.others(), 1)))
+              .toList();
         }
       };
     }
@@ -260,13 +263,13 @@ enum PlantedBug {
 
     @Override
     public CompletionStage<WriteResult> write(
-        ReplicaKey key, Row row, List<String> nodes, int needed, long deadlineNanos) {
-      return super.write(key, row, nodes, 1, deadlineNanos)
+        ReplicaKey key, Row row, QuorumRule needed, long deadlineNanos) {
+      return super.write(key, row, QuorumRule.of(needed.replicas(), 1), deadlineNanos)
           .thenCompose(
               done -> {
                 Set<String> counted = both(done.stored(), done.hinted());
-                return counted.size() < needed
-                    ? super.write(key, row, nodes, needed, deadlineNanos)
+                return !needed.isMetBy(counted::contains)
+                    ? super.write(key, row, needed, deadlineNanos)
                     : CompletableFuture.completedFuture(
                         new WriteResult(counted, done.hinted(), done.superseded(), done.existed()));
               });
@@ -280,20 +283,30 @@ enum PlantedBug {
 
     @Override
     public CompletionStage<ReadResult> read(
-        ReplicaKey key, List<String> nodes, int needed, SessionFloor floor, long deadlineNanos) {
+        ReplicaKey key,
+        QuorumRule needed,
+        QuorumRule settled,
+        SessionFloor floor,
+        long deadlineNanos) {
+      List<String> nodes = needed.completion(node -> false, node -> true);
       CompletionStage<ReadResult> all = one(key, nodes.get(0), deadlineNanos);
-      for (String node : nodes.subList(1, needed)) {
+      for (String node : nodes.subList(1, nodes.size())) {
         all = all.thenCombine(one(key, node, deadlineNanos), RepairSkipped::merged);
       }
       return all.thenCompose(
           found ->
-              floor.isMetBy(found.row().orElse(null), needed == nodes.size())
+              floor.isMetBy(found.row().orElse(null), nodes.size() == needed.replicas().size())
                   ? CompletableFuture.completedFuture(found)
-                  : super.read(key, nodes, needed, floor, deadlineNanos));
+                  : super.read(key, needed, settled, floor, deadlineNanos));
     }
 
     private CompletionStage<ReadResult> one(ReplicaKey key, String node, long deadlineNanos) {
-      return super.read(key, List.of(node), 1, SessionFloor.NONE, deadlineNanos);
+      return super.read(
+          key,
+          QuorumRule.of(List.of(node), 1),
+          QuorumRule.majority(List.of(node)),
+          SessionFloor.NONE,
+          deadlineNanos);
     }
 
     private static ReadResult merged(ReadResult a, ReadResult b) {
@@ -309,9 +322,13 @@ enum PlantedBug {
 
     @Override
     public CompletionStage<ReadResult> read(
-        ReplicaKey key, List<String> nodes, int needed, SessionFloor floor, long deadlineNanos) {
+        ReplicaKey key,
+        QuorumRule needed,
+        QuorumRule settled,
+        SessionFloor floor,
+        long deadlineNanos) {
       return super.read(
-          key, nodes, needed, new SessionFloor(floor.exact(), Optional.empty()), deadlineNanos);
+          key, needed, settled, new SessionFloor(floor.exact(), Optional.empty()), deadlineNanos);
     }
   }
 
@@ -324,18 +341,22 @@ enum PlantedBug {
 
     @Override
     public CompletionStage<WriteResult> write(
-        ReplicaKey key, Row row, List<String> nodes, int needed, long deadlineNanos) {
+        ReplicaKey key, Row row, QuorumRule needed, long deadlineNanos) {
       latest = LastWriteWins.later(latest, row);
-      return super.write(key, row, nodes, needed, deadlineNanos);
+      return super.write(key, row, needed, deadlineNanos);
     }
 
     @Override
     public CompletionStage<ReadResult> read(
-        ReplicaKey key, List<String> nodes, int needed, SessionFloor floor, long deadlineNanos) {
+        ReplicaKey key,
+        QuorumRule needed,
+        QuorumRule settled,
+        SessionFloor floor,
+        long deadlineNanos) {
       return super.read(
           key,
-          nodes,
           needed,
+          settled,
           floor.isMetBy(latest, false) ? SessionFloor.NONE : floor,
           deadlineNanos);
     }

@@ -6,6 +6,7 @@ import io.capstan.faults.ForwardingSliceQuorums;
 import io.capstan.log.v1.CrdtState;
 import io.capstan.server.core.Row;
 import io.capstan.server.core.crdt.CrdtRows;
+import io.capstan.server.core.quorum.QuorumRule;
 import io.capstan.server.eventual.quorum.ReplicaKey;
 import io.capstan.server.eventual.quorum.SliceQuorums;
 import io.capstan.server.eventual.quorum.WriteResult;
@@ -134,7 +135,7 @@ enum PlantedCrdtBug {
         return new ForwardingSliceQuorums(own) {
           @Override
           public CompletionStage<WriteResult> write(
-              ReplicaKey key, Row row, List<String> nodes, int needed, long deadlineNanos) {
+              ReplicaKey key, Row row, QuorumRule needed, long deadlineNanos) {
             List<Row> rows =
                 row.isCrdt()
                     ? updates(CrdtRows.decode(row), deletedWriters).stream()
@@ -142,10 +143,9 @@ enum PlantedCrdtBug {
                         .toList()
                     : List.of(row);
             CompletionStage<WriteResult> written =
-                own.write(key, rows.get(0), nodes, needed, deadlineNanos);
+                own.write(key, rows.get(0), needed, deadlineNanos);
             for (Row next : rows.subList(1, rows.size())) {
-              written =
-                  written.thenCompose(done -> own.write(key, next, nodes, needed, deadlineNanos));
+              written = written.thenCompose(done -> own.write(key, next, needed, deadlineNanos));
             }
             return written;
           }

@@ -6,6 +6,7 @@ import io.capstan.log.v1.Bootstrap;
 import io.capstan.log.v1.ClusterMetadata;
 import io.capstan.log.v1.MetadataCommand;
 import io.capstan.runtime.Randoms;
+import io.capstan.runtime.RoundTrips;
 import io.capstan.runtime.Stamper;
 import io.capstan.server.cluster.clock.PeerClocks;
 import io.capstan.server.cluster.metadata.ClusterState;
@@ -120,6 +121,7 @@ final class ThreeRegisterNodes implements AutoCloseable {
             () -> 0,
             timers,
             Duration.ofHours(1),
+            new RoundTrips(),
             incarnation -> false);
     closeActions.add(quorum::close);
     InstantSource clock = () -> START.plusMillis(aheadMillis);
@@ -138,6 +140,7 @@ final class ThreeRegisterNodes implements AutoCloseable {
         skew,
         mode.writeStamps(new GuardedStamps(skew, new Stamper(random)), clock),
         new StalenessChecks(placements, quorum, skew, () -> 0, Runnable::run, 0),
+        new RoundTrips(),
         () -> 0,
         Runnable::run,
         timers,

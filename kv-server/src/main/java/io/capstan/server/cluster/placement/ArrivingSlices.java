@@ -150,10 +150,12 @@ public final class ArrivingSlices {
     List<String> remaining =
         informed.stream().filter(quorums.slice().getNextReplicasList()::contains).toList();
     // This replica may be counted: if it has lost rows, every merge fails, even that with itself.
-    return remaining.indexOf(self) == 0
-        && quorums.areEnoughSources(merger.merge(state, slice, informed), this::isLost)
-        && 1 + merger.merge(state, slice, remaining.subList(1, remaining.size())).size()
-            >= quorums.copiesNeeded();
+    if (remaining.indexOf(self) != 0
+        || !quorums.areEnoughSources(merger.merge(state, slice, informed), this::isLost)) {
+      return false;
+    }
+    List<String> copies = merger.merge(state, slice, remaining.subList(1, remaining.size()));
+    return quorums.copiesNeeded().isMetBy(node -> node.equals(self) || copies.contains(node));
   }
 
   private boolean isLost(String node) {

@@ -1,6 +1,7 @@
 package io.capstan.server.cluster.placement;
 
 import io.capstan.server.cluster.metadata.ClusterState;
+import io.capstan.server.core.quorum.QuorumRule;
 import io.capstan.server.core.quorum.Quorums;
 import io.capstan.server.eventual.slice.EventualSlices;
 import io.capstan.v1.Keyspace;
@@ -10,20 +11,28 @@ import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Predicate;
+import java.util.function.UnaryOperator;
+import java.util.stream.Stream;
 
 /**
  * The conditions under which a moving slice may take its next step (repair.md Q6). Pure.
  *
  * @param keyspaces the EVENTUAL keyspaces, of which the most demanding one decides
  * @param fenced the members that a recovery has declared lost, for which no move waits
+ * @param regionOf returns a node's region, or the empty string if the cluster has no local quorums
  */
-record MoveQuorums(Slice slice, List<Keyspace> keyspaces, List<String> fenced) {
+record MoveQuorums(
+    Slice slice, List<Keyspace> keyspaces, List<String> fenced, UnaryOperator<String> regionOf) {
   MoveQuorums(Slice slice, List<Keyspace> keyspaces) {
-    this(slice, keyspaces, List.of());
+    this(slice, keyspaces, List.of(), node -> "");
   }
 
   static MoveQuorums of(ClusterState state, int slice) {
-    return new MoveQuorums(state.metadata().getSlices(slice), eventual(state), state.lostMembers());
+    return new MoveQuorums(
+        state.metadata().getSlices(slice),
+        eventual(state),
+        state.lostMembers(),
+        state.hasRegions() ? state::regionOf : node -> "");
   }
 
   static List<Keyspace> eventual(ClusterState state) {
@@ -56,6 +65,7 @@ record MoveQuorums(Slice slice, List<Keyspace> keyspaces, List<String> fenced) {
         Math.max(
             replicas - skipped.size(), Quorums.overlapping(replicas, Quorums.majority(replicas)));
     return skipped.stream().allMatch(lost.or(fenced::contains))
+        && intersectLocalMajorities(merged, lost)
         && keyspaces.stream()
             .allMatch(
                 keyspace ->
@@ -63,12 +73,47 @@ record MoveQuorums(Slice slice, List<Keyspace> keyspaces, List<String> fenced) {
                         >= Math.min(attainable, EventualSlices.needed(keyspace, replicas)));
   }
 
-  /** Returns how many replicas of a shrunken set need the writes, so that every read finds them. */
-  int copiesNeeded() {
-    int replicas = slice.getNextReplicasCount();
-    return keyspaces.stream()
-        .mapToInt(keyspace -> minWrite(keyspace, replicas))
-        .reduce(Quorums.majority(replicas), Math::max);
+  /** Returns the replicas of a shrunken set that need the writes, so that every read finds them. */
+  QuorumRule copiesNeeded() {
+    List<String> next = slice.getNextReplicasList();
+    int copies =
+        keyspaces.stream()
+            .mapToInt(keyspace -> minWrite(keyspace, next.size()))
+            .reduce(Quorums.majority(next.size()), Math::max);
+    return changedMajorities(next).reduce(QuorumRule.of(next, copies), QuorumRule::and);
+  }
+
+  /**
+   * Returns true if, in each region that the move changes, the nodes intersect every old majority
+   * or lack only lost replicas that the plan gives up (regions.md Q18).
+   */
+  private boolean intersectLocalMajorities(Collection<String> nodes, Predicate<String> lost) {
+    Predicate<String> isGivenUp =
+        node ->
+            fenced.contains(node)
+                || (lost.test(node)
+                    && !(slice.getPlannedReplicasList().contains(node)
+                        && slice.getNextReplicasList().contains(node)));
+    return changedMajorities(slice.getReplicasList())
+        .allMatch(
+            majority ->
+                majority.isIntersectedBy(nodes::contains)
+                    || majority.replicas().stream()
+                        .filter(majority::counts)
+                        .allMatch(isGivenUp.or(nodes::contains)));
+  }
+
+  /** Returns the local majorities of a replica set, in the regions that gain or lose a replica. */
+  private Stream<QuorumRule> changedMajorities(List<String> replicas) {
+    List<String> old = slice.getReplicasList();
+    List<String> next = slice.getNextReplicasList();
+    return Stream.concat(old.stream(), next.stream())
+        .filter(node -> old.contains(node) != next.contains(node))
+        .map(regionOf)
+        .filter(region -> !region.isEmpty())
+        .distinct()
+        .map(region -> QuorumRule.majorityIn(region, replicas, regionOf))
+        .filter(QuorumRule::isAttainable);
   }
 
   /**
@@ -90,7 +135,8 @@ record MoveQuorums(Slice slice, List<Keyspace> keyspaces, List<String> fenced) {
             .filter(
                 node -> nodeEpochs.containsKey(node) ? !informed.contains(node) : !lost.test(node))
             .count();
-    return keyspaces.stream().allMatch(keyspace -> behind < minReadQuorum(keyspace, replicas));
+    return intersectLocalMajorities(informed, lost)
+        && keyspaces.stream().allMatch(keyspace -> behind < minReadQuorum(keyspace, replicas));
   }
 
   /** Returns the smallest read quorum that is guaranteed to see every write. */

@@ -10,12 +10,13 @@ import io.capstan.server.coordinator.crdt.CrdtSnapshots.Snapshot;
 import io.capstan.server.coordinator.eventual.ClockSkew;
 import io.capstan.server.coordinator.eventual.EventualContext;
 import io.capstan.server.coordinator.eventual.EventualReads;
+import io.capstan.server.coordinator.eventual.RequestQuorum;
 import io.capstan.server.coordinator.request.OperationResponse;
 import io.capstan.server.coordinator.request.RequestSpans;
 import io.capstan.server.core.crdt.Counters;
 import io.capstan.server.core.crdt.Part;
 import io.capstan.server.core.quorum.LastWriteWins;
-import io.capstan.server.core.quorum.Quorums;
+import io.capstan.server.core.quorum.QuorumRule;
 import io.capstan.server.core.quorum.SessionFloor;
 import io.capstan.server.eventual.quorum.ReplicaKey;
 import io.capstan.session.SessionToken;
@@ -34,6 +35,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Predicate;
+import java.util.stream.Stream;
 
 /**
  * Reads of siblings, sets, maps and counters (crdts.md Q10). Thread-safe.
@@ -63,14 +65,11 @@ final class CrdtReads {
     SessionToken session = context.session();
     SessionFloor floor = EventualReads.floor(context, level, session, key);
     boolean unsettled = !floor.equals(SessionFloor.NONE);
-    int replicas = context.replicas(key.slice()).size();
-    int least = level == Level.LEVEL_SESSION ? Quorums.majority(replicas) : 1;
-    int needed =
-        unsettled
-            ? replicas
-            : Math.max(least, EventualReads.needed(context, level, session, replicas));
+    RequestQuorum rules = RequestQuorum.ofCrdtRead(context, level, session);
+    QuorumRule needed =
+        unsettled ? QuorumRule.all(context.replicas(key.slice())) : rules.read(key.slice());
     RequestSpans.noteLevel(context.request().span(), level);
-    RequestSpans.noteQuorum(context.request().span(), key.slice(), needed);
+    RequestSpans.noteQuorum(context.request().span(), key.slice(), needed.size());
     CrdtRead read = context.request().operation().getGet().getCrdt();
     long startMillis = read.getWantContext() ? skew.nowMillis() : 0;
     // A read that settles the session's floor must cover every part.
@@ -79,12 +78,12 @@ final class CrdtReads {
             ? PartKey.prefix(crdt.key(), crdt.kind(), read.getName())
             : crdt.prefix();
     return snapshots
-        .read(context, crdt, prefix, needed)
+        .read(context, crdt, prefix, needed, rules)
         .exceptionallyCompose(
             failure ->
                 CompletableFuture.failedFuture(
                     level == Level.LEVEL_SESSION
-                        ? withAdvice(context, failure, unsettled)
+                        ? withAdvice(context, failure, needed, unsettled)
                         : failure))
         .thenApply(
             snapshot -> {
@@ -107,10 +106,20 @@ final class CrdtReads {
                       .filter(part -> !crdt.isCounter())
                       .findFirst()
                       .map(part -> LastWriteWins.stamp(part.row()));
+              // A floor that is removed stands for an update that the mark must cover from now on.
+              Optional<Stamp> updated =
+                  Stream.concat(floor(snapshot).stream(), reported.stream())
+                      .max(Comparator.naturalOrder());
               OutcomeHeader.Builder header =
-                  CrdtTokens.header(context, key.key(), latest, reported, !addsFloor);
+                  CrdtTokens.header(
+                      context,
+                      key.key(),
+                      latest,
+                      CrdtTokens.mark(context, rules, updated),
+                      reported,
+                      !addsFloor);
               if (context.header().getWantReceipt()) {
-                header.setReceipt(receipt(context, level, key, snapshot, needed));
+                header.setReceipt(receipt(context, level, key, snapshot, needed.size()));
               }
               return new OperationResponse(
                   header.build(),
@@ -120,17 +129,14 @@ final class CrdtReads {
 
   /** Returns a floor that is no older than anything in the snapshot, if that has anything. */
   private static Optional<Stamp> floor(Snapshot snapshot) {
-    long millis =
-        snapshot.stored().stream()
-            .mapToLong(Part::millis)
-            .reduce(snapshot.view().state().getUpdatedMillis(), Math::max);
+    long millis = snapshot.updatedMillis();
     return millis == 0
         ? Optional.empty()
         : Optional.of(new Stamp(HybridTime.ofMillis(millis), 0, 0, 0));
   }
 
   private static Throwable withAdvice(
-      EventualContext context, Throwable failure, boolean unsettled) {
+      EventualContext context, Throwable failure, QuorumRule needed, boolean unsettled) {
     CapstanException cause = CapstanException.from(failure);
     if (cause.failure() != Failure.UNAVAILABLE) {
       return failure;
@@ -142,7 +148,8 @@ final class CrdtReads {
     String why =
         unsettled
             ? unsettledBecause + ", so the read needs all replicas"
-            : "a read of a CRDT at level session needs a majority of the replicas";
+            : "a read of a CRDT at level session needs "
+                + (needed.isRegional() ? needed : "a majority of the replicas");
     return CapstanException.of(
         Failure.UNAVAILABLE,
         why + ", and too few responded; read at level eventual to accept an older value");

@@ -4,11 +4,12 @@ import com.google.protobuf.ByteString;
 import io.capstan.limits.Limits;
 import io.capstan.ring.CrdtKey;
 import io.capstan.server.coordinator.eventual.EventualContext;
+import io.capstan.server.coordinator.eventual.RequestQuorum;
 import io.capstan.server.core.Row;
 import io.capstan.server.core.crdt.Part;
 import io.capstan.server.core.crdt.PartView;
-import io.capstan.server.core.quorum.PageQuorum.Need;
-import io.capstan.server.core.quorum.Quorums;
+import io.capstan.server.core.quorum.LastWriteWins;
+import io.capstan.server.core.quorum.QuorumRule;
 import io.capstan.server.core.quorum.SessionFloor;
 import io.capstan.server.eventual.crdt.PartPages;
 import io.capstan.server.eventual.quorum.PageRequest;
@@ -19,8 +20,8 @@ import io.capstan.server.eventual.quorum.SliceQuorums;
 import io.capstan.server.node.scheduling.KeyspaceScheduler;
 import io.capstan.server.storage.RowKey;
 import java.util.ArrayList;
-import java.util.Collection;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -52,12 +53,18 @@ final class CrdtSnapshots {
 
   /** Everything that determines a read of a state row. Equal reads are shared. */
   private record StateRead(
-      int keyspace,
-      CrdtKey crdt,
-      long epoch,
-      List<String> nodes,
-      int needed,
-      Guarantee guarantee) {}
+      int keyspace, CrdtKey crdt, long epoch, Rules rules, Guarantee guarantee) {}
+
+  /**
+   * The quorum of a read, and the one that settles a row in each replica set, the read set first.
+   */
+  private record Rules(QuorumRule needed, List<QuorumRule> settled) {
+    /** Returns the rules of a read that only prepares a write, or completes a page. */
+    static Rules internal(QuorumRule needed) {
+      return new Rules(
+          needed, List.of(needed.isRegional() ? needed : QuorumRule.majority(needed.replicas())));
+    }
+  }
 
   private record State(
       PartView view, Set<String> answered, boolean settled, AtomicLong admittedBytes) {}
@@ -68,14 +75,21 @@ final class CrdtSnapshots {
    * @param stored the stored parts that are not tombstones
    * @param isWhole false if there are more parts than one response can hold
    * @param settled whether a majority of the replicas has everything that the read found
+   * @param updatedMillis the time of the latest update, including deletions of parts, or 0
    */
   record Snapshot(
-      PartView view, List<Part> stored, boolean isWhole, Set<String> answered, boolean settled) {}
+      PartView view,
+      List<Part> stored,
+      boolean isWhole,
+      Set<String> answered,
+      boolean settled,
+      long updatedMillis) {}
 
   /** The part rows read so far. Used by one thread at a time. */
   private static final class Found {
     final List<Part> parts = new ArrayList<>();
     long bytes;
+    long updatedMillis;
     boolean isEmpty = true;
     boolean isWhole = true;
     boolean settled = true;
@@ -89,15 +103,20 @@ final class CrdtSnapshots {
 
   /** Reads the state and the parts with a prefix, from {@code needed} replicas. */
   CompletionStage<Snapshot> read(
-      EventualContext context, CrdtKey crdt, ByteString prefix, int needed) {
+      EventualContext context,
+      CrdtKey crdt,
+      ByteString prefix,
+      QuorumRule needed,
+      RequestQuorum request) {
     ReplicaKey key = context.key(crdt.row());
-    StateRead read =
-        stateRead(context, crdt, context.replicas(key.slice()), needed, Guarantee.SETTLED);
+    Rules rules =
+        new Rules(needed, context.replicaSets(key.slice()).stream().map(request::settled).toList());
+    StateRead read = stateRead(context, crdt, rules, Guarantee.SETTLED);
     Found found = new Found();
     ByteString afterState = ByteString.copyFrom(RowKey.successor(key.key().toByteArray()));
     PageRequest first =
         PartPages.request(key.keyspaceIncarnation(), key.slice(), prefix, afterState);
-    CompletionStage<Void> parts = parts(context, crdt, first, needed, found);
+    CompletionStage<Void> parts = parts(context, crdt, first, rules, found);
     CompletionStage<State> early = states.read(read, context, parts);
     return parts
         // A fold updates the state before it deletes parts, so the state must be read after them.
@@ -109,14 +128,14 @@ final class CrdtSnapshots {
                     found.parts,
                     found.isWhole,
                     state.answered(),
-                    state.settled() && found.settled));
+                    state.settled() && found.settled,
+                    Math.max(found.updatedMillis, state.view().state().getUpdatedMillis())));
   }
 
   /** Reads the state from {@code needed} replicas, with read repair but without waiting for it. */
-  CompletionStage<PartView> view(EventualContext context, CrdtKey crdt, int needed) {
-    List<String> nodes = context.replicas(context.key(crdt.row()).slice());
+  CompletionStage<PartView> view(EventualContext context, CrdtKey crdt, QuorumRule needed) {
     return states
-        .read(stateRead(context, crdt, nodes, needed, Guarantee.DURABLE), context, NOW)
+        .read(stateRead(context, crdt, Rules.internal(needed), Guarantee.DURABLE), context, NOW)
         .thenApply(State::view);
   }
 
@@ -124,28 +143,31 @@ final class CrdtSnapshots {
   CompletionStage<CrdtLimits.Baseline> peek(
       EventualContext context, CrdtKey crdt, List<String> nodes) {
     return states
-        .read(stateRead(context, crdt, nodes, 1, Guarantee.NONE), context, NOW)
+        .read(
+            stateRead(context, crdt, Rules.internal(QuorumRule.of(nodes, 1)), Guarantee.NONE),
+            context,
+            NOW)
         .thenApply(read -> new CrdtLimits.Baseline(read.view().state(), read.admittedBytes()));
   }
 
   /** Reads one row from {@code needed} replicas, with read repair but without waiting for it. */
-  CompletionStage<Optional<Row>> row(EventualContext context, ByteString userKey, int needed) {
+  CompletionStage<Optional<Row>> row(
+      EventualContext context, ByteString userKey, QuorumRule needed) {
     ReplicaKey key = context.key(userKey);
     return context
         .reading(quorum)
         .read(
             key,
-            context.replicas(key.slice()),
             needed,
+            Rules.internal(needed).settled().get(0),
             SessionFloor.NONE,
             context.request().deadlineNanos())
         .thenApply(ReadResult::row);
   }
 
   private static StateRead stateRead(
-      EventualContext context, CrdtKey crdt, List<String> nodes, int needed, Guarantee guarantee) {
-    return new StateRead(
-        context.incarnation(), crdt, context.state().epoch(), nodes, needed, guarantee);
+      EventualContext context, CrdtKey crdt, Rules rules, Guarantee guarantee) {
+    return new StateRead(context.incarnation(), crdt, context.state().epoch(), rules, guarantee);
   }
 
   private CompletionStage<State> state(StateRead read, EventualContext context) {
@@ -153,11 +175,15 @@ final class CrdtSnapshots {
     return context
         .reading(read.guarantee() == Guarantee.NONE ? quorum.unsynced() : quorum)
         .read(
-            key, read.nodes(), read.needed(), SessionFloor.NONE, context.request().deadlineNanos())
+            key,
+            read.rules().needed(),
+            read.rules().settled().get(0),
+            SessionFloor.NONE,
+            context.request().deadlineNanos())
         .thenCompose(
             result ->
                 read.guarantee() == Guarantee.SETTLED
-                    ? settleIfNeeded(context, key, result, read.needed())
+                    ? settleIfNeeded(context, key, result, read.rules())
                     : CompletableFuture.completedFuture(result))
         .thenApplyAsync(
             result ->
@@ -170,25 +196,29 @@ final class CrdtSnapshots {
   }
 
   private CompletionStage<ReadResult> settleIfNeeded(
-      EventualContext context, ReplicaKey key, ReadResult read, int needed) {
+      EventualContext context, ReplicaKey key, ReadResult read, Rules rules) {
     return read.row().isEmpty() || (read.settled() && context.replicaSets(key.slice()).size() == 1)
         ? CompletableFuture.completedFuture(read)
-        : settle(context, key, read.row().get(), needed)
+        : settle(context, key, read.row().get(), rules)
             .thenApply(settled -> new ReadResult(read.row(), read.answered(), settled));
   }
 
   private CompletionStage<Void> parts(
-      EventualContext context, CrdtKey crdt, PageRequest request, int needed, Found found) {
+      EventualContext context, CrdtKey crdt, PageRequest request, Rules rules, Found found) {
     int slice = request.slices().get(0);
-    List<String> replicas = context.replicas(slice);
+
     return context
         .reading(quorum)
-        .pages(request, List.of(new Need(replicas, needed)), context.request().deadlineNanos())
+        .pages(request, List.of(rules.needed()), context.request().deadlineNanos())
         .thenComposeAsync(
             pages -> {
               RowPage page =
                   RowPage.merge(pages.values(), request.order(), request.rows(), request.bytes());
               found.isEmpty &= page.rows().isEmpty();
+              for (RowPage.Entry entry : page.rows()) {
+                found.updatedMillis =
+                    Math.max(found.updatedMillis, LastWriteWins.stamp(entry.row()).time().millis());
+              }
               for (Part part : PartPages.parts(page)) {
                 found.parts.add(part);
                 found.bytes += part.key().name().size() + part.row().payload().size();
@@ -196,7 +226,7 @@ final class CrdtSnapshots {
               found.isWhole =
                   page.next() == null || crdt.isCounter() || found.bytes < Limits.ANSWER_BYTES_MAX;
               ByteString next = found.isWhole ? page.next() : null;
-              return settle(context, page, pages.values(), needed)
+              return settle(context, page, pages, rules)
                   .thenCompose(
                       settled -> {
                         found.settled &= settled;
@@ -207,7 +237,7 @@ final class CrdtSnapshots {
                                 crdt,
                                 PartPages.request(
                                     request.keyspaceIncarnation(), slice, request.prefix(), next),
-                                needed,
+                                rules,
                                 found);
                       });
             },
@@ -216,14 +246,18 @@ final class CrdtSnapshots {
 
   /** Settles the rows of a page that fewer than a majority of the replicas returned. */
   private CompletionStage<Boolean> settle(
-      EventualContext context, RowPage page, Collection<RowPage> responses, int needed) {
-    Map<RowPage.Entry, Integer> copies = new HashMap<>();
-    responses.forEach(each -> each.rows().forEach(entry -> copies.merge(entry, 1, Integer::sum)));
+      EventualContext context, RowPage page, Map<String, RowPage> responses, Rules rules) {
+    Map<RowPage.Entry, Set<String>> holders = new HashMap<>();
+    responses.forEach(
+        (node, each) ->
+            each.rows()
+                .forEach(
+                    entry -> holders.computeIfAbsent(entry, unused -> new HashSet<>()).add(node)));
     CompletionStage<Boolean> all = CompletableFuture.completedFuture(true);
     for (RowPage.Entry entry : page.rows()) {
       ReplicaKey key = context.key(entry.key());
-      if (copies.getOrDefault(entry, 0) < Quorums.majority(context.replicas(key.slice()).size())) {
-        all = all.thenCombine(settle(context, key, entry.row(), needed), Boolean::logicalAnd);
+      if (!rules.settled().get(0).isMetBy(holders.getOrDefault(entry, Set.of())::contains)) {
+        all = all.thenCombine(settle(context, key, entry.row(), rules), Boolean::logicalAnd);
       }
     }
     return all;
@@ -231,23 +265,17 @@ final class CrdtSnapshots {
 
   /** Stores a row on a majority, if the read was a majority read, and returns whether it did. */
   private CompletionStage<Boolean> settle(
-      EventualContext context, ReplicaKey key, Row row, int needed) {
-    List<List<String>> sets = context.replicaSets(key.slice());
-    if (needed < Quorums.majority(sets.get(0).size())) {
+      EventualContext context, ReplicaKey key, Row row, Rules rules) {
+    if (!rules.needed().implies(rules.settled().get(0))) {
       return CompletableFuture.completedFuture(false);
     }
     CompletionStage<Boolean> all = CompletableFuture.completedFuture(true);
-    for (List<String> nodes : sets) {
+    for (QuorumRule settled : rules.settled()) {
       all =
           all.thenCombine(
               quorum
                   .under(context.request().span())
-                  .write(
-                      key,
-                      row,
-                      nodes,
-                      Quorums.majority(nodes.size()),
-                      context.request().deadlineNanos())
+                  .write(key, row, settled, context.request().deadlineNanos())
                   .handle((stored, failure) -> failure == null),
               Boolean::logicalAnd);
     }

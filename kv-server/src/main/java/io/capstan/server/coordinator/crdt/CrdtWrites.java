@@ -10,6 +10,7 @@ import io.capstan.ring.PartKey;
 import io.capstan.server.coordinator.eventual.EventualContext;
 import io.capstan.server.coordinator.eventual.EventualWrites;
 import io.capstan.server.coordinator.eventual.EventualWrites.CompletedWrite;
+import io.capstan.server.coordinator.eventual.RequestQuorum;
 import io.capstan.server.coordinator.request.OperationResponse;
 import io.capstan.server.core.crdt.CrdtRows;
 import io.capstan.server.core.crdt.Part;
@@ -116,7 +117,13 @@ final class CrdtWrites {
     Optional<Stamp> floor = settled ? Optional.empty() : Optional.of(stamp);
     return EventualWrites.response(
         context,
-        CrdtTokens.header(context, key.key(), Optional.of(stamp), floor, settled),
+        CrdtTokens.header(
+            context,
+            key.key(),
+            Optional.of(stamp),
+            CrdtTokens.mark(context, RequestQuorum.ofWrite(context), Optional.of(stamp)),
+            floor,
+            settled),
         stamp,
         new CompletedWrite(written.slice(), written.needed(), result, written.settled()));
   }

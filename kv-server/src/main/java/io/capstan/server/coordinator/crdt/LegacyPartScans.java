@@ -4,7 +4,7 @@ import com.google.protobuf.ByteString;
 import io.capstan.ring.CrdtKey;
 import io.capstan.server.coordinator.eventual.EventualContext;
 import io.capstan.server.coordinator.eventual.EventualScans;
-import io.capstan.server.core.quorum.PageQuorum.Need;
+import io.capstan.server.core.quorum.QuorumRule;
 import io.capstan.server.eventual.crdt.PartPages;
 import io.capstan.server.eventual.quorum.PageRequest;
 import io.capstan.server.eventual.quorum.RowPage;
@@ -31,7 +31,7 @@ final class LegacyPartScans implements EventualScans.CrdtPages {
   @Override
   public Function<PageRequest, CompletionStage<Map<String, RowPage>>> expanding(
       EventualContext context,
-      List<Need> needs,
+      List<QuorumRule> needs,
       Function<PageRequest, CompletionStage<Map<String, RowPage>>> stored) {
     return request ->
         stored
@@ -52,13 +52,13 @@ final class LegacyPartScans implements EventualScans.CrdtPages {
   }
 
   private CompletionStage<RowPage> expand(
-      EventualContext context, List<Need> needs, PageRequest request, RowPage page) {
+      EventualContext context, List<QuorumRule> needs, PageRequest request, RowPage page) {
     ByteString key = PartPages.cutOff(request, page).map(CrdtKey::row).orElse(null);
     if (key == null) {
       return CompletableFuture.completedFuture(PartPages.expand(request, page, Optional.empty()));
     }
-    Need need = needs.get(request.slices().indexOf(context.key(key).slice()));
-    return rows.row(context, key, need.count())
+    QuorumRule need = needs.get(request.slices().indexOf(context.key(key).slice()));
+    return rows.row(context, key, need)
         .thenApplyAsync(
             state -> PartPages.expand(request, page, state.map(row -> new RowPage.Entry(key, row))),
             workers.of(context.incarnation()));

@@ -11,6 +11,7 @@ import io.capstan.ring.PartKey;
 import io.capstan.server.coordinator.eventual.EventualContext;
 import io.capstan.server.coordinator.eventual.EventualWrites;
 import io.capstan.server.coordinator.eventual.EventualWrites.CompletedWrite;
+import io.capstan.server.coordinator.eventual.RequestQuorum;
 import io.capstan.server.coordinator.request.OperationResponse;
 import io.capstan.server.core.Row;
 import io.capstan.server.core.crdt.Counters;
@@ -18,6 +19,7 @@ import io.capstan.server.core.crdt.Entries;
 import io.capstan.server.core.crdt.Part;
 import io.capstan.server.core.crdt.PartView;
 import io.capstan.server.core.quorum.LastWriteWins;
+import io.capstan.server.core.quorum.QuorumRule;
 import io.capstan.server.eventual.quorum.ReplicaKey;
 import io.capstan.server.eventual.quorum.WriteResult;
 import io.capstan.v1.Operation;
@@ -156,8 +158,8 @@ final class LegacyPartWrites {
   private CompletionStage<OperationResponse> deleteCounter(
       EventualContext context, CrdtKey crdt, ReplicaKey share) {
     Stamp stamp = writes.stamp(context, share);
-    int needed = needed(context, crdt);
-    return rows.read(context, crdt, crdt.prefix(), needed)
+    QuorumRule needed = needed(context, crdt);
+    return rows.read(context, crdt, crdt.prefix(), needed, RequestQuorum.ofWrite(context))
         .thenCompose(
             found ->
                 rows.row(context, share.key(), needed)
@@ -225,7 +227,8 @@ final class LegacyPartWrites {
       EventualContext context, CrdtKey crdt, Stamp stamp) {
     ReplicaKey key = context.key(crdt.row());
     WriteResult lost = new WriteResult(Set.of(), Set.of(), true, true);
-    CompletedWrite nothing = new CompletedWrite(key.slice(), needed(context, crdt), lost, true);
+    CompletedWrite nothing =
+        new CompletedWrite(key.slice(), needed(context, crdt).size(), lost, true);
     return CrdtWrites.response(context, key, stamp, nothing, true);
   }
 
@@ -269,7 +272,7 @@ final class LegacyPartWrites {
   }
 
   /** Returns the write quorum, so that reading first does not make a write less available. */
-  private static int needed(EventualContext context, CrdtKey crdt) {
-    return EventualWrites.needed(context, context.replicas(context.key(crdt.key()).slice()).size());
+  private static QuorumRule needed(EventualContext context, CrdtKey crdt) {
+    return EventualWrites.needed(context, context.key(crdt.key()).slice());
   }
 }

@@ -6,10 +6,12 @@ import io.capstan.server.coordinator.eventual.EventualWrites;
 import io.capstan.server.coordinator.eventual.EventualWrites.CompletedWrite;
 import io.capstan.server.core.Row;
 import io.capstan.server.core.crdt.Part;
+import io.capstan.server.core.quorum.QuorumRule;
 import io.capstan.server.eventual.quorum.ReplicaKey;
 import io.capstan.server.eventual.quorum.WriteResult;
 import io.capstan.version.Stamp;
 import java.math.BigInteger;
+import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -36,7 +38,8 @@ final class RequestAdditions {
   /** Adds an amount. The stamp must have been checked against this node's clock. */
   CompletionStage<CompletedWrite> add(
       EventualContext context, PartKey request, BigInteger amount, Stamp stamp) {
-    return rows.row(context, Part.marker(request).row(), 1)
+    List<String> replicas = context.replicas(context.key(request.row()).slice());
+    return rows.row(context, Part.marker(request).row(), QuorumRule.of(replicas, 1))
         .thenComposeAsync(
             marker ->
                 amount(marker)
@@ -54,7 +57,7 @@ final class RequestAdditions {
   private CompletionStage<CompletedWrite> repeat(
       EventualContext context, PartKey request, BigInteger folded, BigInteger amount, Stamp stamp) {
     ReplicaKey correction = context.key(Part.correction(request).row());
-    int needed = EventualWrites.needed(context, context.replicas(correction.slice()).size());
+    QuorumRule needed = EventualWrites.needed(context, correction.slice());
     return rows.row(context, request.row(), needed)
         .thenCombine(
             rows.row(context, correction.key(), needed),
@@ -64,7 +67,7 @@ final class RequestAdditions {
                   ? CompletableFuture.completedFuture(
                       new CompletedWrite(
                           correction.slice(),
-                          needed,
+                          needed.size(),
                           new WriteResult(Set.of(), Set.of(), false, true),
                           true))
                   : writes.store(context, correction, Row.of(stamp, Part.payload(difference)));

@@ -5,12 +5,14 @@ import com.google.protobuf.UnsafeByteOperations;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.ring.KeySlices;
+import io.capstan.runtime.RoundTrips;
 import io.capstan.server.cluster.metadata.ClusterState;
 import io.capstan.server.cluster.metadata.SliceHolders;
 import io.capstan.server.coordinator.request.OperationRequest;
 import io.capstan.server.eventual.quorum.ReplicaKey;
 import io.capstan.server.eventual.quorum.SliceQuorums;
 import io.capstan.session.SessionToken;
+import io.capstan.session.SettledScope;
 import io.capstan.v1.Keyspace;
 import io.capstan.v1.Node;
 import io.capstan.v1.OperationHeader;
@@ -20,7 +22,10 @@ import io.capstan.v1.RowFloors;
 import io.capstan.version.Stamp;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.Comparator;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
@@ -36,14 +41,19 @@ public record EventualContext(
     String self,
     Keyspace keyspace,
     OperationRequest request,
+    RoundTrips roundTrips,
     LongPredicate memory) {
   public EventualContext(
-      ClusterState state, String self, Keyspace keyspace, OperationRequest request) {
-    this(state, self, keyspace, request, bytes -> true);
+      ClusterState state,
+      String self,
+      Keyspace keyspace,
+      OperationRequest request,
+      RoundTrips roundTrips) {
+    this(state, self, keyspace, request, roundTrips, bytes -> true);
   }
 
   public EventualContext charging(LongPredicate other) {
-    return new EventualContext(state, self, keyspace, request, other);
+    return new EventualContext(state, self, keyspace, request, roundTrips, other);
   }
 
   /** Returns the view of the quorums that traces this operation's reads and charges their rows. */
@@ -88,12 +98,12 @@ public record EventualContext(
         && keys.stream().allMatch(key -> state.shareStableReplicas(first, key.slice()));
   }
 
-  /** Returns true if every majority read will find a row that the given nodes have returned. */
-  boolean isSettled(ByteString key, Set<String> nodes) {
+  /** Returns true if a row that the given nodes have returned is settled. */
+  boolean isSettled(RequestQuorum quorum, ByteString key, Set<String> nodes) {
     SliceHolders holders = state.holdersOfSlice(key(key).slice());
     return keyspace.getOptions().getSyncIntervalMillis() == 0
         && !holders.areChanging()
-        && EventualWrites.hasMajority(holders.read(), nodes);
+        && quorum.settled(holders.read()).isMetBy(nodes::contains);
   }
 
   private SliceHolders holders(int slice) {
@@ -107,8 +117,20 @@ public record EventualContext(
     return holders;
   }
 
+  /** Sorts this node's region first, and the other regions' replicas by round trip. */
   private List<String> nearestFirst(List<String> replicas) {
-    return nearestFirst(state, self, replicas);
+    List<String> ordered = nearestFirst(state, self, replicas);
+    String region = state.regionOf(self);
+    if (!region.isEmpty()) {
+      // The distances are copied, because they must not change during the sort.
+      Map<String, Long> distances = new HashMap<>();
+      ordered.forEach(
+          node ->
+              distances.put(
+                  node, state.regionOf(node).equals(region) ? -1 : roundTrips.nanos(node)));
+      ordered.sort(Comparator.comparingLong(node -> distances.getOrDefault(node, 0L)));
+    }
+    return ordered;
   }
 
   /** Returns the replicas stably sorted by proximity: this node, then its zone, then the rest. */
@@ -153,8 +175,14 @@ public record EventualContext(
    *     keyspace defers syncs, all of {@code seen} is reported as unsettled, because one power
    *     failure can remove a row from a majority
    */
-  void setSessionTokens(OutcomeHeader.Builder header, SessionToken seen, SessionToken unsettled) {
-    ByteString all = ByteString.copyFrom(seen.toBytes());
+  void setSessionTokens(
+      OutcomeHeader.Builder header, SettledScope scope, SessionToken seen, SessionToken unsettled) {
+    // Rows without a mark count as settled globally.
+    SessionToken marked =
+        scope.equals(SettledScope.GLOBAL)
+            ? seen
+            : seen.withSettled(incarnation(), scope, seen.latestStamp().orElseThrow());
+    ByteString all = ByteString.copyFrom(marked.toBytes());
     header.setSession(all);
     if (keyspace.getOptions().getSyncIntervalMillis() != 0) {
       header.setUnsettled(all);
@@ -183,14 +211,18 @@ public record EventualContext(
   }
 
   /** Returns a token that advances the session's time and makes its reads here query a majority. */
-  ByteString seenSettled(Stamp stamp) {
-    SessionToken seen = state.newSession().mergeSettled(seen(ByteString.EMPTY, stamp));
+  ByteString seenSettled(SettledScope scope, Stamp stamp) {
+    SessionToken seen = state.newSession().withSettled(incarnation(), scope, stamp);
     return UnsafeByteOperations.unsafeWrap(seen.toBytes());
   }
 
   /** Returns a receipt builder with the fields common to all quorum operations. */
   public Receipt.Builder receipt(int shard, Collection<String> replicas, int needed) {
-    return Receipt.newBuilder()
+    Receipt.Builder receipt = Receipt.newBuilder().setServedIn(state.regionOf(self));
+    if (!receipt.getServedIn().isEmpty()) {
+      replicas.stream().map(state::regionOf).distinct().sorted().forEach(receipt::addRegions);
+    }
+    return receipt
         .setServedBy(self)
         .setShard(shard)
         .setEpoch(state.epoch())

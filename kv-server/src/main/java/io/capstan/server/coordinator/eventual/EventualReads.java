@@ -9,16 +9,16 @@ import io.capstan.server.coordinator.request.OperationResponse;
 import io.capstan.server.coordinator.request.RequestSpans;
 import io.capstan.server.core.Row;
 import io.capstan.server.core.quorum.LastWriteWins;
-import io.capstan.server.core.quorum.Quorums;
+import io.capstan.server.core.quorum.QuorumRule;
 import io.capstan.server.core.quorum.SessionFloor;
 import io.capstan.server.eventual.quorum.ReadResult;
 import io.capstan.server.eventual.quorum.ReplicaKey;
 import io.capstan.server.eventual.quorum.SliceQuorums;
 import io.capstan.server.node.scheduling.KeyspaceScheduler;
 import io.capstan.session.SessionToken;
+import io.capstan.session.SettledScope;
 import io.capstan.v1.BatchGetResult;
 import io.capstan.v1.GetResult;
-import io.capstan.v1.KeyspaceOptions;
 import io.capstan.v1.Level;
 import io.capstan.v1.Outcome;
 import io.capstan.v1.OutcomeHeader;
@@ -62,7 +62,8 @@ public final class EventualReads {
   }
 
   /** The result of a quorum read of one key. */
-  private record Seen(ReplicaKey key, Level level, int needed, ReadResult result) {
+  private record Seen(
+      ReplicaKey key, Level level, int needed, SettledScope scope, ReadResult result) {
     Optional<Row> row() {
       return result.row();
     }
@@ -159,22 +160,23 @@ public final class EventualReads {
   private CompletionStage<Seen> read(
       EventualContext context, Level level, SessionToken session, ByteString userKey) {
     ReplicaKey key = context.key(userKey);
-    List<String> nodes = context.replicas(key.slice());
-    int needed = needed(context, level, session, nodes.size());
+    RequestQuorum rules = RequestQuorum.ofRead(context, level, session);
+    QuorumRule needed = rules.read(key.slice());
     SessionFloor floor = floor(context, level, session, key);
     if (context.request().operation().hasGet()) {
-      RequestSpans.noteQuorum(context.request().span(), key.slice(), needed);
+      RequestSpans.noteQuorum(context.request().span(), key.slice(), needed.size());
     }
     return context
         .reading(quorum)
-        .read(key, nodes, needed, floor, context.request().deadlineNanos())
-        .thenCompose(result -> settledEverywhere(context, key, result))
+        .read(
+            key, needed, rules.settled(needed.replicas()), floor, context.request().deadlineNanos())
+        .thenCompose(result -> settledEverywhere(context, rules, key, result))
         .thenCompose(
             result ->
                 level == Level.LEVEL_STRONG
                     ? registers.confirmed(context, key, result)
                     : CompletableFuture.completedFuture(result))
-        .thenApply(result -> new Seen(key, level, needed, result));
+        .thenApply(result -> new Seen(key, level, needed.size(), rules.scope(), result));
   }
 
   /**
@@ -182,20 +184,16 @@ public final class EventualReads {
    * from that set, so the row counts as settled only once a majority of it has the row too.
    */
   private CompletionStage<ReadResult> settledEverywhere(
-      EventualContext context, ReplicaKey key, ReadResult result) {
+      EventualContext context, RequestQuorum rules, ReplicaKey key, ReadResult result) {
     List<List<String>> sets = context.replicaSets(key.slice());
     if (sets.size() == 1 || !result.settled() || result.row().isEmpty()) {
       return CompletableFuture.completedFuture(result);
     }
-    List<String> others = sets.get(1);
+
     return quorum
         .under(context.request().span())
         .write(
-            key,
-            result.row().get(),
-            others,
-            Quorums.majority(others.size()),
-            context.request().deadlineNanos())
+            key, result.row().get(), rules.settled(sets.get(1)), context.request().deadlineNanos())
         .handle(
             (stored, failure) -> new ReadResult(result.row(), result.answered(), failure == null));
   }
@@ -217,29 +215,6 @@ public final class EventualReads {
               .formatted(context.keyspace().getName()));
     }
     return level == Level.LEVEL_UNSPECIFIED ? Level.LEVEL_SESSION : level;
-  }
-
-  /**
-   * Returns the read quorum R. STRONG needs at least a majority. BOUNDED must overlap every write
-   * quorum, and SESSION must overlap the majority that stores each settled row the session has
-   * seen.
-   */
-  public static int needed(
-      EventualContext context, Level level, SessionToken session, int replicas) {
-    KeyspaceOptions options = context.keyspace().getOptions();
-    int needed = Quorums.needed(context.header().getQuorum(), options.getReadQuorum(), replicas);
-    boolean registers = context.keyspace().getLinearizableRegister();
-    if (level == Level.LEVEL_STRONG || (level == Level.LEVEL_BOUNDED && registers)) {
-      // every register write reaches a majority
-      return Math.max(needed, Quorums.majority(replicas));
-    }
-    if (level == Level.LEVEL_BOUNDED) {
-      int minWrite = Math.max(1, options.getMinWrite());
-      return Math.max(needed, Quorums.overlapping(replicas, minWrite));
-    }
-    return level == Level.LEVEL_SESSION && session.hasSettled(context.incarnation())
-        ? Math.max(needed, Quorums.majority(replicas))
-        : needed;
   }
 
   private static GetResult result(Seen seen, ClockSkew.Judge expiry) {
@@ -269,7 +244,7 @@ public final class EventualReads {
     }
     var header = OutcomeHeader.newBuilder();
     if (!seen.isEmpty()) {
-      context.setSessionTokens(header, seen, unsettled);
+      context.setSessionTokens(header, rows.get(0).scope(), seen, unsettled);
     }
     if (context.header().getWantReceipt()) {
       header.setReceipt(receipt(context, given, rows, replicas));

@@ -9,7 +9,7 @@ import io.capstan.server.coordinator.request.OperationResponse;
 import io.capstan.server.coordinator.request.RequestSpans;
 import io.capstan.server.coordinator.request.Scans;
 import io.capstan.server.core.quorum.LastWriteWins;
-import io.capstan.server.core.quorum.PageQuorum.Need;
+import io.capstan.server.core.quorum.QuorumRule;
 import io.capstan.server.core.quorum.Quorums;
 import io.capstan.server.eventual.merkle.SliceParts;
 import io.capstan.server.eventual.quorum.PageRequest;
@@ -63,7 +63,7 @@ public final class EventualScans {
      */
     Function<PageRequest, CompletionStage<Map<String, RowPage>>> expanding(
         EventualContext context,
-        List<Need> needs,
+        List<QuorumRule> needs,
         Function<PageRequest, CompletionStage<Map<String, RowPage>>> stored);
   }
 
@@ -94,8 +94,8 @@ public final class EventualScans {
    */
   public CompletionStage<OperationResponse> scan(EventualContext context, Admission memory) {
     Level level = level(context);
-    List<Need> needs = needs(context, Scans.of(context.request().operation()), level);
-    if (needs.size() > 1 || needs.get(0).count() > 1 || context.keyspace().getSiblings()) {
+    List<QuorumRule> needs = needs(context, Scans.of(context.request().operation()), level);
+    if (needs.size() > 1 || !needs.get(0).isAnyOne() || context.keyspace().getSiblings()) {
       return memory.admit(charged -> scan(charged, level, needs, false));
     }
     return CompletableFuture.completedFuture(context)
@@ -116,7 +116,7 @@ public final class EventualScans {
   }
 
   private CompletionStage<OperationResponse> scan(
-      EventualContext context, Level level, List<Need> needs, boolean inline) {
+      EventualContext context, Level level, List<QuorumRule> needs, boolean inline) {
     Scan scan = Scans.of(context.request().operation());
     PageRequest request = page(context, scan, inline);
     RequestSpans.noteLevel(context.request().span(), level);
@@ -134,7 +134,7 @@ public final class EventualScans {
 
   /** Returns the newest row of each key in the page, including tombstones and expired rows. */
   private CompletionStage<RowPage> mergedPage(
-      EventualContext context, List<Need> needs, PageRequest first, PageFill fill) {
+      EventualContext context, List<QuorumRule> needs, PageRequest first, PageFill fill) {
     long deadlineNanos = context.request().deadlineNanos();
     long nowNanos = ticker.nanos();
     long stopNanos = nowNanos + (deadlineNanos - nowNanos) / FILL_TIME_DIVISOR;
@@ -185,26 +185,27 @@ public final class EventualScans {
   }
 
   /** Returns the quorum requirement of each requested slice, in request order. */
-  private static List<Need> needs(EventualContext context, Scan scan, Level level) {
+  private static List<QuorumRule> needs(EventualContext context, Scan scan, Level level) {
     if (scan.getSlicesCount() == 0) {
       throw CapstanException.of(
           Failure.INVALID_ARGUMENT, "a scan of an EVENTUAL keyspace must specify its slices");
     }
     SessionToken session = context.session();
+    RequestQuorum rules = RequestQuorum.ofRead(context, level, session);
     boolean sessionLevel = level == Level.LEVEL_SESSION;
-    List<Need> needs = new ArrayList<>(scan.getSlicesCount());
-    Map<Need, Need> distinct = new HashMap<>(); // keeps a queued scan of many slices small
+    List<QuorumRule> needs = new ArrayList<>(scan.getSlicesCount());
+    Map<QuorumRule, QuorumRule> distinct =
+        new HashMap<>(); // keeps a queued scan of many slices small
     for (int slice : scan.getSlicesList()) {
-      List<String> replicas = context.replicas(slice);
-      int count =
+      QuorumRule need =
           sessionLevel
                   && session
                       .latestUnsettledIn(context.incarnation(), slice)
                       .filter(stamp -> stamp.time().millis() >= context.gcHorizonMillis(slice))
                       .isPresent()
-              ? replicas.size()
-              : EventualReads.needed(context, level, session, replicas.size());
-      needs.add(distinct.computeIfAbsent(new Need(replicas, count), Function.identity()));
+              ? QuorumRule.all(context.replicas(slice))
+              : rules.read(slice);
+      needs.add(distinct.computeIfAbsent(need, Function.identity()));
     }
     return needs;
   }
@@ -246,10 +247,12 @@ public final class EventualScans {
   }
 
   private static OutcomeHeader header(
-      EventualContext context, Level given, RowPage page, PageFill fill, Need need) {
+      EventualContext context, Level given, RowPage page, PageFill fill, QuorumRule need) {
     int replicas = need.replicas().size();
     // If a majority is all replicas, each of them has every row that a majority has.
-    boolean needsMajority = given == Level.LEVEL_SESSION && Quorums.majority(replicas) < replicas;
+    boolean needsMajority =
+        given == Level.LEVEL_SESSION
+            && (need.isRegional() || Quorums.majority(replicas) < replicas);
     var header = OutcomeHeader.newBuilder();
     Stamp latest = null;
     for (RowPage.Entry entry : page.rows()) {
@@ -262,15 +265,16 @@ public final class EventualScans {
     }
     if (context.header().getWantReceipt()) {
       int shard = Scans.of(context.request().operation()).getSlices(0);
-      header.setReceipt(context.receipt(shard, fill.nodes(), need.count()).setLevelGiven(given));
+      header.setReceipt(context.receipt(shard, fill.nodes(), need.size()).setLevelGiven(given));
     }
     return header.build();
   }
 
   /** Returns the token of a SESSION page, whose time covers the rows that a majority may lack. */
   private static ByteString sessionToken(EventualContext context, Stamp latest, PageFill fill) {
-    ByteString settled = context.seenSettled(latest);
-    return fill.latestUnsettled(context::isSettled)
+    RequestQuorum rules = RequestQuorum.ofRead(context, Level.LEVEL_SESSION, context.session());
+    ByteString settled = context.seenSettled(rules.scope(), latest);
+    return fill.latestUnsettled((key, nodes) -> context.isSettled(rules, key, nodes))
         .map(
             stamp ->
                 ByteString.copyFrom(context.state().session(settled).withTime(stamp).toBytes()))

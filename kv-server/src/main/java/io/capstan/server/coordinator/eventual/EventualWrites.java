@@ -7,13 +7,12 @@ import io.capstan.server.coordinator.request.OperationResponse;
 import io.capstan.server.coordinator.request.RequestSpans;
 import io.capstan.server.core.Row;
 import io.capstan.server.core.quorum.LastWriteWins;
-import io.capstan.server.core.quorum.Quorums;
+import io.capstan.server.core.quorum.QuorumRule;
 import io.capstan.server.eventual.quorum.ReplicaKey;
 import io.capstan.server.eventual.quorum.SliceQuorums;
 import io.capstan.server.eventual.quorum.WriteResult;
 import io.capstan.session.SessionToken;
 import io.capstan.v1.DeleteResult;
-import io.capstan.v1.KeyspaceOptions;
 import io.capstan.v1.Level;
 import io.capstan.v1.Operation;
 import io.capstan.v1.Outcome;
@@ -25,7 +24,6 @@ import io.capstan.version.Version;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
-import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -65,14 +63,17 @@ public final class EventualWrites {
               var header = OutcomeHeader.newBuilder();
               SessionToken seen = context.seen(key.key(), stamp);
               context.setSessionTokens(
-                  header, seen, written.settled() ? context.state().newSession() : seen);
+                  header,
+                  RequestQuorum.ofWrite(context).scope(),
+                  seen,
+                  written.settled() ? context.state().newSession() : seen);
               return response(context, header, stamp, written);
             });
   }
 
   /** Returns the stamp of the request's write, or throws if the write must be rejected. */
   public Stamp stamp(EventualContext context, ReplicaKey key) {
-    var unused = needed(context, context.replicas(key.slice()).size());
+    var unused = needed(context, key.slice());
     Stamp stamp = stamps.of(context.header().getStamp());
     requireLaterThanPurge(context, key.slice(), stamp);
     return stamp;
@@ -81,25 +82,23 @@ public final class EventualWrites {
   /** Stores a row with the request's write quorum, in both replica sets if its slice is moving. */
   public CompletionStage<CompletedWrite> store(EventualContext context, ReplicaKey key, Row row) {
     List<List<String>> sets = context.replicaSets(key.slice());
-    int needed = needed(context, sets.get(0).size());
+    RequestQuorum rules = RequestQuorum.ofWrite(context);
+    // Both rules come first, because nothing may be sent if either is refused.
+    List<QuorumRule> quorums = sets.stream().map(rules::write).toList();
+    int needed = quorums.get(0).size();
     RequestSpans.noteQuorum(context.request().span(), key.slice(), needed);
     SliceQuorums traced = quorum.under(context.request().span());
     SliceQuorums replicas = sets.size() == 1 ? traced : traced.storingOnce();
-    List<CompletionStage<WriteResult>> writes =
-        sets.stream()
-            .map(
-                nodes ->
-                    replicas.write(
-                        key,
-                        row,
-                        nodes,
-                        needed(context, nodes.size()),
-                        context.request().deadlineNanos()))
-            .toList();
-    return (writes.size() == 1 ? writes.get(0) : both(writes.get(0), writes.get(1)))
+    long deadlineNanos = context.request().deadlineNanos();
+    CompletionStage<WriteResult> first = replicas.write(key, row, quorums.get(0), deadlineNanos);
+    return (sets.size() == 1
+            ? first
+            : both(first, replicas.write(key, row, quorums.get(1), deadlineNanos)))
         .thenApply(
             done -> {
-              boolean settled = sets.stream().allMatch(nodes -> hasMajority(nodes, done.stored()));
+              boolean settled =
+                  sets.stream()
+                      .allMatch(nodes -> rules.settled(nodes).isMetBy(done.stored()::contains));
               return new CompletedWrite(key.slice(), needed, done, settled);
             });
   }
@@ -119,10 +118,6 @@ public final class EventualWrites {
                   context.keyspace().getName(),
                   Instant.ofEpochMilli(purgedMillis)));
     }
-  }
-
-  static boolean hasMajority(List<String> nodes, Set<String> stored) {
-    return nodes.stream().filter(stored::contains).count() >= Quorums.majority(nodes.size());
   }
 
   /** Combines the writes to both replica sets of a moving slice. Both must succeed. */
@@ -159,16 +154,8 @@ public final class EventualWrites {
     return operation.hasPut() ? operation.getPut().getKey() : operation.getDelete().getKey();
   }
 
-  public static int needed(EventualContext context, int replicas) {
-    KeyspaceOptions options = context.keyspace().getOptions();
-    int needed = Quorums.needed(context.header().getQuorum(), options.getWriteQuorum(), replicas);
-    if (needed < options.getMinWrite()) {
-      throw CapstanException.of(
-          Failure.INVALID_ARGUMENT,
-          "the write would wait for %d of %d replicas; keyspace '%s' requires at least %d (min_write)"
-              .formatted(needed, replicas, context.keyspace().getName(), options.getMinWrite()));
-    }
-    return needed;
+  public static QuorumRule needed(EventualContext context, int slice) {
+    return RequestQuorum.ofWrite(context).write(context.replicas(slice));
   }
 
   /** Builds the row. The TTL counts from the stamp, so that a retry produces an identical row. */

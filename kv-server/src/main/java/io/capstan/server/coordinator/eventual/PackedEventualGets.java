@@ -8,7 +8,7 @@ import io.capstan.server.coordinator.request.PackedGetsResponse;
 import io.capstan.server.coordinator.request.Placements;
 import io.capstan.server.core.Row;
 import io.capstan.server.core.quorum.LastWriteWins;
-import io.capstan.server.core.quorum.Quorums;
+import io.capstan.server.core.quorum.QuorumRule;
 import io.capstan.server.core.quorum.SessionFloor;
 import io.capstan.server.eventual.quorum.AgreedRows;
 import io.capstan.server.eventual.quorum.KeyRows;
@@ -59,14 +59,15 @@ public final class PackedEventualGets {
     }
     return quorum
         .charging(context.memory())
-        .readAgreed(keys, read.nodes, read.needed, context.request().deadlineNanos())
+        .readAgreed(keys, read.needed, context.request().deadlineNanos())
         .thenApply(read::response);
   }
 
   /** One read of packed keys. Confined to one thread at a time. */
   private final class Read {
-    final List<String> nodes;
-    final int needed;
+    final QuorumRule needed;
+    private final List<String> nodes;
+    private final RequestQuorum rules;
     private final EventualContext context;
     private final Level level;
     private final List<ReplicaKey> keys;
@@ -83,7 +84,15 @@ public final class PackedEventualGets {
       this.session = context.session();
       this.hasFloors = level == Level.LEVEL_SESSION && session.hasKeys();
       this.nodes = context.replicas(keys.get(0).slice());
-      this.needed = EventualReads.needed(context, level, session, nodes.size());
+      this.rules = RequestQuorum.ofRead(context, level, session);
+      this.needed = rules.read(nodes, context.state().hasRegions() ? earliestHorizon() : 0);
+    }
+
+    private long earliestHorizon() {
+      return keys.stream()
+          .mapToLong(key -> context.gcHorizonMillis(key.slice()))
+          .min()
+          .orElseThrow();
     }
 
     PackedGetsResponse response(AgreedRows agreed) {
@@ -135,13 +144,14 @@ public final class PackedEventualGets {
     }
 
     private OutcomeHeader header(AgreedRows agreed) {
-      boolean onMajority = agreed.answered().size() >= Quorums.majority(nodes.size());
+      boolean onMajority = rules.settled(nodes).isMetBy(agreed.answered()::contains);
       var header = OutcomeHeader.newBuilder().setRowFloors(context.rowFloors(onMajority));
       if (latest != null) {
-        header.setSession(context.seenSettled(latest));
+        header.setSession(context.seenSettled(rules.scope(), latest));
       }
       if (context.header().getWantReceipt()) {
-        header.setReceipt(EventualReads.receipt(context, level, 0, agreed.answered(), needed));
+        header.setReceipt(
+            EventualReads.receipt(context, level, 0, agreed.answered(), needed.size()));
       }
       return header.build();
     }

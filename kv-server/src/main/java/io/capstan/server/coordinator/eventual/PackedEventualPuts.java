@@ -12,7 +12,7 @@ import io.capstan.server.coordinator.request.PackedPutsResponse.Answered;
 import io.capstan.server.coordinator.request.PackedPutsResponse.Deferred;
 import io.capstan.server.coordinator.request.Placements;
 import io.capstan.server.core.quorum.LastWriteWins;
-import io.capstan.server.core.quorum.Quorums;
+import io.capstan.server.core.quorum.QuorumRule;
 import io.capstan.server.eventual.quorum.PackedWriteResult;
 import io.capstan.server.eventual.quorum.ReplicaKey;
 import io.capstan.server.eventual.quorum.ReplicaWrite;
@@ -55,8 +55,8 @@ public final class PackedEventualPuts {
     if (!context.shareStableReplicas(keys)) {
       return completedFuture(Deferred.UNSENT);
     }
-    List<String> nodes = context.replicas(keys.get(0).slice());
-    int needed = EventualWrites.needed(context, nodes.size());
+    RequestQuorum rules = RequestQuorum.ofWrite(context);
+    QuorumRule needed = rules.write(context.replicas(keys.get(0).slice()));
     List<ReplicaWrite> rows = new ArrayList<>(keys.size());
     for (int i = 0; i < keys.size(); i++) {
       Stamp stamp = stamps.of(puts.getStamps(i));
@@ -66,7 +66,7 @@ public final class PackedEventualPuts {
               keys.get(i), EventualWrites.row(puts.getValues(i), puts.getTtlMillis(), stamp)));
     }
     return quorum
-        .writeAll(rows, nodes, needed, context.request().deadlineNanos())
+        .writeAll(rows, needed, context.request().deadlineNanos())
         .handle(
             (done, failure) -> {
               if (failure != null) {
@@ -74,7 +74,7 @@ public final class PackedEventualPuts {
               }
               return hasMoved(context.state(), keys)
                   ? Deferred.SENT
-                  : answer(context, rows, nodes.size(), needed, done);
+                  : answer(context, rows, rules, needed, done);
             });
   }
 
@@ -98,23 +98,23 @@ public final class PackedEventualPuts {
   private static Answered answer(
       EventualContext context,
       List<ReplicaWrite> rows,
-      int replicas,
-      int needed,
+      RequestQuorum rules,
+      QuorumRule needed,
       PackedWriteResult done) {
     Stamp latest = LastWriteWins.stamp(rows.get(0).row());
     for (ReplicaWrite write : rows) {
       Stamp stamp = LastWriteWins.stamp(write.row());
       latest = stamp.compareTo(latest) > 0 ? stamp : latest;
     }
-    boolean onMajority = done.shared().stored().size() >= Quorums.majority(replicas);
+    boolean onMajority = rules.settled(needed.replicas()).isMetBy(done.shared().stored()::contains);
     var header =
         OutcomeHeader.newBuilder()
-            .setSession(context.seenSettled(latest))
+            .setSession(context.seenSettled(rules.scope(), latest))
             .setRowFloors(context.rowFloors(onMajority));
     if (context.header().getWantReceipt()) {
       header.setReceipt(
           EventualWrites.receipt(
-              context, new CompletedWrite(0, needed, done.shared(), onMajority)));
+              context, new CompletedWrite(0, needed.size(), done.shared(), onMajority)));
     }
     return new Answered(
         new OperationResponse(header.build(), Outcome.getDefaultInstance()), done.superseded());

@@ -6,7 +6,7 @@ import io.capstan.server.coordinator.request.OperationResponse;
 import io.capstan.server.core.Row;
 import io.capstan.server.core.quorum.ExpiryMark;
 import io.capstan.server.core.quorum.LastWriteWins;
-import io.capstan.server.core.quorum.Quorums;
+import io.capstan.server.core.quorum.QuorumRule;
 import io.capstan.server.core.quorum.SessionFloor;
 import io.capstan.server.eventual.quorum.ReadResult;
 import io.capstan.server.eventual.quorum.ReplicaKey;
@@ -42,7 +42,7 @@ final class Registers {
    * Rejects a write that would violate the register protocol.
    *
    * @throws CapstanException VERSION_UNSUPPORTED if the stamp may be earlier than that of a
-   *     completed write, or INVALID_ARGUMENT for quorum ONE
+   *     completed write, or INVALID_ARGUMENT for less than a global majority
    */
   static void checkWrite(EventualContext context) {
     String name = context.keyspace().getName();
@@ -52,7 +52,8 @@ final class Registers {
           "keyspace '%s' has linearizable registers, which this client's release cannot write; upgrade the client"
               .formatted(name));
     }
-    if (context.header().getQuorum() == Quorum.QUORUM_ONE) {
+    Quorum requested = context.header().getQuorum();
+    if (requested == Quorum.QUORUM_ONE || requested == Quorum.QUORUM_LOCAL_MAJORITY) {
       throw CapstanException.of(
           Failure.INVALID_ARGUMENT,
           "keyspace '%s' has linearizable registers, whose writes need at least a majority; write with quorum majority or all"
@@ -63,15 +64,10 @@ final class Registers {
   /** Reads a key's latest stamp from a majority, and returns it in the session token. */
   CompletionStage<OperationResponse> latestStamp(EventualContext context) {
     ReplicaKey key = context.key(context.request().operation().getGet().getKey());
-    List<String> nodes = context.replicas(key.slice());
+    QuorumRule majority = QuorumRule.majority(context.replicas(key.slice()));
     return context
         .reading(quorum)
-        .read(
-            key,
-            nodes,
-            Quorums.majority(nodes.size()),
-            SessionFloor.NONE,
-            context.request().deadlineNanos())
+        .read(key, majority, majority, SessionFloor.NONE, context.request().deadlineNanos())
         .thenApply(
             read -> {
               var header = OutcomeHeader.newBuilder();
@@ -117,10 +113,10 @@ final class Registers {
     CompletionStage<ReadResult> stored =
         CompletableFuture.completedFuture(new ReadResult(Optional.of(row), read.answered(), true));
     for (List<String> nodes : context.replicaSets(key.slice())) {
-      int majority = Quorums.majority(nodes.size());
+
       stored =
           stored.thenCombine(
-              traced.write(key, row, nodes, majority, context.request().deadlineNanos()),
+              traced.write(key, row, QuorumRule.majority(nodes), context.request().deadlineNanos()),
               (result, done) -> result);
     }
     return stored.exceptionallyCompose(

@@ -6,6 +6,7 @@ import io.capstan.server.cluster.metadata.ClusterState;
 import io.capstan.server.coordinator.request.Placements;
 import io.capstan.server.core.Row;
 import io.capstan.server.core.quorum.LastWriteWins;
+import io.capstan.server.core.quorum.QuorumRule;
 import io.capstan.server.core.quorum.SessionFloor;
 import io.capstan.server.eventual.quorum.ReplicaKey;
 import io.capstan.server.eventual.quorum.SliceQuorums;
@@ -120,7 +121,12 @@ public final class StalenessChecks {
     List<String> replicas = state.holdersOfSlice(shown.key().slice()).read();
     long deadline = ticker.nanos() + COMPARED_WITHIN_NANOS;
     Futures.onCompletion(
-        quorum.read(shown.key(), replicas, replicas.size(), SessionFloor.NONE, deadline),
+        quorum.read(
+            shown.key(),
+            QuorumRule.all(replicas),
+            QuorumRule.majority(replicas),
+            SessionFloor.NONE,
+            deadline),
         (latest, failure) -> {
           if (failure == null) {
             report(shown, latest.row());

@@ -95,6 +95,9 @@ public record UnstampedWrite(
     if (anywhere) {
       return Optional.of(Quorum.QUORUM_ALL);
     }
+    if (isLater(session.latestMark(keyspace.getIncarnation()), stamp)) {
+      return Optional.of(Quorum.QUORUM_ONE);
+    }
     return isLater(session.latestSettled(keyspace.getIncarnation()), stamp)
         ? Optional.of(Quorum.QUORUM_MAJORITY)
         : Optional.empty();
@@ -117,6 +120,8 @@ public record UnstampedWrite(
     var header = request.header().toBuilder().setLevel(Level.LEVEL_EVENTUAL).setQuorum(quorum);
     if (register) {
       header.setLevel(Level.LEVEL_STRONG).clearQuorum();
+    } else if (quorum == Quorum.QUORUM_ONE) {
+      header.setLevel(Level.LEVEL_SESSION); // adds a majority of each of the session's regions
     }
     return executor
         .apply(request.with(header.build()).with(Operation.newBuilder().setGet(get).build()))

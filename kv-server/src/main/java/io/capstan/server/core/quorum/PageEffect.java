@@ -11,5 +11,5 @@ public sealed interface PageEffect {
   record Answer(Set<String> nodes) implements PageEffect {}
 
   /** Fails the request because the {@code silent} replicas of {@code need} did not respond. */
-  record Refused(PageQuorum.Need need, Set<String> unresponsive) implements PageEffect {}
+  record Refused(QuorumRule need, Set<String> unresponsive) implements PageEffect {}
 }

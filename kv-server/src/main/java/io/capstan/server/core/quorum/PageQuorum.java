@@ -16,7 +16,7 @@ import java.util.stream.Collectors;
  * have responded. One response from a node covers all slices that it holds. Not thread-safe.
  */
 public final class PageQuorum {
-  private final Set<Need> needs;
+  private final Set<QuorumRule> needs;
   private final Set<String> pending = new LinkedHashSet<>();
   private final Set<String> answered = new LinkedHashSet<>();
   private final Set<String> failedNodes = new LinkedHashSet<>();
@@ -24,31 +24,9 @@ public final class PageQuorum {
   private final Set<String> hedged = new LinkedHashSet<>();
   private boolean done;
 
-  /**
-   * The quorum requirement of one slice, or of several with the same replicas.
-   *
-   * @param replicas N distinct nodes, in order of preference
-   * @param count the number of responses required, from 1 to N
-   */
-  public record Need(List<String> replicas, int count) {
-    public Need {
-      if (count < 1 || count > replicas.size()) {
-        throw new IllegalArgumentException(count + " of " + replicas + " cannot be needed");
-      }
-      replicas = List.copyOf(replicas);
-    }
-
-    /** Describes the requirement for error messages. */
-    public String wanted() {
-      return Quorums.describe(count, replicas);
-    }
-
-    private int of(Set<String> nodes) {
-      return (int) replicas.stream().filter(nodes::contains).count();
-    }
-  }
-
-  public PageQuorum(Collection<Need> needs) {
+  /** Creates a read that needs a quorum of each slice, or set of slices with the same replicas. */
+  public PageQuorum(Collection<QuorumRule> needs) {
+    needs.forEach(QuorumRule::requireAttainable);
     this.needs = new LinkedHashSet<>(needs);
   }
 
@@ -82,7 +60,7 @@ public final class PageQuorum {
   public List<PageEffect> expired() {
     failedNodes.addAll(pending);
     pending.clear();
-    Optional<Need> unmet = needs.stream().filter(need -> !isMet(need)).findFirst();
+    Optional<QuorumRule> unmet = needs.stream().filter(need -> !isMet(need)).findFirst();
     return done || unmet.isEmpty() ? List.of() : refuse(unmet.get());
   }
 
@@ -100,8 +78,8 @@ public final class PageQuorum {
       return List.of(new Answer(Set.copyOf(answered)));
     }
     List<PageEffect> effects = new ArrayList<>();
-    for (Need need : needs) {
-      if (need.replicas().size() - need.of(failedNodes) < need.count()) {
+    for (QuorumRule need : needs) {
+      if (need.isIntersectedBy(failedNodes::contains)) {
         return refuse(need);
       }
       effects.addAll(ask(need));
@@ -109,28 +87,20 @@ public final class PageQuorum {
     return effects;
   }
 
-  private boolean isMet(Need need) {
-    return need.of(answered) >= need.count();
+  private boolean isMet(QuorumRule need) {
+    return need.isMetBy(answered::contains);
   }
 
-  private List<PageEffect> ask(Need need) {
-    if (isMet(need)) {
-      return List.of();
-    }
-    Set<String> expected = new LinkedHashSet<>(pending);
-    expected.removeAll(hedged);
-    int more = need.count() - need.of(answered) - need.of(expected);
+  private List<PageEffect> ask(QuorumRule need) {
     List<String> next =
-        need.replicas().stream()
-            .filter(node -> !answered.contains(node) && !failedNodes.contains(node))
-            .filter(node -> !pending.contains(node))
-            .limit(Math.max(0, more))
-            .toList();
+        need.completion(
+            node -> answered.contains(node) || (pending.contains(node) && !hedged.contains(node)),
+            node -> !failedNodes.contains(node) && !pending.contains(node));
     pending.addAll(next);
     return next.stream().<PageEffect>map(Ask::new).toList();
   }
 
-  private List<PageEffect> refuse(Need need) {
+  private List<PageEffect> refuse(QuorumRule need) {
     done = true;
     Set<String> missing =
         need.replicas().stream()

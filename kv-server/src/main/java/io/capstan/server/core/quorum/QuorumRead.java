@@ -6,9 +6,7 @@ import io.capstan.server.core.quorum.ReadEffect.Answer;
 import io.capstan.server.core.quorum.ReadEffect.Ask;
 import io.capstan.server.core.quorum.ReadEffect.Refused;
 import io.capstan.server.core.quorum.ReadEffect.Repair;
-import java.util.ArrayDeque;
 import java.util.ArrayList;
-import java.util.Deque;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
@@ -16,6 +14,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -28,13 +27,14 @@ import org.jspecify.annotations.Nullable;
  * <p>A majority read completes only after repairs have put the row on a majority, so no later
  * majority read returns an older row (the write-back phase of Attiya, Bar-Noy and Dolev,
  * <em>Sharing Memory Robustly in Message-Passing Systems</em>, 1995). If the repairs take too long,
- * the row is returned as unsettled.
+ * the row is returned as unsettled. A regional read waits for them instead, because an unsettled
+ * row makes the session's scans need every region.
  */
 public final class QuorumRead {
-  private final List<String> replicas;
-  private final int needed;
+  private final QuorumRule needed;
+  private final QuorumRule settled;
   private final SessionFloor floor;
-  private final Deque<String> unqueried;
+  private final List<String> unqueried;
   private final Set<String> pending = new HashSet<>();
   private final Set<String> failedNodes = new HashSet<>();
   private final Map<String, Optional<Row>> answers = new LinkedHashMap<>();
@@ -43,29 +43,31 @@ public final class QuorumRead {
   private boolean completed;
   private @Nullable Row merged;
 
-  /** Creates a read of R = {@code needed} out of N distinct replicas, given in preference order. */
-  public QuorumRead(List<String> replicas, int needed, SessionFloor floor) {
-    if (needed < 1 || needed > replicas.size()) {
-      throw new IllegalArgumentException(needed + " of " + replicas + " cannot be needed");
-    }
-    this.replicas = List.copyOf(replicas);
+  /** Creates a read whose row counts as settled once a quorum of {@code settled} has it. */
+  public QuorumRead(QuorumRule needed, QuorumRule settled, SessionFloor floor) {
+    needed.requireAttainable();
     this.needed = needed;
+    this.settled = settled;
     this.floor = floor;
-    this.unqueried = new ArrayDeque<>(replicas);
+    this.unqueried = new ArrayList<>(needed.replicas());
   }
 
-  public int needed() {
+  public QuorumRule needed() {
     return needed;
   }
 
-  /** Describes the quorum for error messages. */
-  public String wanted() {
-    return Quorums.describe(needed, replicas);
+  /** Returns true if the read needs replicas outside the region in which it settles rows. */
+  public boolean needsOtherRegions() {
+    return needed.replicas().stream()
+        .anyMatch(node -> needed.counts(node) && !settled.counts(node));
   }
 
   /** Starts the read on R replicas, or on all if the session's floor may require it. */
   public List<ReadEffect> begin() {
-    return ask(floor.isMetByAllOnly() ? replicas.size() : needed);
+    return ask(
+        floor.isMetByAllOnly()
+            ? needed.replicas()
+            : needed.completion(node -> false, node -> true));
   }
 
   /** Handles a replica's response, whose row is null if the replica has none. */
@@ -107,7 +109,8 @@ public final class QuorumRead {
       return List.of();
     }
     unrepaired.add(node);
-    return unqueried.isEmpty() ? decide() : ask(1); // another replica may have the row
+    List<String> next = nextUnqueried(settled::counts);
+    return next.isEmpty() ? decide() : ask(next); // another replica may have the row
   }
 
   /** Handles a replica's failure to respond. */
@@ -127,7 +130,15 @@ public final class QuorumRead {
     if (completed) {
       return List.of();
     }
-    return unqueried.isEmpty() && isEnough() ? answer() : ask(Math.max(1, needed - answers.size()));
+    if (!hasQuorum()) {
+      return ask(needed.completion(answers::containsKey, unqueried::contains));
+    }
+    if (!isEnough()) {
+      return ask(nextUnqueried(node -> true));
+    }
+    return unqueried.isEmpty() && !settled.isRegional()
+        ? answer()
+        : ask(nextUnqueried(settled::counts));
   }
 
   /** Handles the expiry of the request's deadline, and releases the rows. */
@@ -137,7 +148,7 @@ public final class QuorumRead {
     unqueried.clear();
     List<ReadEffect> effects = List.of();
     if (!completed) {
-      effects = isEnough() ? answer() : decide();
+      effects = isEnough() ? answer() : refuse(hasQuorum());
     }
     answers.clear();
     repairs.clear();
@@ -155,19 +166,32 @@ public final class QuorumRead {
 
       return isSettled() || !maySettle() ? answer() : repair();
     }
-    if (answers.size() + pending.size() < needed && !unqueried.isEmpty()) {
-      return ask(needed - answers.size() - pending.size());
+    if (hasQuorum()) { // the floor is not met
+      if (!pending.isEmpty()) {
+        return List.of();
+      }
+      return unqueried.isEmpty() ? refuse(true) : ask(List.copyOf(unqueried));
     }
-    if (pending.isEmpty()) {
-      return unqueried.isEmpty() ? refuse(answers.size() >= needed) : ask(unqueried.size());
+    if (failedNodes.isEmpty()) {
+      return List.of();
     }
-    boolean quorumImpossible = answers.size() + pending.size() + unqueried.size() < needed;
-    return quorumImpossible ? refuse(false) : List.of();
+    Predicate<String> asked = node -> answers.containsKey(node) || pending.contains(node);
+    return needed.isMetBy(asked.or(unqueried::contains))
+        ? ask(needed.completion(asked, unqueried::contains))
+        : refuse(false);
+  }
+
+  private boolean hasQuorum() {
+    return needed.isMetBy(answers::containsKey);
+  }
+
+  private List<String> nextUnqueried(Predicate<String> useful) {
+    return unqueried.stream().filter(useful).limit(1).toList();
   }
 
   /** Returns true if the responses meet both the quorum and the session's floor. */
   private boolean isEnough() {
-    return answers.size() >= needed && floor.isMetBy(merged, answers.size() == replicas.size());
+    return hasQuorum() && floor.isMetBy(merged, answers.size() == needed.replicas().size());
   }
 
   private List<ReadEffect> answer() {
@@ -179,15 +203,14 @@ public final class QuorumRead {
   }
 
   private boolean isSettled() {
-    return merged == null
-        || answers.values().stream().filter(Optional.of(merged)::equals).count()
-            >= Quorums.majority(replicas.size());
+    Optional<Row> latest = Optional.ofNullable(merged);
+    return latest.isEmpty() || settled.isMetBy(node -> latest.equals(answers.get(node)));
   }
 
   /** Returns true if this is a majority read and repairs can still put the row on a majority. */
   private boolean maySettle() {
-    int majority = Quorums.majority(replicas.size());
-    return needed >= majority && answers.size() - unrepaired.size() >= majority;
+    return needed.implies(settled)
+        && settled.isMetBy(node -> answers.containsKey(node) && !unrepaired.contains(node));
   }
 
   private List<ReadEffect> refuse(boolean floorMissed) {
@@ -195,10 +218,10 @@ public final class QuorumRead {
     return List.of(new Refused(Set.copyOf(failedNodes), floorMissed));
   }
 
-  private List<ReadEffect> ask(int count) {
+  private List<ReadEffect> ask(List<String> nodes) {
     List<ReadEffect> effects = new ArrayList<>();
-    for (int i = 0; i < count && !unqueried.isEmpty(); i++) {
-      String node = unqueried.removeFirst();
+    for (String node : nodes) {
+      unqueried.remove(node);
       pending.add(node);
       effects.add(new Ask(node));
     }

@@ -21,43 +21,33 @@ import java.util.Set;
  * time get the row through hinted handoff.
  */
 public final class QuorumWrite {
-  private final List<String> replicas;
-  private final int needed;
+  private final QuorumRule needed;
   private final Set<String> pending = new LinkedHashSet<>();
   private final Set<String> stored = new LinkedHashSet<>();
   private boolean superseded;
   private boolean existed;
   private boolean completed;
 
-  /** Creates a write that needs W = {@code needed} out of N distinct replicas. */
-  public QuorumWrite(List<String> replicas, int needed) {
-    if (needed < 1 || needed > replicas.size()) {
-      throw new IllegalArgumentException(needed + " of " + replicas + " cannot be needed");
-    }
-    this.replicas = List.copyOf(replicas);
+  public QuorumWrite(QuorumRule needed) {
+    needed.requireAttainable();
     this.needed = needed;
   }
 
-  public int needed() {
+  public QuorumRule needed() {
     return needed;
-  }
-
-  /** Describes the quorum for error messages. */
-  public String wanted() {
-    return Quorums.describe(needed, replicas);
   }
 
   /** Starts the write, or rejects it if fewer than W replicas are believed to be reachable. */
   public List<WriteEffect> begin(Collection<String> reachable) {
-    replicas.stream().filter(reachable::contains).forEach(pending::add);
-    if (pending.size() < needed) {
+    needed.replicas().stream().filter(reachable::contains).forEach(pending::add);
+    if (!needed.isMetBy(pending::contains)) {
       completed = true;
       Refused refused = new Refused(Set.copyOf(pending));
       pending.clear();
       return List.of(refused);
     }
     List<WriteEffect> effects = new ArrayList<>();
-    for (String node : replicas) {
+    for (String node : needed.replicas()) {
       effects.add(pending.contains(node) ? new Send(node) : new Hint(node));
     }
     return effects;
@@ -71,7 +61,7 @@ public final class QuorumWrite {
     stored.add(node);
     superseded |= hadLaterRow;
     existed |= hadValue;
-    if (completed || stored.size() < needed) {
+    if (completed || !needed.isMetBy(stored::contains)) {
       return List.of();
     }
     completed = true;
@@ -85,7 +75,7 @@ public final class QuorumWrite {
     }
     List<WriteEffect> effects = new ArrayList<>();
     effects.add(new Hint(node));
-    if (stored.size() + pending.size() < needed) {
+    if (!needed.isMetBy(each -> stored.contains(each) || pending.contains(each))) {
       effects.addAll(unknown());
     }
     return effects;

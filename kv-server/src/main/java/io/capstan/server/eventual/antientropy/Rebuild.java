@@ -2,6 +2,7 @@ package io.capstan.server.eventual.antientropy;
 
 import io.capstan.error.Failure;
 import io.capstan.runtime.Ticker;
+import io.capstan.server.core.quorum.QuorumRule;
 import io.capstan.server.eventual.ingest.BulkCopy;
 import io.capstan.server.eventual.merkle.KeyspaceSlice;
 import io.capstan.server.eventual.quorum.PeerTimeout;
@@ -86,11 +87,14 @@ public final class Rebuild implements AutoCloseable {
   /**
    * A slice of a keyspace that this node holds.
    *
-   * @param others the other nodes that hold it
-   * @param needed how many of them it must be merged with; exceeds their number if the loss cannot
-   *     be recovered
+   * @param sources the other nodes that hold it, and which of them it must be merged with;
+   *     unattainable if the loss cannot be recovered
    */
-  public record Held(KeyspaceSlice slice, List<String> others, int needed) {}
+  public record Held(KeyspaceSlice slice, QuorumRule sources) {
+    public List<String> others() {
+      return sources.replicas();
+    }
+  }
 
   private record Pair(KeyspaceSlice slice, String node) {}
 
@@ -237,7 +241,7 @@ public final class Rebuild implements AutoCloseable {
           mergedPeers.add(node);
         }
       }
-      return mergedPeers.size() >= slice.needed();
+      return slice.sources().isMetBy(mergedPeers::contains);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt(); // the node is shutting down
       return false;

@@ -72,7 +72,7 @@ final class BulkReadRun<T> extends QuorumRun<PageEffect> {
   @Override
   void execute(PageEffect effect) {
     if (effect instanceof PageEffect.Ask ask) {
-      await(ask.node(), owner.ask(ask.node(), request));
+      await(ask.node(), ask(ask.node(), request));
     } else if (effect instanceof PageEffect.Answer answer) {
       result.complete(pages(answer));
     } else if (effect instanceof PageEffect.Refused refused) {
@@ -96,9 +96,9 @@ final class BulkReadRun<T> extends QuorumRun<PageEffect> {
         Failure.UNAVAILABLE,
         "the page needs %s of its slices, and %s did not answer; scan %swhen they are back"
             .formatted(
-                refused.need().wanted(),
+                refused.need(),
                 new TreeSet<>(refused.unresponsive()),
-                refused.need().count() == 1
+                refused.need().isAnyOne()
                     ? ""
                     : "at level eventual or with a smaller quorum, or "));
   }

@@ -2,10 +2,12 @@ package io.capstan.server.eventual.quorum;
 
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
+import io.capstan.runtime.RoundTrips;
 import io.capstan.runtime.Ticker;
 import io.capstan.server.core.Row;
 import io.capstan.server.core.quorum.PageQuorum;
 import io.capstan.server.core.quorum.QuorumRead;
+import io.capstan.server.core.quorum.QuorumRule;
 import io.capstan.server.core.quorum.QuorumWrite;
 import io.capstan.server.core.quorum.SessionFloor;
 import io.capstan.server.eventual.merkle.Leaf;
@@ -35,6 +37,7 @@ public final class QuorumOperations implements SliceQuorums, AutoCloseable {
   private final Function<String, Optional<Replica>> replicas;
   private final HintKeeper hints;
   private final Ticker ticker;
+  private final RoundTrips roundTrips;
   private final ReplicaTimes times;
   private final HedgeDelay hedgeDelay;
   private final HedgeDelay pageHedgeDelay;
@@ -58,11 +61,13 @@ public final class QuorumOperations implements SliceQuorums, AutoCloseable {
       Ticker ticker,
       ScheduledExecutorService timers,
       Duration hedgeAfter,
+      RoundTrips roundTrips,
       IntPredicate hasRegisters) {
     this.hasRegisters = hasRegisters;
     this.replicas = replicas;
     this.hints = hints;
     this.ticker = ticker;
+    this.roundTrips = roundTrips;
     this.times = new ReplicaTimes(ticker);
     this.hedgeDelay = HedgeDelay.ofPointReads(hedgeAfter, ticker.nanos());
     this.pageHedgeDelay = HedgeDelay.ofPages(hedgeAfter, ticker.nanos());
@@ -89,6 +94,7 @@ public final class QuorumOperations implements SliceQuorums, AutoCloseable {
     this.memory = memory;
     this.hints = all.hints;
     this.ticker = all.ticker;
+    this.roundTrips = all.roundTrips;
     this.times = all.times;
     this.hedgeDelay = hedgeDelay;
     this.pageHedgeDelay = all.pageHedgeDelay;
@@ -152,32 +158,36 @@ public final class QuorumOperations implements SliceQuorums, AutoCloseable {
    * Returns the error message fragment that suggests a smaller quorum, or an empty string if none
    * is possible. Registers always need a majority.
    */
-  String advice(ReplicaKey key, int needed) {
-    return needed == 1 || hasRegisters.test(key.keyspaceIncarnation())
+  String advice(ReplicaKey key, QuorumRule needed) {
+    return needed.isAnyOne() || hasRegisters.test(key.keyspaceIncarnation())
         ? ""
         : "with a smaller quorum, or ";
   }
 
   @Override
   public CompletionStage<WriteResult> write(
-      ReplicaKey key, Row row, List<String> nodes, int needed, long deadlineNanos) {
-    return writeAll(List.of(new ReplicaWrite(key, row)), nodes, needed, deadlineNanos)
+      ReplicaKey key, Row row, QuorumRule needed, long deadlineNanos) {
+    return writeAll(List.of(new ReplicaWrite(key, row)), needed, deadlineNanos)
         .thenApply(PackedWriteResult::shared);
   }
 
   @Override
   public CompletionStage<PackedWriteResult> writeAll(
-      List<ReplicaWrite> rows, List<String> nodes, int needed, long deadlineNanos) {
-    WriteRun run = new WriteRun(this, rows, new QuorumWrite(nodes, needed), deadlineNanos);
+      List<ReplicaWrite> rows, QuorumRule needed, long deadlineNanos) {
+    WriteRun run = new WriteRun(this, rows, new QuorumWrite(needed), deadlineNanos);
     runs.add(run);
-    run.begin(nodes);
+    run.begin(needed.replicas());
     return run.result();
   }
 
   @Override
   public CompletionStage<ReadResult> read(
-      ReplicaKey key, List<String> nodes, int needed, SessionFloor floor, long deadlineNanos) {
-    QuorumRead read = new QuorumRead(nodes, needed, floor);
+      ReplicaKey key,
+      QuorumRule needed,
+      QuorumRule settled,
+      SessionFloor floor,
+      long deadlineNanos) {
+    QuorumRead read = new QuorumRead(needed, settled, floor);
     ReadRun run = new ReadRun(this, key, read, deadlineNanos);
     var result = run.result();
     runs.add(run);
@@ -187,11 +197,11 @@ public final class QuorumOperations implements SliceQuorums, AutoCloseable {
 
   @Override
   public CompletionStage<Map<String, RowPage>> pages(
-      PageRequest request, Collection<PageQuorum.Need> needs, long deadlineNanos) {
+      PageRequest request, Collection<QuorumRule> needs, long deadlineNanos) {
     long millis = Math.max(1, Duration.ofNanos(deadlineNanos - ticker.nanos()).toMillis());
     PageRequest limited = request.within(millis);
     QuorumOperations scans = new QuorumOperations(this, replicas, memory, pageHedgeDelay);
-    return request.inline() && needs.size() == 1 && needs.iterator().next().count() == 1
+    return request.inline() && needs.size() == 1 && needs.iterator().next().isAnyOne()
         ? scans.nearestPage(limited, needs.iterator().next(), deadlineNanos)
         : scans.readInBulk(
             replica -> replica.page(limited), RowPage::footprint, needs, deadlineNanos);
@@ -199,7 +209,7 @@ public final class QuorumOperations implements SliceQuorums, AutoCloseable {
 
   /** Reads one replica's page, without a state machine or timer if the nearest responds at once. */
   private CompletionStage<Map<String, RowPage>> nearestPage(
-      PageRequest request, PageQuorum.Need need, long deadlineNanos) {
+      PageRequest request, QuorumRule need, long deadlineNanos) {
     Function<Replica, CompletionStage<RowPage>> read = replica -> replica.page(request);
     String nearest = need.replicas().get(0);
     CompletableFuture<RowPage> page = ask(nearest, read).toCompletableFuture();
@@ -219,19 +229,19 @@ public final class QuorumOperations implements SliceQuorums, AutoCloseable {
 
   @Override
   public CompletionStage<AgreedRows> readAgreed(
-      List<ReplicaKey> keys, List<String> nodes, int needed, long deadlineNanos) {
-    String nearest = nodes.get(0);
+      List<ReplicaKey> keys, QuorumRule needed, long deadlineNanos) {
+    String nearest = needed.replicas().get(0);
     // The nearest replica is the coordinator's own, which responds at once and needs no hedging.
     CompletionStage<AgreedRows> agreed =
-        needed == 1
+        needed.isAnyOne()
             ? ask(nearest, replica -> replica.readAll(keys))
                 .thenApply(rows -> new AgreedRows(rows, Set.of(nearest)))
-            : readConfirmed(keys, new PageQuorum.Need(nodes, needed), deadlineNanos);
+            : readConfirmed(keys, needed, deadlineNanos);
     return agreed.exceptionally(noQuorum -> AgreedRows.none());
   }
 
   private CompletionStage<AgreedRows> readConfirmed(
-      List<ReplicaKey> keys, PageQuorum.Need need, long deadlineNanos) {
+      List<ReplicaKey> keys, QuorumRule need, long deadlineNanos) {
     ConfirmedRead read = new ConfirmedRead(confirmations, keys);
     return readInBulk(read::readAll, KeyRows::footprint, List.of(need), deadlineNanos)
         .whenComplete((rows, failure) -> read.release())
@@ -241,7 +251,7 @@ public final class QuorumOperations implements SliceQuorums, AutoCloseable {
   private <T> CompletionStage<Map<String, T>> readInBulk(
       Function<Replica, CompletionStage<T>> request,
       ToLongFunction<T> footprint,
-      Collection<PageQuorum.Need> needs,
+      Collection<QuorumRule> needs,
       long deadlineNanos) {
     BulkReadRun<T> run =
         new BulkReadRun<>(this, request, footprint, new PageQuorum(needs), deadlineNanos);
@@ -265,6 +275,10 @@ public final class QuorumOperations implements SliceQuorums, AutoCloseable {
 
   long hedgeNanos() {
     return hedgeDelay.nanos(now());
+  }
+
+  long roundTripNanos(String node) {
+    return roundTrips.nanos(node);
   }
 
   long now() {

@@ -1,6 +1,9 @@
 package io.capstan.server.eventual.quorum;
 
 import java.util.List;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
 import java.util.function.Supplier;
 
 /**
@@ -8,11 +11,13 @@ import java.util.function.Supplier;
  * and executes the resulting effects of type {@code E} outside the lock. Thread-safe.
  */
 abstract class QuorumRun<E> implements InFlightRuns.Run {
+  private static final long NEAR_NANOS_MAX = TimeUnit.MILLISECONDS.toNanos(5);
+
   final QuorumOperations owner;
   private final long deadlineNanos;
   private volatile boolean ended;
-  // Confined to the sweep.
-  private long hedgeAtNanos;
+  // A lost update only changes when a hedge is sent.
+  private volatile long hedgeAtNanos;
 
   QuorumRun(QuorumOperations owner, long deadlineNanos) {
     this.owner = owner;
@@ -32,6 +37,18 @@ abstract class QuorumRun<E> implements InFlightRuns.Run {
   }
 
   abstract void execute(E effect);
+
+  /** Sends a request, and postpones hedging by the round trip to a distant replica. */
+  final <T> CompletionStage<T> ask(String node, Function<Replica, CompletionStage<T>> request) {
+    long roundTrip = owner.roundTripNanos(node);
+    if (roundTrip > NEAR_NANOS_MAX) {
+      long due = owner.now() + roundTrip + owner.hedgeNanos();
+      if (due - hedgeAtNanos > 0) {
+        hedgeAtNanos = due;
+      }
+    }
+    return owner.ask(node, request);
+  }
 
   @Override
   public final boolean hasEnded() {

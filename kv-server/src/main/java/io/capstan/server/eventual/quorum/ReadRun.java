@@ -22,6 +22,9 @@ import org.jspecify.annotations.Nullable;
 final class ReadRun extends QuorumRun<ReadEffect> {
   private static final int LARGE_ROW_BYTES = 4 << 10;
 
+  private static final String OTHER_REGIONS_ADVICE =
+      "at level eventual to do without the rows written in other regions, or ";
+
   private final ReplicaKey key;
   private final @Nullable ConfirmedRead requests;
   private final ReadOutcome<ReadResult> result = new ReadOutcome<>();
@@ -34,7 +37,7 @@ final class ReadRun extends QuorumRun<ReadEffect> {
     this.key = key;
     this.read = read;
     this.requests =
-        read.needed() == 1 ? null : new ConfirmedRead(owner.confirmations(), List.of(key));
+        read.needed().size() == 1 ? null : new ConfirmedRead(owner.confirmations(), List.of(key));
   }
 
   CompletionStage<ReadResult> result() {
@@ -84,7 +87,12 @@ final class ReadRun extends QuorumRun<ReadEffect> {
           Failure.UNAVAILABLE,
           "the read needs %s of slice %d, and %s did not answer; read %swhen they are back"
               .formatted(
-                  read.wanted(), key.slice(), unresponsive, owner.advice(key, read.needed())));
+                  read.needed(),
+                  key.slice(),
+                  unresponsive,
+                  read.needsOtherRegions()
+                      ? OTHER_REGIONS_ADVICE
+                      : owner.advice(key, read.needed())));
     }
     return CapstanException.of(
         Failure.NOT_CAUGHT_UP,
@@ -97,7 +105,7 @@ final class ReadRun extends QuorumRun<ReadEffect> {
 
   private void ask(String node) {
     Futures.onCompletion(
-        owner.ask(node, replica -> requests == null ? replica.read(key) : requests.read(replica)),
+        ask(node, replica -> requests == null ? replica.read(key) : requests.read(replica)),
         (row, failure) -> {
           if (failure != null) {
             step(() -> read.lost(node));
@@ -123,7 +131,7 @@ final class ReadRun extends QuorumRun<ReadEffect> {
   /** Performs read repair on one replica. A failure is left to the next read or to anti-entropy. */
   private void repair(String node, Row row) {
     Futures.onCompletion(
-        owner.ask(node, replica -> replica.store(key, row)),
+        ask(node, replica -> replica.store(key, row)),
         (stored, failure) ->
             step(() -> failure == null ? read.repaired(node, row) : read.notRepaired(node)));
   }

@@ -3,7 +3,7 @@ package io.capstan.server.eventual.quorum;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.server.core.Row;
-import io.capstan.server.core.quorum.PageQuorum;
+import io.capstan.server.core.quorum.QuorumRule;
 import io.capstan.server.core.quorum.SessionFloor;
 import io.capstan.server.observability.tracing.Span;
 import java.util.Collection;
@@ -18,14 +18,12 @@ public interface SliceQuorums {
   /**
    * Sends a row to all replicas, and completes when a write quorum has stored it.
    *
-   * @param nodes the N replicas
-   * @param needed the write quorum W
    * @param deadlineNanos the deadline on the ticker
    * @return the result; fails with UNAVAILABLE if too few replicas are reachable, or
    *     OUTCOME_UNKNOWN if too few acknowledge
    */
   CompletionStage<WriteResult> write(
-      ReplicaKey key, Row row, List<String> nodes, int needed, long deadlineNanos);
+      ReplicaKey key, Row row, QuorumRule needed, long deadlineNanos);
 
   /**
    * Writes rows that have the same replicas like {@link #write}, with one request per replica.
@@ -33,7 +31,7 @@ public interface SliceQuorums {
    * If the stage fails with a definite error, no row was sent.
    */
   default CompletionStage<PackedWriteResult> writeAll(
-      List<ReplicaWrite> rows, List<String> nodes, int needed, long deadlineNanos) {
+      List<ReplicaWrite> rows, QuorumRule needed, long deadlineNanos) {
     return CompletableFuture.failedFuture(
         CapstanException.of(Failure.OPERATION_UNSUPPORTED, "rows must be written one at a time"));
   }
@@ -41,27 +39,28 @@ public interface SliceQuorums {
   /**
    * Reads a row from a read quorum, and from further replicas if the session's floor requires it.
    *
-   * @param nodes the N replicas, in order of preference
-   * @param needed the read quorum R
+   * @param settled the replicas that must have the row for it to count as settled
    * @param deadlineNanos the deadline on the ticker
    * @return the result; fails with UNAVAILABLE if too few replicas respond, or NOT_CAUGHT_UP if no
    *     response satisfies the floor
    */
   CompletionStage<ReadResult> read(
-      ReplicaKey key, List<String> nodes, int needed, SessionFloor floor, long deadlineNanos);
+      ReplicaKey key,
+      QuorumRule needed,
+      QuorumRule settled,
+      SessionFloor floor,
+      long deadlineNanos);
 
   /**
    * Reads keys that have the same replicas, with one request per replica and without read repair.
    * Keys on which the read quorum does not agree are skipped, and so are all keys if there is no
    * quorum. The caller must {@link #read} those.
    *
-   * @param nodes the N replicas, in order of preference
-   * @param needed the read quorum R
    * @param deadlineNanos the deadline on the ticker
    * @return the rows; the stage never fails
    */
   default CompletionStage<AgreedRows> readAgreed(
-      List<ReplicaKey> keys, List<String> nodes, int needed, long deadlineNanos) {
+      List<ReplicaKey> keys, QuorumRule needed, long deadlineNanos) {
     return CompletableFuture.completedFuture(AgreedRows.none());
   }
 
@@ -74,7 +73,7 @@ public interface SliceQuorums {
    *     error if there was one, and otherwise with UNAVAILABLE
    */
   CompletionStage<Map<String, RowPage>> pages(
-      PageRequest request, Collection<PageQuorum.Need> needs, long deadlineNanos);
+      PageRequest request, Collection<QuorumRule> needs, long deadlineNanos);
 
   /** Returns a view whose calls to replicas are traced as children of the request's span. */
   default SliceQuorums under(Span request) {

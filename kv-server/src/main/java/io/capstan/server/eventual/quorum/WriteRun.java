@@ -86,7 +86,7 @@ final class WriteRun extends QuorumRun<WriteEffect> {
           CapstanException.of(
               Failure.OUTCOME_UNKNOWN,
               "the write needs %s of slice %d, but only %s acknowledged it in time"
-                  .formatted(write.wanted(), key.slice(), new TreeSet<>(unknown.stored()))));
+                  .formatted(write.needed(), key.slice(), new TreeSet<>(unknown.stored()))));
     }
   }
 
@@ -95,12 +95,12 @@ final class WriteRun extends QuorumRun<WriteEffect> {
       return CapstanException.of(
           Failure.DISK_FULL,
           "the write needs %s of slice %d, and the disks of %s are full; free some space there"
-              .formatted(write.wanted(), key.slice(), full));
+              .formatted(write.needed(), key.slice(), full));
     }
     return CapstanException.of(
         Failure.UNAVAILABLE,
         "the write needs %s of slice %d, and only %s can be reached; write %swhen more are back"
-            .formatted(write.wanted(), key.slice(), storing, owner.advice(key, write.needed())));
+            .formatted(write.needed(), key.slice(), storing, owner.advice(key, write.needed())));
   }
 
   private synchronized PackedWriteResult resultOf(WriteEffect.Done done) {

@@ -5,6 +5,7 @@ import io.capstan.error.Failure;
 import io.capstan.server.cluster.metadata.ClusterState;
 import io.capstan.server.cluster.metadata.MembershipView;
 import io.capstan.server.cluster.metadata.SliceHolders;
+import io.capstan.server.core.quorum.QuorumRule;
 import io.capstan.server.core.quorum.Quorums;
 import io.capstan.server.eventual.antientropy.Rebuild.Held;
 import io.capstan.server.eventual.merkle.KeyspaceSlice;
@@ -134,10 +135,19 @@ public record EventualSlices(String self, MembershipView view) {
   }
 
   private Held held(Keyspace keyspace, int slice, List<String> replicas) {
-    return new Held(
-        new KeyspaceSlice(keyspace.getIncarnation(), slice),
-        replicas.stream().filter(node -> !node.equals(self)).toList(),
-        needed(keyspace, replicas.size()));
+    ClusterState state = view.get();
+    List<String> others = replicas.stream().filter(node -> !node.equals(self)).toList();
+    QuorumRule sources = QuorumRule.of(others, needed(keyspace, replicas.size()));
+    if (state.hasRegions()) { // a local write may be only in this node's region
+      String region = state.regionOf(self);
+      List<String> local =
+          replicas.stream().filter(node -> state.regionOf(node).equals(region)).toList();
+      List<String> neighbors = others.stream().filter(local::contains).toList();
+      int overlap = Quorums.overlapping(local.size(), Quorums.majority(local.size()));
+      sources =
+          sources.and(new QuorumRule.Group(region, neighbors, Math.min(neighbors.size(), overlap)));
+    }
+    return new Held(new KeyspaceSlice(keyspace.getIncarnation(), slice), sources);
   }
 
   /**
@@ -147,9 +157,7 @@ public record EventualSlices(String self, MembershipView view) {
    */
   public static int needed(Keyspace keyspace, int replicas) {
     Quorum defaultQuorum = keyspace.getOptions().getWriteQuorum();
-    int stored =
-        Math.min(
-            replicas / 2 + 1, Quorums.needed(Quorum.QUORUM_UNSPECIFIED, defaultQuorum, replicas));
+    int stored = defaultQuorum == Quorum.QUORUM_ONE ? 1 : Quorums.majority(replicas);
     return Math.max(1, Math.min(replicas - 1, Quorums.overlapping(replicas, stored)));
   }
 }

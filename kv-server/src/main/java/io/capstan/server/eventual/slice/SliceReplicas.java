@@ -101,6 +101,6 @@ public final class SliceReplicas {
             .filter(node -> !holders.awaitRowsAt(node))
             .flatMap(node -> of(node).stream())
             .toList();
-    return new RepairingReplica.Others(replicas, held.needed());
+    return new RepairingReplica.Others(replicas, held.sources().size());
   }
 }

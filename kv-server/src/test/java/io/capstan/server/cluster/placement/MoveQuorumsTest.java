@@ -53,9 +53,9 @@ class MoveQuorumsTest {
     for (MoveQuorums move : moves()) {
       int replicas = move.slice().getNextReplicasCount();
       int bounded = Quorums.overlapping(replicas, minWrite(move));
-      assertTrue(move.copiesNeeded() <= replicas, move::toString);
-      assertTrue(2 * move.copiesNeeded() > replicas, move::toString);
-      assertTrue(move.copiesNeeded() + bounded > replicas, move::toString);
+      assertTrue(move.copiesNeeded().size() <= replicas, move::toString);
+      assertTrue(2 * move.copiesNeeded().size() > replicas, move::toString);
+      assertTrue(move.copiesNeeded().size() + bounded > replicas, move::toString);
     }
   }
 
@@ -83,7 +83,7 @@ class MoveQuorumsTest {
   void aSwapWaitsForNoFencedReplicaButStillNeedsAMajority() {
     Slice slice =
         Slice.newBuilder().addAllReplicas(nodes(0, 5)).addAllNextReplicas(nodes(1, 5)).build();
-    var move = new MoveQuorums(slice, keyspaces(5), nodes(0, 2));
+    var move = new MoveQuorums(slice, keyspaces(5), nodes(0, 2), node -> "");
 
     assertTrue(move.areEnoughSources(nodes(2, 3), node -> false));
     assertFalse(move.areEnoughSources(nodes(2, 2), node -> true));

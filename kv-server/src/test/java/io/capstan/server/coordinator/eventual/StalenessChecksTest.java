@@ -11,7 +11,7 @@ import io.capstan.server.cluster.metadata.MembershipView;
 import io.capstan.server.coordinator.OneNode;
 import io.capstan.server.coordinator.request.Placements;
 import io.capstan.server.core.Row;
-import io.capstan.server.core.quorum.PageQuorum;
+import io.capstan.server.core.quorum.QuorumRule;
 import io.capstan.server.core.quorum.SessionFloor;
 import io.capstan.server.eventual.quorum.PageRequest;
 import io.capstan.server.eventual.quorum.ReadResult;
@@ -69,9 +69,13 @@ class StalenessChecksTest {
   private final class Replicas implements SliceQuorums {
     @Override
     public CompletionStage<ReadResult> read(
-        ReplicaKey key, List<String> nodes, int needed, SessionFloor floor, long deadlineNanos) {
+        ReplicaKey key,
+        QuorumRule needed,
+        QuorumRule settled,
+        SessionFloor floor,
+        long deadlineNanos) {
       assertEquals(KEY, key);
-      assertEquals(nodes.size(), needed);
+      assertEquals(needed.replicas().size(), needed.size());
       return latest
           .map(CompletableFuture::completedFuture)
           .orElseGet(
@@ -82,13 +86,13 @@ class StalenessChecksTest {
 
     @Override
     public CompletionStage<WriteResult> write(
-        ReplicaKey key, Row row, List<String> nodes, int needed, long deadlineNanos) {
+        ReplicaKey key, Row row, QuorumRule needed, long deadlineNanos) {
       throw new AssertionError("a check writes nothing");
     }
 
     @Override
     public CompletionStage<Map<String, RowPage>> pages(
-        PageRequest request, Collection<PageQuorum.Need> needs, long deadlineNanos) {
+        PageRequest request, Collection<QuorumRule> needs, long deadlineNanos) {
       throw new AssertionError("a check reads one row");
     }
   }

@@ -8,7 +8,6 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.capstan.server.core.quorum.PageEffect.Answer;
 import io.capstan.server.core.quorum.PageEffect.Ask;
 import io.capstan.server.core.quorum.PageEffect.Refused;
-import io.capstan.server.core.quorum.PageQuorum.Need;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
@@ -18,8 +17,8 @@ import org.junit.jupiter.api.Test;
 class PageQuorumTest {
   private static final List<String> THREE = List.of("a", "b", "c");
 
-  private static Need need(int count) {
-    return new Need(THREE, count);
+  private static QuorumRule need(int count) {
+    return QuorumRule.of(THREE, count);
   }
 
   private static PageQuorum page(int count) {
@@ -59,7 +58,7 @@ class PageQuorumTest {
 
   @Test
   void aHedgeQueriesOneReplicaPerMissingResponse() {
-    PageQuorum page = new PageQuorum(List.of(new Need(List.of("a", "b", "c", "d", "e"), 3)));
+    PageQuorum page = new PageQuorum(List.of(QuorumRule.of(List.of("a", "b", "c", "d", "e"), 3)));
     assertEquals(List.of(new Ask("a"), new Ask("b"), new Ask("c")), page.begin());
     page.answered("b");
     assertEquals(List.of(new Ask("d"), new Ask("e")), page.hedge());
@@ -85,8 +84,8 @@ class PageQuorumTest {
 
   @Test
   void eachReplicaSetNeedsItsOwnQuorum() {
-    Need left = new Need(List.of("a", "b", "c"), 2);
-    Need right = new Need(List.of("a", "c", "d"), 2);
+    QuorumRule left = QuorumRule.of(List.of("a", "b", "c"), 2);
+    QuorumRule right = QuorumRule.of(List.of("a", "c", "d"), 2);
     PageQuorum page = new PageQuorum(List.of(left, right, left));
     assertEquals(List.of(new Ask("a"), new Ask("b"), new Ask("c")), page.begin());
     assertEquals(List.of(), page.answered("a"));
@@ -118,11 +117,13 @@ class PageQuorumTest {
   private static void exploreAll(int steps) {
     for (int count = 1; count <= 3; count++) {
       explore(
-          List.of(need(count), new Need(List.of("a", "c", "d"), count)), new ArrayList<>(), steps);
+          List.of(need(count), QuorumRule.of(List.of("a", "c", "d"), count)),
+          new ArrayList<>(),
+          steps);
     }
   }
 
-  private static void explore(List<Need> needs, List<String> sequence, int steps) {
+  private static void explore(List<QuorumRule> needs, List<String> sequence, int steps) {
     check(needs, sequence);
     if (sequence.size() == steps) {
       return;
@@ -134,7 +135,7 @@ class PageQuorumTest {
     }
   }
 
-  private static void check(List<Need> needs, List<String> sequence) {
+  private static void check(List<QuorumRule> needs, List<String> sequence) {
     PageQuorum page = new PageQuorum(needs);
     List<PageEffect> effects = new ArrayList<>(page.begin());
     for (String step : sequence) {
@@ -150,9 +151,9 @@ class PageQuorumTest {
     assertEquals(1, ends, () -> needs + " " + sequence + effects);
     assertEquals(effects.size(), effects.stream().distinct().count(), sequence::toString);
     if (effects.get(effects.size() - 1) instanceof Answer answer) {
-      for (Need need : needs) {
+      for (QuorumRule need : needs) {
         long have = need.replicas().stream().filter(answer.nodes()::contains).count();
-        assertTrue(have >= need.count(), () -> needs + " " + sequence + effects);
+        assertTrue(have >= need.size(), () -> needs + " " + sequence + effects);
         assertTrue(sequence.containsAll(answer.nodes().stream().map(node -> "+" + node).toList()));
       }
     }

@@ -22,7 +22,8 @@ class QuorumReadTest {
   private static final Row NEW = row(2, 0, "new");
 
   private static QuorumRead read(int needed) {
-    return new QuorumRead(THREE, needed, SessionFloor.NONE);
+    return new QuorumRead(
+        QuorumRule.of(THREE, needed), QuorumRule.majority(THREE), SessionFloor.NONE);
   }
 
   private static SessionFloor exact(Row row) {
@@ -108,7 +109,11 @@ class QuorumReadTest {
 
   @Test
   void aHedgeQueriesOneReplicaPerMissingResponse() {
-    QuorumRead read = new QuorumRead(List.of("a", "b", "c", "d", "e"), 3, SessionFloor.NONE);
+    QuorumRead read =
+        new QuorumRead(
+            QuorumRule.of(List.of("a", "b", "c", "d", "e"), 3),
+            QuorumRule.majority(List.of("a", "b", "c", "d", "e")),
+            SessionFloor.NONE);
     assertEquals(List.of(new Ask("a"), new Ask("b"), new Ask("c")), read.begin());
     read.answered("b", NEW);
     assertEquals(List.of(new Ask("d"), new Ask("e")), read.hedge());
@@ -127,7 +132,8 @@ class QuorumReadTest {
 
   @Test
   void aSessionReadQueriesMoreReplicasUntilItsFloorIsMet() {
-    QuorumRead read = new QuorumRead(THREE, 1, exact(NEW));
+    QuorumRead read =
+        new QuorumRead(QuorumRule.of(THREE, 1), QuorumRule.majority(THREE), exact(NEW));
     read.begin();
     assertEquals(List.of(new Ask("b"), new Ask("c")), read.answered("a", OLD));
     assertEquals(
@@ -137,7 +143,8 @@ class QuorumReadTest {
 
   @Test
   void aSessionReadIsRefusedIfNoReplicaMeetsItsFloor() {
-    QuorumRead read = new QuorumRead(THREE, 1, exact(NEW));
+    QuorumRead read =
+        new QuorumRead(QuorumRule.of(THREE, 1), QuorumRule.majority(THREE), exact(NEW));
     read.begin();
     read.answered("a", OLD);
     read.answered("b", null);
@@ -146,17 +153,20 @@ class QuorumReadTest {
 
   @Test
   void anEvictedFloorIsMetByALaterRowOrByAllReplicas() {
-    QuorumRead newer = new QuorumRead(THREE, 1, evicted(OLD));
+    QuorumRead newer =
+        new QuorumRead(QuorumRule.of(THREE, 1), QuorumRule.majority(THREE), evicted(OLD));
     newer.begin();
     assertEquals(List.of(new Answer(NEW, Set.of("a"), false)), newer.answered("a", NEW));
 
-    QuorumRead all = new QuorumRead(THREE, 1, evicted(NEW));
+    QuorumRead all =
+        new QuorumRead(QuorumRule.of(THREE, 1), QuorumRule.majority(THREE), evicted(NEW));
     assertEquals(List.of(new Ask("a"), new Ask("b"), new Ask("c")), all.begin());
     all.answered("a", null);
     all.answered("b", null);
     assertEquals(List.of(new Answer(null, Set.of("a", "b", "c"), true)), all.answered("c", null));
 
-    QuorumRead one = new QuorumRead(THREE, 1, evicted(NEW));
+    QuorumRead one =
+        new QuorumRead(QuorumRule.of(THREE, 1), QuorumRule.majority(THREE), evicted(NEW));
     one.begin();
     one.answered("a", OLD);
     one.answered("b", OLD);
@@ -203,7 +213,8 @@ class QuorumReadTest {
   }
 
   private static void check(int needed, SessionFloor floor, List<String> sequence) {
-    QuorumRead read = new QuorumRead(THREE, needed, floor);
+    QuorumRead read =
+        new QuorumRead(QuorumRule.of(THREE, needed), QuorumRule.majority(THREE), floor);
     List<ReadEffect> effects = new ArrayList<>(read.begin());
     for (String step : sequence) {
       String node = step.substring(step.length() - 1);

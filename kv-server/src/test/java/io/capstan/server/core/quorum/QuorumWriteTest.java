@@ -20,7 +20,7 @@ class QuorumWriteTest {
 
   @Test
   void aWriteGoesToAllReplicasAndCompletesAtTheQuorum() {
-    QuorumWrite write = new QuorumWrite(THREE, 2);
+    QuorumWrite write = new QuorumWrite(QuorumRule.of(THREE, 2));
     assertEquals(List.of(new Send("a"), new Send("b"), new Send("c")), write.begin(THREE));
     assertEquals(List.of(), write.stored("b", false, true));
     assertEquals(List.of(new Done(Set.of("b", "a"), false, true)), write.stored("a", false, false));
@@ -30,21 +30,21 @@ class QuorumWriteTest {
 
   @Test
   void anUnreachableReplicaGetsAHintInsteadOfTheWrite() {
-    QuorumWrite write = new QuorumWrite(THREE, 2);
+    QuorumWrite write = new QuorumWrite(QuorumRule.of(THREE, 2));
     assertEquals(
         List.of(new Send("a"), new Hint("b"), new Send("c")), write.begin(Set.of("a", "c")));
   }
 
   @Test
   void aWriteWithoutAReachableQuorumIsRefusedUnsent() {
-    QuorumWrite write = new QuorumWrite(THREE, 2);
+    QuorumWrite write = new QuorumWrite(QuorumRule.of(THREE, 2));
     assertEquals(List.of(new Refused(Set.of("a"))), write.begin(Set.of("a", "elsewhere")));
     assertTrue(write.isOver());
   }
 
   @Test
   void aSentWriteThatMissesItsQuorumHasAnUnknownOutcome() {
-    QuorumWrite write = new QuorumWrite(THREE, 2);
+    QuorumWrite write = new QuorumWrite(QuorumRule.of(THREE, 2));
     write.begin(THREE);
     write.stored("a", false, false);
     assertEquals(List.of(new Hint("b")), write.lost("b"));
@@ -53,7 +53,7 @@ class QuorumWriteTest {
 
   @Test
   void aTimeoutCreatesHintsForThePendingReplicas() {
-    QuorumWrite write = new QuorumWrite(THREE, 3);
+    QuorumWrite write = new QuorumWrite(QuorumRule.of(THREE, 3));
     write.begin(THREE);
     write.stored("c", false, false);
     assertEquals(List.of(new Hint("a"), new Hint("b"), new Unknown(Set.of("c"))), write.expired());
@@ -62,7 +62,7 @@ class QuorumWriteTest {
 
   @Test
   void aWriteIsSupersededIfAQuorumMemberHasALaterRow() {
-    QuorumWrite write = new QuorumWrite(THREE, 2);
+    QuorumWrite write = new QuorumWrite(QuorumRule.of(THREE, 2));
     write.begin(THREE);
     write.stored("a", true, false);
     assertEquals(List.of(new Done(Set.of("a", "b"), true, false)), write.stored("b", false, false));
@@ -70,8 +70,8 @@ class QuorumWriteTest {
 
   @Test
   void aQuorumSizeOutOfRangeIsRejected() {
-    assertThrows(IllegalArgumentException.class, () -> new QuorumWrite(THREE, 4));
-    assertThrows(IllegalArgumentException.class, () -> new QuorumWrite(THREE, 0));
+    assertThrows(IllegalArgumentException.class, () -> new QuorumWrite(QuorumRule.of(THREE, 4)));
+    assertThrows(IllegalArgumentException.class, () -> new QuorumWrite(QuorumRule.of(THREE, 0)));
   }
 
   /** Explores all sequences of up to four events, including duplicate and late ones. */
@@ -99,7 +99,7 @@ class QuorumWriteTest {
   }
 
   private static void check(int needed, int reachable, List<String> sequence) {
-    QuorumWrite write = new QuorumWrite(THREE, needed);
+    QuorumWrite write = new QuorumWrite(QuorumRule.of(THREE, needed));
     Set<String> inReach = new HashSet<>();
     for (int i = 0; i < 3; i++) {
       if ((reachable & (1 << i)) != 0) {

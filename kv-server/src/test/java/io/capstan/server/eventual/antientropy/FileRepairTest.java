@@ -9,6 +9,7 @@ import com.google.protobuf.ByteString;
 import io.capstan.error.Failure;
 import io.capstan.runtime.Randoms;
 import io.capstan.runtime.Ticker;
+import io.capstan.server.core.quorum.QuorumRule;
 import io.capstan.server.eventual.antientropy.Rebuild.Held;
 import io.capstan.server.eventual.merkle.KeyspaceSlice;
 import io.capstan.server.eventual.quorum.FakeReplica;
@@ -82,7 +83,10 @@ class FileRepairTest {
             node -> Optional.ofNullable(others.get(node)),
             () ->
                 Optional.of(
-                    List.of(new Held(new KeyspaceSlice(2, 7), List.copyOf(others.keySet()), 2))),
+                    List.of(
+                        new Held(
+                            new KeyspaceSlice(2, 7),
+                            QuorumRule.of(List.copyOf(others.keySet()), 2)))),
             spareBytes::get,
             PeerTimeout.of(Duration.ofSeconds(10)),
             nanos::get,

@@ -11,6 +11,7 @@ import io.capstan.runtime.Randoms;
 import io.capstan.runtime.Threads;
 import io.capstan.server.core.Row;
 import io.capstan.server.core.quorum.LastWriteWins;
+import io.capstan.server.core.quorum.QuorumRule;
 import io.capstan.server.eventual.antientropy.Rebuild.Held;
 import io.capstan.server.eventual.hints.HintDelivery;
 import io.capstan.server.eventual.hints.HintStore;
@@ -82,7 +83,8 @@ class RebuildTest {
     completeness = Completeness.of(FileOps.system(), directory);
     completeness.lost("a test took them", Randoms.seeded(1));
     counted = new CountedReplica(here, completeness);
-    List<Held> held = List.of(new Held(new KeyspaceSlice(2, SLICE), List.of("b", "c"), 2));
+    List<Held> held =
+        List.of(new Held(new KeyspaceSlice(2, SLICE), QuorumRule.of(List.of("b", "c"), 2)));
     rebuild = rebuild(held, Runnable::run);
   }
 
@@ -155,8 +157,8 @@ class RebuildTest {
     rebuild.close();
     List<Held> two =
         List.of(
-            new Held(new KeyspaceSlice(2, SLICE), List.of("b"), 1),
-            new Held(new KeyspaceSlice(2, SLICE + 1), List.of("b"), 1));
+            new Held(new KeyspaceSlice(2, SLICE), QuorumRule.of(List.of("b"), 1)),
+            new Held(new KeyspaceSlice(2, SLICE + 1), QuorumRule.of(List.of("b"), 1)));
     b.mute(true);
     ExecutorService background = Threads.fixed("test-rebuild", Rebuild.THREADS);
     try (Rebuild several = rebuild(two, background)) {

@@ -4,9 +4,11 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import com.google.protobuf.ByteString;
 import io.capstan.error.Failure;
+import io.capstan.runtime.RoundTrips;
 import io.capstan.runtime.Threads;
 import io.capstan.runtime.Ticker;
 import io.capstan.server.core.Row;
+import io.capstan.server.core.quorum.QuorumRule;
 import io.capstan.server.eventual.hints.HintStore;
 import io.capstan.server.eventual.replica.HintTotals;
 import io.capstan.server.testing.Await;
@@ -45,6 +47,7 @@ class FullDisksTest {
           ticker,
           timers,
           Duration.ofSeconds(1),
+          new RoundTrips(),
           incarnation -> false);
 
   @AfterEach
@@ -68,7 +71,10 @@ class FullDisksTest {
 
   private CompletionStage<WriteResult> write(Row row) {
     return quorum.write(
-        key("k"), row, List.of("a", "b", "c"), 2, ticker.nanos() + Duration.ofSeconds(9).toNanos());
+        key("k"),
+        row,
+        QuorumRule.of(List.of("a", "b", "c"), 2),
+        ticker.nanos() + Duration.ofSeconds(9).toNanos());
   }
 
   @Test

@@ -6,10 +6,11 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import com.google.protobuf.ByteString;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
+import io.capstan.runtime.RoundTrips;
 import io.capstan.runtime.Threads;
 import io.capstan.runtime.Ticker;
 import io.capstan.server.core.Row;
-import io.capstan.server.core.quorum.PageQuorum.Need;
+import io.capstan.server.core.quorum.QuorumRule;
 import io.capstan.server.core.quorum.SessionFloor;
 import io.capstan.server.eventual.antientropy.SliceComparison;
 import io.capstan.server.eventual.hints.HintDelivery;
@@ -51,7 +52,14 @@ class QuorumOperationsTest {
   private final ScheduledExecutorService timers = Threads.scheduler("test-timer");
   private final HintStore hints = new HintStore(a.store, a.writer(), 2, 1 << 20, () -> true);
   private final QuorumOperations quorum =
-      new QuorumOperations(this::replica, hints, ticker, timers, HEDGE_AFTER, incarnation -> false);
+      new QuorumOperations(
+          this::replica,
+          hints,
+          ticker,
+          timers,
+          HEDGE_AFTER,
+          new RoundTrips(),
+          incarnation -> false);
 
   /** Advances the clock while a request is in flight. No hedge or deadline fires otherwise. */
   private <T> CompletionStage<T> after(Duration time, CompletionStage<T> request) {
@@ -87,11 +95,17 @@ class QuorumOperationsTest {
   }
 
   private CompletionStage<WriteResult> write(ReplicaKey key, Row row, int needed) {
-    return quorum.write(key, row, NODES, needed, ticker.nanos() + DEADLINE.toNanos());
+    return quorum.write(
+        key, row, QuorumRule.of(NODES, needed), ticker.nanos() + DEADLINE.toNanos());
   }
 
   private CompletionStage<ReadResult> read(int needed, SessionFloor floor) {
-    return quorum.read(KEY, NODES, needed, floor, ticker.nanos() + DEADLINE.toNanos());
+    return quorum.read(
+        KEY,
+        QuorumRule.of(NODES, needed),
+        QuorumRule.majority(NODES),
+        floor,
+        ticker.nanos() + DEADLINE.toNanos());
   }
 
   private static Failure failure(CompletionStage<?> stage) {
@@ -205,7 +219,7 @@ class QuorumOperationsTest {
             10,
             1 << 20,
             false);
-    List<Need> needs = List.of(new Need(NODES, needed));
+    List<QuorumRule> needs = List.of(QuorumRule.of(NODES, needed));
     return quorum.pages(request, needs, ticker.nanos() + DEADLINE.toNanos());
   }
 
@@ -237,7 +251,12 @@ class QuorumOperationsTest {
     Duration wait = Duration.ofSeconds(1);
     // This read's deadline proves that a sweep has seen the page.
     var read =
-        quorum.read(KEY, List.of("a"), 1, SessionFloor.NONE, ticker.nanos() + wait.toNanos());
+        quorum.read(
+            KEY,
+            QuorumRule.of(List.of("a"), 1),
+            QuorumRule.majority(List.of("a")),
+            SessionFloor.NONE,
+            ticker.nanos() + wait.toNanos());
     assertEquals(Failure.UNAVAILABLE, failure(after(wait, read)));
 
     assertEquals(0, b.unanswered() + c.unanswered());
@@ -312,8 +331,8 @@ class QuorumOperationsTest {
     SliceQuorums joint = quorum.storingOnce();
     long end = ticker.nanos() + Duration.ofMinutes(1).toNanos();
 
-    var present = joint.write(KEY, row(1, "v"), List.of("a", "c"), 1, end);
-    var next = joint.write(KEY, row(1, "v"), NODES, 2, end);
+    var present = joint.write(KEY, row(1, "v"), QuorumRule.of(List.of("a", "c"), 1), end);
+    var next = joint.write(KEY, row(1, "v"), QuorumRule.of(NODES, 2), end);
 
     assertEquals(Set.of("a"), Await.result(present.toCompletableFuture()).stored());
     assertEquals(Set.of("a", "b"), Await.result(next.toCompletableFuture()).stored());
@@ -347,6 +366,11 @@ class QuorumOperationsTest {
         failure(
             quorum
                 .charging(bytes -> false)
-                .read(KEY, NODES, 2, SessionFloor.NONE, DEADLINE.toNanos())));
+                .read(
+                    KEY,
+                    QuorumRule.of(NODES, 2),
+                    QuorumRule.majority(NODES),
+                    SessionFloor.NONE,
+                    DEADLINE.toNanos())));
   }
 }

@@ -9,8 +9,10 @@ import com.google.protobuf.ByteString;
 import io.capstan.peer.v1.ReplicaAnswer;
 import io.capstan.peer.v1.ReplicaRequest;
 import io.capstan.runtime.Randoms;
+import io.capstan.runtime.RoundTrips;
 import io.capstan.runtime.Threads;
 import io.capstan.server.core.Row;
+import io.capstan.server.core.quorum.QuorumRule;
 import io.capstan.server.core.quorum.SessionFloor;
 import io.capstan.server.eventual.crdt.LargeStates;
 import io.capstan.server.eventual.merkle.KeyspaceSlice;
@@ -80,6 +82,7 @@ class ConfirmedReadsTest {
           () -> 0,
           timers,
           Duration.ofSeconds(1),
+          new RoundTrips(),
           keyspace -> false);
 
   @BeforeEach
@@ -110,11 +113,13 @@ class ConfirmedReadsTest {
   }
 
   private ReadResult read() {
-    return Await.result(quorum.read(KEY, NODES, 2, SessionFloor.NONE, 1));
+    return Await.result(
+        quorum.read(
+            KEY, QuorumRule.of(NODES, 2), QuorumRule.majority(NODES), SessionFloor.NONE, 1));
   }
 
   private KeyRows readAll() {
-    return Await.result(quorum.readAgreed(KEYS, NODES, 2, 1)).rows();
+    return Await.result(quorum.readAgreed(KEYS, QuorumRule.of(NODES, 2), 1)).rows();
   }
 
   private void assertCounts(int confirmed, int unconfirmed) {

@@ -9,6 +9,7 @@ import io.capstan.error.Failure;
 import io.capstan.log.v1.ClusterMetadata;
 import io.capstan.protocol.Feature;
 import io.capstan.server.cluster.metadata.MembershipView;
+import io.capstan.server.core.quorum.QuorumRule;
 import io.capstan.server.eventual.antientropy.Rebuild.Held;
 import io.capstan.server.eventual.ingest.Arrivals;
 import io.capstan.server.eventual.merkle.KeyspaceSlice;
@@ -55,7 +56,8 @@ class EventualSlicesTest {
 
   private static void assertMerges(String self, Slice slice, String... others) {
     assertEquals(
-        List.of(new Held(SLICE, List.of(others), 2)), slices(self, slice).held().orElseThrow());
+        List.of(new Held(SLICE, QuorumRule.of(List.of(others), 2))),
+        slices(self, slice).held().orElseThrow());
   }
 
   @Test

@@ -18,6 +18,7 @@ import io.capstan.server.cluster.metadata.MembershipView;
 import io.capstan.server.cluster.metadata.MetadataTransition;
 import io.capstan.server.core.Row;
 import io.capstan.server.core.quorum.PurgeHorizon;
+import io.capstan.server.core.quorum.QuorumRule;
 import io.capstan.server.eventual.antientropy.Rebuild.Held;
 import io.capstan.server.eventual.merkle.KeyspaceSlice;
 import io.capstan.server.eventual.quorum.FakeReplica;
@@ -242,7 +243,7 @@ class TombstoneGcTest {
   }
 
   private TombstoneGcTask purges(FakeReplica node, ManualScheduler timers, Duration after) {
-    Held held = new Held(new KeyspaceSlice(KEYSPACE, 0), List.of("n2", "n3"), 2);
+    Held held = new Held(new KeyspaceSlice(KEYSPACE, 0), QuorumRule.of(List.of("n2", "n3"), 2));
     return new TombstoneGcTask(
         node.closed(),
         node.purge(),
