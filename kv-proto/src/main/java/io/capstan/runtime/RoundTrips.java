@@ -1,5 +1,6 @@
 package io.capstan.runtime;
 
+import java.time.Duration;
 import java.util.Arrays;
 import java.util.Collection;
 import java.util.Map;
@@ -17,11 +18,17 @@ public final class RoundTrips {
   private static final long NANOS_MAX = TimeUnit.SECONDS.toNanos(1);
 
   private final Map<String, Window> peers = new ConcurrentHashMap<>();
+  private volatile long longestNanos;
 
   public void record(String peer, long nanos) {
     if (nanos <= NANOS_MAX) {
       peers.computeIfAbsent(peer, unused -> new Window(nanos)).add(nanos);
+      updateLongest();
     }
+  }
+
+  private synchronized void updateLongest() {
+    longestNanos = longestNanos(peers.keySet());
   }
 
   /** Returns the round trip to a peer, or 0 if it is unknown. */
@@ -41,12 +48,18 @@ public final class RoundTrips {
 
   /** Returns the round trip to the most distant peer, or 0 if none is known. */
   public long longestNanos() {
-    return longestNanos(peers.keySet());
+    return longestNanos;
+  }
+
+  /** Extends a LAN timeout by a number of round trips to the most distant peer. */
+  public Duration extend(Duration timeout, int count) {
+    return timeout.plusNanos(count * longestNanos);
   }
 
   /** Forgets all other peers. */
   public void retain(Collection<String> current) {
     peers.keySet().retainAll(current);
+    updateLongest();
   }
 
   private static final class Window {

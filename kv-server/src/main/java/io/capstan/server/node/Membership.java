@@ -61,6 +61,7 @@ record Membership(
             view::addresses,
             greeting,
             config.timeouts(),
+            new CallTimeouts(self.getId(), view, config.timeouts().peerHello())::of,
             seams.ticker(),
             seams.timers(),
             metrics::peerHelloFailed);
@@ -91,12 +92,15 @@ record Membership(
 
   /** Starts comparing this node's clock with those of the other members. */
   PeerClocks startClocks(Seams seams, NodeThreads threads) {
-    return new PeerClocks(
-        () -> view.others(id()),
-        node -> fence.watch(node, peers.clock(node)),
-        seams.clock(),
-        seams.ticker(),
-        threads.timer());
+    var clocks =
+        new PeerClocks(
+            () -> view.others(id()),
+            node -> fence.watch(node, peers.clock(node)),
+            seams.clock(),
+            seams.ticker(),
+            threads.timer());
+    view.measureBy(clocks.roundTrips());
+    return clocks;
   }
 
   /** Opens the streams to the other members' replicas, which follow changes of the membership. */

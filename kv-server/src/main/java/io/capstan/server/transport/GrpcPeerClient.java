@@ -45,6 +45,7 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BiFunction;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -68,6 +69,7 @@ public final class GrpcPeerClient implements PeerClient {
   private final Supplier<Map<String, String>> addresses;
   private final Greeting greeting;
   private final Timeouts timeouts;
+  private final BiFunction<String, Duration, Duration> extended;
   private final Ticker ticker;
   private final Timers timers;
   private final Runnable helloFailed;
@@ -80,6 +82,7 @@ public final class GrpcPeerClient implements PeerClient {
    *
    * @param channels the channel factory, which this client does not close
    * @param addresses supplies the members' current addresses as {@code host:port}, by node ID
+   * @param extended extends a timeout by the distance to a member
    * @param helloFailed called for each failed handshake, to update a metric
    */
   public GrpcPeerClient(
@@ -87,6 +90,7 @@ public final class GrpcPeerClient implements PeerClient {
       Supplier<Map<String, String>> addresses,
       Greeting greeting,
       Timeouts timeouts,
+      BiFunction<String, Duration, Duration> extended,
       Ticker ticker,
       Timers timers,
       Runnable helloFailed) {
@@ -94,6 +98,7 @@ public final class GrpcPeerClient implements PeerClient {
     this.addresses = addresses;
     this.greeting = greeting;
     this.timeouts = timeouts;
+    this.extended = extended;
     this.ticker = ticker;
     this.timers = timers;
     this.helloFailed = helloFailed;
@@ -289,7 +294,7 @@ public final class GrpcPeerClient implements PeerClient {
       return CompletableFuture.failedStage(
           CapstanException.of(Failure.UNAVAILABLE, "node " + nodeId + " is not a known member"));
     }
-    return call(connection, method, request, timeout);
+    return call(connection, method, request, extended.apply(nodeId, timeout));
   }
 
   /** Performs the handshake if needed and then the call, both within the timeout. */

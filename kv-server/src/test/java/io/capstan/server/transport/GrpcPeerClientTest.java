@@ -266,6 +266,7 @@ class GrpcPeerClientTest {
         () -> Map.copyOf(members),
         greeting("demo", "n1"),
         timeouts,
+        (node, onLan) -> onLan,
         Ticker.system(),
         Timers.system(),
         helloFailures::incrementAndGet);

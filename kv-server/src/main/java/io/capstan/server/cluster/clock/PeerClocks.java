@@ -40,6 +40,13 @@ public final class PeerClocks implements AutoCloseable {
   private static final long IDLE_MILLIS = 3_750;
 
   private static final long AGREEMENT_MILLIS = 100;
+
+  /** Allows for an idle interval and a lost poll. */
+  private static final long SILENCE_MILLIS = 7_000;
+
+  /** A slower first poll is repeated in the next round, because it includes the time to connect. */
+  private static final long FIRST_POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
+
   private static final Comparator<Long> NEAREST_FIRST = Comparator.comparingLong(Math::abs);
 
   private final Supplier<List<String>> others;
@@ -117,6 +124,13 @@ public final class PeerClocks implements AutoCloseable {
     return roundTrips;
   }
 
+  /** Returns true if a member has answered a poll in the last few seconds. */
+  public boolean isResponding(String node) {
+    Reading reading = readings.get(node);
+    return reading != null
+        && TimeUnit.NANOSECONDS.toMillis(ticker.nanos() - reading.answeredNanos) < SILENCE_MILLIS;
+  }
+
   /** Sets the listener that is called when a member's clock becomes known. It must not block. */
   public void onFirstReading(Runnable listener) {
     firstReading = listener;
@@ -177,6 +191,9 @@ public final class PeerClocks implements AutoCloseable {
     readings.merge(node, reading, Reading::newer);
     updateMajority();
     if (first) {
+      if (reading.answeredNanos - reading.askedNanos > FIRST_POLL_NANOS) {
+        recordUse();
+      }
       firstReading.run();
     }
   }

@@ -2,7 +2,9 @@ package io.capstan.server.cluster.metadata;
 
 import io.capstan.log.v1.ClusterMetadata;
 import io.capstan.runtime.Futures;
+import io.capstan.runtime.RoundTrips;
 import io.capstan.v1.Node;
+import java.time.Duration;
 import java.util.Collection;
 import java.util.Collections;
 import java.util.List;
@@ -39,6 +41,8 @@ public final class MembershipView implements Supplier<ClusterState> {
 
   private volatile LongFunction<CompletionStage<?>> fetch =
       epoch -> CompletableFuture.completedFuture(null);
+
+  private volatile RoundTrips roundTrips = new RoundTrips();
 
   /** Sets the members to use until the first state is known: the initial ones, or a seed's. */
   public void introduce(List<Node> members) {
@@ -101,6 +105,20 @@ public final class MembershipView implements Supplier<ClusterState> {
   /** Sets the function that fetches the metadata of a given epoch from other members. */
   public void fetchBy(LongFunction<CompletionStage<?>> fetcher) {
     fetch = fetcher;
+  }
+
+  /** Sets the source of the distances to the members, which are 0 until then. */
+  public void measureBy(RoundTrips measured) {
+    roundTrips = measured;
+  }
+
+  public RoundTrips roundTrips() {
+    return roundTrips;
+  }
+
+  /** See {@link RoundTrips#extend}. */
+  public Duration plusRoundTrips(Duration timeout, int count) {
+    return roundTrips.extend(timeout, count);
   }
 
   /** Returns each member's address as {@code host:port}, by node ID. */

@@ -185,6 +185,7 @@ final class LossyCluster implements Substitutes, AutoCloseable {
             view::addresses,
             greeting,
             node("n1").config().timeouts(),
+            (node, onLan) -> onLan,
             Ticker.system(),
             Timers.system(),
             () -> {});
