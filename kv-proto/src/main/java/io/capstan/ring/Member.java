@@ -7,10 +7,17 @@ package io.capstan.ring;
  * @param zone the failure domain, such as a rack or a data center; the empty string is an ordinary
  *     zone
  * @param weight the node's relative share of the replicas, from 1 to {@value #WEIGHT_MAX}
+ * @param region the site that contains the zone, or empty; placement ignores regions unless every
+ *     member has one
  */
-public record Member(String id, String zone, int weight) {
+public record Member(String id, String zone, int weight, String region) {
   /** The maximum weight. */
   public static final int WEIGHT_MAX = 1_000;
+
+  /** Creates a member without a region. */
+  public Member(String id, String zone, int weight) {
+    this(id, zone, weight, "");
+  }
 
   public Member {
     if (id.isEmpty()) {

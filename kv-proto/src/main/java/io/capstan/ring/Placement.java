@@ -31,6 +31,9 @@ import java.util.function.Predicate;
  * there is no hard limit. With 256 shards and up to 40 nodes, expect less than 2 / (S + 1) in
  * total. With few shards and many nodes, the bound is reached more often and more replicas move.
  *
+ * <p>With several regions, each shard's replicas are first divided evenly among them, and the above
+ * holds within each region.
+ *
  * <p>Thread safety: confined to one call of {@link #compute}.
  */
 public final class Placement {
@@ -75,7 +78,10 @@ public final class Placement {
     if (replication < 1) {
       throw new IllegalArgumentException("replication is " + replication + ", below 1");
     }
-    return new Placement(ring, shards, replication).placeAll();
+    return RegionalPlacement.spansRegions(ring.members())
+        ? RegionalPlacement.compute(
+            ring, shards, RegionalPlacement.evenly(ring.members(), replication))
+        : new Placement(ring, shards, replication).placeAll();
   }
 
   /** Returns the maximum number of replicas that each member may hold. */

@@ -34,7 +34,7 @@ import java.util.stream.Stream;
  *
  * <p>A load between 4/5 and 5/4 triggers no moves. If all other nodes are within that band, a
  * joining node receives only its share, and a leaving node gives away only its own replicas. As in
- * a new placement, zone diversity takes priority over balance.
+ * a new placement, zone diversity takes priority over balance, and regions over zones.
  *
  * <p>The result depends only on the members and the current placement. Ties between shards are
  * broken by rendezvous hashing (Thaler and Ravishankar, <em>Using Name-Based Mappings to Increase
@@ -45,7 +45,7 @@ import java.util.stream.Stream;
 public final class Rebalance {
   private static final double FILLED_BELOW = 0.8;
 
-  private static final String NOWHERE = "";
+  static final String NOWHERE = "";
 
   private final List<String[]> slots = new ArrayList<>();
   private final Map<String, Holder> holders = new TreeMap<>();
@@ -124,13 +124,17 @@ public final class Rebalance {
     if (replication < 1) {
       throw new IllegalArgumentException("replication is " + replication + ", below 1");
     }
+    if (RegionalPlacement.spansRegions(members)) {
+      return RegionalPlacement.rebalance(
+          members, now, RegionalPlacement.evenly(members, replication));
+    }
     Rebalance rebalance = new Rebalance(members, now, replication);
     rebalance.dropSurplus();
     rebalance.replaceLost();
     rebalance.spreadOverZones();
     rebalance.fill();
     rebalance.shedExcess();
-    return rebalance.planFrom(now);
+    return planFrom(now, rebalance.slots);
   }
 
   private void dropSurplus() {
@@ -299,7 +303,8 @@ public final class Rebalance {
     return Token.of((holder.member.id() + "#" + shard).getBytes(UTF_8));
   }
 
-  private Plan planFrom(List<PreferenceList> now) {
+  /** Returns the plan that puts each shard's replicas in the given slots, some of them empty. */
+  static Plan planFrom(List<PreferenceList> now, List<String[]> slots) {
     List<PreferenceList> placement = new ArrayList<>();
     List<Move> moves = new ArrayList<>();
     for (int shard = 0; shard < slots.size(); shard++) {

@@ -57,6 +57,13 @@ public final class Ring {
         : Long.compareUnsigned(a.token(), b.token());
   }
 
+  /** Returns the ring of one region's members, which keep their positions. */
+  Ring within(String region) {
+    return new Ring(
+        positions.stream().filter(each -> each.member().region().equals(region)).toList(),
+        RegionalPlacement.within(region, members));
+  }
+
   List<Member> members() {
     return members;
   }

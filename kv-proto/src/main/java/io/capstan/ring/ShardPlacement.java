@@ -17,10 +17,10 @@ import java.util.stream.Stream;
  * The most even placement of the replicas of STRONG shards. A node holds only a few of them, so the
  * tolerance of {@link Rebalance} would leave some nodes with a third more load than their share.
  *
- * <p>The placement is a minimum-cost flow from shards through zones to nodes. In order of priority,
- * it spreads each shard over the zones, makes replica counts proportional to weights, and keeps
- * replicas in place. A second flow picks each shard's first replica, its intended leader, in the
- * same way. Placing the result again changes nothing.
+ * <p>The placement is a minimum-cost flow from shards through regions and zones to nodes. In order
+ * of priority, it spreads each shard over the regions and their zones, makes replica counts
+ * proportional to weights, and keeps replicas in place. A second flow picks each shard's first
+ * replica, its intended leader, in the same way. Placing the result again changes nothing.
  */
 public final class ShardPlacement {
   // Each cost exceeds any sum of the costs with a lower priority.
@@ -56,17 +56,35 @@ public final class ShardPlacement {
       List<PreferenceList> now,
       List<PreferenceList> fixed,
       int replication) {
+    return place(
+        members,
+        now,
+        fixed,
+        RegionalPlacement.divide(members, replication, Comparator.naturalOrder()));
+  }
+
+  /**
+   * Places the shards with the given number of replicas in each region, which must have as many
+   * members. Only the total counts if a member has no region.
+   */
+  public static List<PreferenceList> place(
+      Collection<Member> members,
+      List<PreferenceList> now,
+      List<PreferenceList> fixed,
+      Map<String, Integer> counts) {
     List<List<String>> replicas =
         new ShardPlacement(members, fixed.stream().flatMap(list -> list.nodes().stream()).toList())
             .choose(
                 now.stream().map(PreferenceList::nodes).toList(),
-                Math.min(replication, members.size()),
+                counts.values().stream().mapToInt(Integer::intValue).sum(),
+                RegionalPlacement.spansRegions(members) ? counts : Map.of(),
                 (shard, node) -> true);
     List<List<String>> leaders =
         new ShardPlacement(members, fixed.stream().flatMap(list -> first(list).stream()).toList())
             .choose(
                 now.stream().map(ShardPlacement::first).toList(),
                 1,
+                Map.of(),
                 (shard, node) -> replicas.get(shard).contains(node));
     return IntStream.range(0, now.size())
         .mapToObj(i -> ordered(replicas.get(i), leaders.get(i), now.get(i).nodes()))
@@ -87,15 +105,19 @@ public final class ShardPlacement {
             .toList());
   }
 
-  /** Chooses {@code count} eligible nodes for each shard. */
+  /** Chooses {@code count} eligible nodes for each shard, within the regions' quotas, if any. */
   private List<List<String>> choose(
-      List<List<String>> now, int count, BiPredicate<Integer, String> eligible) {
+      List<List<String>> now,
+      int count,
+      Map<String, Integer> quotas,
+      BiPredicate<Integer, String> eligible) {
     List<Integer> vertices = new ArrayList<>();
     List<Map<String, MinCostFlow.Edge>> choices = new ArrayList<>();
     for (List<String> present : now) {
       int shard = vertices.size();
       vertices.add(flow.addVertex());
-      choices.add(connect(vertices.get(shard), present, node -> eligible.test(shard, node)));
+      choices.add(
+          connect(vertices.get(shard), present, quotas, node -> eligible.test(shard, node)));
     }
     for (int vertex : vertices) {
       for (int i = 0; i < count; i++) {
@@ -114,13 +136,19 @@ public final class ShardPlacement {
 
   /** Connects a shard to the eligible nodes through their zones, and returns the edge to each. */
   private Map<String, MinCostFlow.Edge> connect(
-      int shard, List<String> present, Predicate<String> eligible) {
+      int shard, List<String> present, Map<String, Integer> quotas, Predicate<String> eligible) {
+    Map<String, Integer> regions = new HashMap<>();
     Map<String, Integer> zones = new HashMap<>();
     Map<String, MinCostFlow.Edge> edges = new LinkedHashMap<>();
     vertexOfNode.forEach(
         (member, vertex) -> {
           if (eligible.test(member.id())) {
-            int zone = zones.computeIfAbsent(member.zone(), name -> addZone(shard));
+            int parent =
+                quotas.isEmpty()
+                    ? shard
+                    : regions.computeIfAbsent(
+                        member.region(), name -> addRegion(shard, quotas.getOrDefault(name, 0)));
+            int zone = zones.computeIfAbsent(parent + "/" + member.zone(), name -> addZone(parent));
             long cost = present.contains(member.id()) ? 0 : MOVE_COST;
             edges.put(member.id(), flow.addEdge(zone, vertex, 1, cost, 0));
           }
@@ -128,9 +156,15 @@ public final class ShardPlacement {
     return edges;
   }
 
-  private int addZone(int shard) {
+  private int addRegion(int shard, int quota) {
+    int region = flow.addVertex();
+    flow.addEdge(shard, region, quota, 0, 0);
+    return region;
+  }
+
+  private int addZone(int parent) {
     int zone = flow.addVertex();
-    flow.addEdge(shard, zone, Integer.MAX_VALUE, 0, SHARED_ZONE_COST);
+    flow.addEdge(parent, zone, Integer.MAX_VALUE, 0, SHARED_ZONE_COST);
     return zone;
   }
 }

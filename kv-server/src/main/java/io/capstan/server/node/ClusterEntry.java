@@ -13,6 +13,7 @@ import io.capstan.server.cluster.metadata.Joining;
 import io.capstan.server.cluster.metadata.MembershipView;
 import io.capstan.server.cluster.metadata.MetadataFollower;
 import io.capstan.server.cluster.metadata.MetadataGroup;
+import io.capstan.server.cluster.metadata.Topology;
 import io.capstan.server.node.config.ClusterConfig;
 import io.capstan.server.node.config.HostPort;
 import io.capstan.server.strong.raft.RaftGroup;
@@ -101,6 +102,7 @@ final class ClusterEntry {
     metadata.setListener(follower::adopt);
     follower.restore();
     follow();
+    Futures.reportFailure(view.reached(1).thenAccept(this::warnOfOtherRegion));
     ClusterState state = view.get();
     if (state.node(self.getId()).isPresent()) {
       return CompletableFuture.completedFuture(null);
@@ -121,6 +123,18 @@ final class ClusterEntry {
   BooleanSupplier recovering() {
     boolean wasMember = replica().filter(RaftGroup::hasPeers).isPresent();
     return () -> wasMember && replica().filter(RaftGroup::hasUnreadCommands).isPresent();
+  }
+
+  private void warnOfOtherRegion(ClusterState state) {
+    String known = state.node(self.getId()).orElse(self).getRegion();
+    if (!self.getRegion().isEmpty() && !self.getRegion().equals(known)) {
+      LOG.warn(
+          "The setting region={} is ignored, because the cluster knows this node {}; to change that, run kv admin node region {} {}",
+          self.getRegion(),
+          known.isEmpty() ? "without a region" : "in " + known,
+          self.getId(),
+          self.getRegion());
+    }
   }
 
   static CapstanException removed(String self) {
@@ -222,7 +236,7 @@ final class ClusterEntry {
             .setBootstrap(
                 Bootstrap.newBuilder()
                     .setClusterId(config.clusterId())
-                    .addAllNodes(first)
+                    .addAllNodes(first.stream().map(node -> Topology.asOf(format, node)).toList())
                     .setFormat(format)
                     .setStrongShards(config.strongShards())
                     .setReplication(config.replication()))

@@ -93,6 +93,7 @@ final class Tuning {
         .setAddress(new HostPort(host, listen.port()).toString())
         .setRaftAddress(new HostPort(host, listen.raftPort()).toString())
         .setAdminAddress(new HostPort(host, listen.adminPort()).toString())
+        .setRegion(config.node().region())
         .setZone(config.node().zone())
         .setWeight(config.node().weight())
         .build();

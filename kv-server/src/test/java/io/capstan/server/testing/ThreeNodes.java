@@ -21,6 +21,7 @@ public final class ThreeNodes implements AutoCloseable {
   private final List<KeyValueBlockingStub> stubs = new ArrayList<>();
   private final Set<Integer> running = new HashSet<>();
   private final List<String> flags = new ArrayList<>();
+  private List<String> regions = List.of();
 
   /** Plans a cluster whose requests time out after two seconds, and starts no node. */
   public ThreeNodes(Path directory, String... flags) throws IOException {
@@ -42,7 +43,13 @@ public final class ThreeNodes implements AutoCloseable {
 
   /** Starts a cluster with default timeouts, and blocks until each node reaches both others. */
   public static ThreeNodes serving(Path directory, String... flags) throws IOException {
-    ThreeNodes cluster = new ThreeNodes(directory, List.of(), flags);
+    return serving(directory, List.of(), flags);
+  }
+
+  /** Starts a serving cluster whose nodes n1, n2 and n3 are in the given regions. */
+  public static ThreeNodes serving(Path directory, List<String> regions, String... flags)
+      throws IOException {
+    ThreeNodes cluster = new ThreeNodes(directory, List.of(), flags).inRegions(regions);
     cluster.start(1, 2, 3);
     cluster.awaitReady(1, 2, 3);
     for (TestNode node : cluster.nodes) {
@@ -51,6 +58,12 @@ public final class ThreeNodes implements AutoCloseable {
           () -> node.page("/metrics").body().contains("capstan_eventual_reachable_peers 2"));
     }
     return cluster;
+  }
+
+  /** Sets the regions with which n1, n2 and n3 start. */
+  public ThreeNodes inRegions(List<String> regions) {
+    this.regions = List.copyOf(regions);
+    return this;
   }
 
   public TestNode node(int number) {
@@ -86,6 +99,9 @@ public final class ThreeNodes implements AutoCloseable {
     all.add(
         "--initial-nodes=n1=%s,n2=%s,n3=%s"
             .formatted(node(1).address, node(2).address, node(3).address));
+    if (!regions.isEmpty()) {
+      all.add("--region=" + regions.get(number - 1));
+    }
     running.add(number);
     node(number).launch(seams, all.toArray(String[]::new));
   }

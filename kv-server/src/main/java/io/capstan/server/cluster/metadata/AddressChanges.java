@@ -189,7 +189,8 @@ public final class AddressChanges {
     if (!claiming.compareAndSet(false, true)) {
       return;
     }
-    MetadataCommand command = MetadataCommand.newBuilder().setMoveNode(self).build();
+    MetadataCommand command =
+        MetadataCommand.newBuilder().setMoveNode(self.toBuilder().clearRegion()).build();
     Futures.onCompletion(
         respondsAtOldAddress(member, self)
             .thenCompose(

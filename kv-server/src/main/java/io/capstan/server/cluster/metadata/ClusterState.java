@@ -324,11 +324,16 @@ public final class ClusterState {
         metadata.hasMetadataGroup() ? groups().stream() : metadata.getShardsList().stream();
     return groups.anyMatch(
             group -> takesPart(group, node) || group.getPlannedReplicasList().contains(node))
-        || metadata.getSlicesList().stream()
-            .anyMatch(
-                slice ->
-                    new SliceHolders(slice).include(node)
-                        || slice.getPlannedReplicasList().contains(node));
+        || holdsSlices(node);
+  }
+
+  /** Returns true if the node has a replica of an EVENTUAL slice, or is planned to get one. */
+  public boolean holdsSlices(String node) {
+    return metadata.getSlicesList().stream()
+        .anyMatch(
+            slice ->
+                new SliceHolders(slice).include(node)
+                    || slice.getPlannedReplicasList().contains(node));
   }
 
   /** Returns true if the node has a replica of the Raft group or is receiving one. */

@@ -90,7 +90,7 @@ public final class Greeter {
     List<Long> led = leads.get();
     return HelloResponse.newBuilder()
         .setClusterId(greeting.clusterId())
-        .setNode(greeting.self())
+        .setNode(Topology.asOf(request.getMetadataFormat(), greeting.self()))
         .setFormats(greeting.formats().toProto())
         .addAllMembers(state.nodes())
         .setMetadataFormat(Feature.LATEST_FORMAT)

@@ -48,11 +48,15 @@ final class GroupTransition {
       Node to = changed.get(member.getId());
       if (to != null) {
         member.setDuty(to.getDuty()).setWeight(to.getWeight()).setZone(to.getZone());
+        if (Feature.REGIONS.isIn(state.getFormat())) {
+          member.setRegion(to.getRegion());
+        }
       }
     }
     planGroups(state, command, after);
     planSlices(state, command, after);
-    return MetadataTransition.done(after.build());
+    RegionCounts.change(after, command.getRegionsList());
+    return MetadataTransition.done(RegionCounts.settle(after.build()));
   }
 
   private static void planGroups(

@@ -33,7 +33,13 @@ public final class Joining {
   private final PeerClient peers;
 
   public Joining(String clusterId, Node self, PeerClient peers) {
-    this(JoinRequest.newBuilder().setClusterId(clusterId).setNode(self).build(), peers);
+    this(
+        JoinRequest.newBuilder()
+            .setClusterId(clusterId)
+            .setNode(self.toBuilder().clearRegion())
+            .setRegion(self.getRegion())
+            .build(),
+        peers);
   }
 
   private Joining(JoinRequest request, PeerClient peers) {

@@ -46,12 +46,27 @@ public final class MemberChanges {
         request.getPlanOnly(), (state, reachable) -> MovePlan.of(state, request.getChangesList()));
   }
 
-  /** Changes the replication factor. Plans, starts and fails like {@link #change}. */
+  /**
+   * Changes the replication factor or the counts of regions. Plans, starts and fails like {@link
+   * #change}.
+   */
   public CompletionStage<ChangeNodesResponse> setReplication(SetReplicationRequest request) {
+    if (request.getRegionsCount() > 0 && request.getReplication() != 0) {
+      throw CapstanException.of(
+          Failure.INVALID_ARGUMENT,
+          "set the replication factor and the counts of regions in separate requests");
+    }
     return plan(
         request.getPlanOnly(),
         (state, reachable) ->
-            MovePlan.ofReplication(state, request.getReplication(), reachable::contains));
+            request.getRegionsCount() > 0
+                ? MovePlan.ofRegions(state, request.getRegionsList(), reachable::contains)
+                : MovePlan.ofReplication(state, request.getReplication(), reachable::contains));
+  }
+
+  /** Moves voters to the regions that the leader preference favors. Fails like {@link #change}. */
+  public CompletionStage<ChangeNodesResponse> placeVoters() {
+    return plan(false, (state, reachable) -> MovePlan.ofVoters(state));
   }
 
   private CompletionStage<ChangeNodesResponse> plan(

@@ -24,6 +24,9 @@ final class MetadataFormats {
 
   /** Returns the feature of a command that needs the cluster-wide format, or else null. */
   static @Nullable Feature clusterWide(MetadataCommand command) {
+    if (usesRegions(command)) {
+      return Feature.REGIONS;
+    }
     CreateKeyspaceRequest created = command.getCreateKeyspace();
     if (created.getHashTags() && created.getMode() == Mode.MODE_EVENTUAL) {
       return Feature.EVENTUAL_HASH_TAGS;
@@ -45,6 +48,14 @@ final class MetadataFormats {
       return Feature.PINS;
     }
     return command.getPlanReplicas().getReplication() == 0 ? null : Feature.REPLICATION_CHANGES;
+  }
+
+  private static boolean usesRegions(MetadataCommand command) {
+    return QuorumOptions.areRegional(QuorumOptions.in(command))
+        || !command.getAddNode().getRegion().isEmpty()
+        || command.getPlanReplicas().getRegionsCount() > 0
+        || command.getPlanReplicas().getNodesList().stream()
+            .anyMatch(node -> !node.getRegion().isEmpty());
   }
 
   /** Returns the newest feature that a command uses, or null if release 1 can apply it. */

@@ -12,6 +12,7 @@ import io.capstan.runtime.Timers;
 import io.capstan.server.transport.PeerClient;
 import io.capstan.v1.AlterKeyspaceRequest;
 import io.capstan.v1.Node;
+import io.capstan.v1.Quorum;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -158,6 +159,12 @@ public final class MetadataGroup {
    * that lacks the change, or if all members must support the change and one does not.
    */
   public CompletionStage<MetadataResult> proposeHere(MetadataCommand command) {
+    if (QuorumOptions.in(command).contains(Quorum.UNRECOGNIZED)) {
+      return CompletableFuture.failedFuture(
+          CapstanException.of(
+              Failure.INVALID_ARGUMENT,
+              "the keyspace's quorum is unknown to this release; choose one, majority, all, local-majority or each-majority"));
+    }
     Feature feature = MetadataFormats.clusterWide(command);
     if (feature != null && !view.get().supports(feature)) {
       return CompletableFuture.failedFuture(feature.refusal());

@@ -11,15 +11,8 @@ import io.capstan.protocol.EventualTags;
 import io.capstan.protocol.Feature;
 import io.capstan.protocol.FeedOptions;
 import io.capstan.ring.KeyspaceIncarnations;
-import io.capstan.ring.Member;
-import io.capstan.ring.Placement;
-import io.capstan.ring.PreferenceList;
-import io.capstan.ring.Ring;
-import io.capstan.ring.Shards;
 import io.capstan.ring.Token;
-import io.capstan.server.core.quorum.Quorums;
 import io.capstan.session.ClusterIncarnation;
-import io.capstan.session.SessionToken;
 import io.capstan.v1.AlterKeyspaceRequest;
 import io.capstan.v1.CreateKeyspaceRequest;
 import io.capstan.v1.Error;
@@ -29,8 +22,6 @@ import io.capstan.v1.Level;
 import io.capstan.v1.Mode;
 import io.capstan.v1.Node;
 import io.capstan.v1.Quorum;
-import io.capstan.v1.Shard;
-import io.capstan.v1.Slice;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Optional;
@@ -120,27 +111,11 @@ public final class MetadataTransition {
             .setIncarnation(ClusterIncarnation.of(command.getNodes(0).getIncarnation()))
             .addKeyspaces(keyspace(FIRST_KEYSPACE, 1, Mode.MODE_STRONG, NO_OPTIONS))
             .addKeyspaces(keyspace(FIRST_EVENTUAL_KEYSPACE, 2, Mode.MODE_EVENTUAL, NO_OPTIONS));
-    List<Member> members =
-        command.getNodesList().stream()
-            .map(node -> new Member(node.getId(), node.getZone(), node.getWeight()))
-            .toList();
     int shards = command.getStrongShards();
     if (Feature.RESHARDING.isIn(command.getFormat())) {
       state.setShardPolicy(ShardPolicyTransition.initial(shards));
     }
-    Ring ring = Ring.of(members, SessionToken.fingerprint(command.getClusterId()));
-    List<PreferenceList> placement = Placement.compute(ring, shards, command.getReplication());
-    for (int shard = 0; shard < shards; shard++) {
-      state.addShards(
-          Shard.newBuilder()
-              .setId(shard)
-              .setFirstSlice(Shards.firstSlice(shard, shards))
-              .setSlices(Shards.sliceCount(shard, shards))
-              .setLineage(shardLineage(command.getClusterId(), shard))
-              .addAllReplicas(placement.get(shard).nodes()));
-    }
-    Placement.compute(ring, Token.SLICES, command.getReplication())
-        .forEach(list -> state.addSlices(Slice.newBuilder().addAllReplicas(list.nodes())));
+    InitialPlacement.apply(state, shards);
     return state.build();
   }
 
@@ -190,7 +165,7 @@ public final class MetadataTransition {
             registers,
             request.getMode(),
             request.getOptions(),
-            options -> validationError(state, request.getMode(), options));
+            options -> validationError(state, request.getMode(), registers, options));
     if (problem.isPresent()) {
       return refused(state, Failure.INVALID_ARGUMENT, problem.get());
     }
@@ -263,7 +238,10 @@ public final class MetadataTransition {
     boolean registers = state.getKeyspaces(index).getLinearizableRegister();
     Optional<String> problem =
         RegisterOptions.validationError(
-                registers, mode, options.build(), others -> validationError(state, mode, others))
+                registers,
+                mode,
+                options.build(),
+                others -> validationError(state, mode, registers, others))
             .or(() -> FeedTransition.validationError(state.getKeyspaces(index), request));
     if (problem.isEmpty() && request.getPin()) {
       problem = ShardTransition.pinProblem(state, state.getKeyspaces(index));
@@ -298,7 +276,7 @@ public final class MetadataTransition {
 
   /** Returns why the options are invalid for a keyspace of this mode, or empty if valid. */
   private static Optional<String> validationError(
-      ClusterMetadata state, Mode mode, KeyspaceOptions options) {
+      ClusterMetadata state, Mode mode, boolean registers, KeyspaceOptions options) {
     if (mode == Mode.MODE_STRONG) {
       boolean quorums =
           options.getReadQuorum() != Quorum.QUORUM_UNSPECIFIED
@@ -312,17 +290,14 @@ public final class MetadataTransition {
                   + " STRONG one writes to a majority, always syncs, and has no conflicts")
           : Optional.empty();
     }
-    int write =
-        Quorums.needed(Quorum.QUORUM_UNSPECIFIED, options.getWriteQuorum(), state.getReplication());
     if (EventualTags.isMarked(options)) {
       return Optional.of(
           "min_write %d marks the backup of an EVENTUAL keyspace with hash tags, which releases 2 and 3 cannot restore; upgrade the client, or select other keyspaces with --keyspace"
               .formatted(options.getMinWrite()));
     }
-    if (options.getMinWrite() > write) {
-      return Optional.of(
-          "min_write is %d, but writes wait for %d of %d replicas by default"
-              .formatted(options.getMinWrite(), write, state.getReplication()));
+    Optional<String> problem = QuorumOptions.validationError(state, registers, options);
+    if (problem.isPresent()) {
+      return problem;
     }
     return options.getDefaultLevel() == Level.LEVEL_STRONG
         ? Optional.of("an EVENTUAL keyspace has no STRONG reads; choose another default level")

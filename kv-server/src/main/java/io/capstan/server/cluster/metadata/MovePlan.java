@@ -7,19 +7,20 @@ import io.capstan.log.v1.PlanReplicas;
 import io.capstan.ring.Member;
 import io.capstan.ring.PreferenceList;
 import io.capstan.ring.Rebalance;
+import io.capstan.ring.RegionalPlacement;
 import io.capstan.v1.ChangeNodesRequest.Change;
 import io.capstan.v1.Migration;
 import io.capstan.v1.Node;
+import io.capstan.v1.Region;
 import io.capstan.v1.ReplicaMove;
 import io.capstan.v1.Shard;
 import java.util.ArrayList;
-import java.util.Collection;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * The target placement of all replicas after a change of the members or the replication factor.
@@ -27,6 +28,7 @@ import java.util.stream.Collectors;
  * @param state the cluster state on which the plan is based
  * @param nodes the changed members, with their new attributes
  * @param replication the replication factor after the change
+ * @param regions the new replica counts by region, or empty if they do not change
  * @param shards the target replicas of each shard, in the order of {@link ClusterState#shards}
  * @param metadata the target replicas of the metadata group
  * @param slices the target replicas of each slice of the EVENTUAL keyspaces
@@ -35,6 +37,7 @@ public record MovePlan(
     ClusterState state,
     List<Node> nodes,
     int replication,
+    List<Region> regions,
     List<PreferenceList> shards,
     PreferenceList metadata,
     List<PreferenceList> slices) {
@@ -69,12 +72,14 @@ public record MovePlan(
       members.put(after.getId(), after);
       changed.add(after);
     }
-    List<Member> holders = holders(state, members.values());
+    List<Member> holders = Topology.holders(state, members.values());
     int replication = state.metadata().getReplication();
     if (!mayShrink) {
+      RegionChecks.requireValid(state, changed, holders);
       requireEnough(state, holders.size(), replication);
     }
-    return plan(state, changed, holders, holders, replication);
+    return plan(
+        state, changed, holders, holders, replication, placeSlices(state, holders, replication));
   }
 
   /**
@@ -86,7 +91,7 @@ public record MovePlan(
    */
   public static MovePlan ofReplication(
       ClusterState state, int replication, Predicate<String> reachable) {
-    List<Member> holders = holders(state, state.nodes());
+    List<Member> holders = Topology.holders(state);
     ReplicationChecks.requireValid(state, replication, holders.size());
     List<Member> usable = ReplicationChecks.usable(state, replication, holders, reachable);
     List<Node> skipped =
@@ -94,14 +99,46 @@ public record MovePlan(
             .filter(node -> state.holdsShare(node) && !reachable.test(node.getId()))
             .map(node -> after(state, node, Change.getDefaultInstance()))
             .toList();
-    return plan(state, skipped, holders, usable, replication);
+    List<PreferenceList> slices =
+        state.hasRegions() ? plannedSlices(state) : placeSlices(state, usable, replication);
+    return plan(state, skipped, holders, usable, replication, slices);
   }
 
-  private static List<Member> holders(ClusterState state, Collection<Node> members) {
-    return members.stream()
-        .filter(state::holdsShare)
-        .map(node -> new Member(node.getId(), node.getZone(), node.getWeight()))
-        .toList();
+  /**
+   * Plans new replica counts for the given regions. The others keep theirs, and no voter moves.
+   *
+   * @throws CapstanException like {@link #ofReplication}
+   */
+  public static MovePlan ofRegions(
+      ClusterState state, List<Region> changes, Predicate<String> reachable) {
+    Map<String, Integer> counts = RegionChecks.countsAfter(state, changes);
+    List<Member> usable = RegionChecks.usable(state, counts, reachable);
+    List<PreferenceList> slices =
+        RegionalPlacement.rebalance(usable, slices(state), slice -> counts).placement();
+    RegionChecks.requireMovable(state, slices, reachable);
+    return new MovePlan(
+        state,
+        state.nodes().stream()
+            .filter(state::holdsShare)
+            .map(node -> after(state, node, Change.getDefaultInstance()))
+            .toList(),
+        state.metadata().getReplication(),
+        RegionCounts.toRegions(counts),
+        state.shards().stream().map(Topology::destination).toList(),
+        Topology.destination(state.metadataGroup()),
+        slices);
+  }
+
+  /** Plans the voter moves that the leader preference calls for. Slices keep their plans. */
+  public static MovePlan ofVoters(ClusterState state) {
+    List<Member> holders = Topology.holders(state);
+    return plan(
+        state,
+        List.of(),
+        holders,
+        holders,
+        state.metadata().getReplication(),
+        plannedSlices(state));
   }
 
   private static MovePlan plan(
@@ -109,15 +146,17 @@ public record MovePlan(
       List<Node> changed,
       List<Member> metadataHolders,
       List<Member> dataHolders,
-      int replication) {
+      int replication,
+      List<PreferenceList> slices) {
     List<PreferenceList> metadata = groups(List.of(state.metadataGroup()));
     return new MovePlan(
         state,
         changed,
         replication,
+        List.of(),
         placeShards(state, dataHolders, replication),
-        place(metadataHolders, metadata, MetadataGroup.replicas(metadataHolders.size())).get(0),
-        place(dataHolders, slices(state), replication));
+        Topology.placeMetadata(state, metadataHolders, metadata.get(0)),
+        slices);
   }
 
   /** Places the shards that end up without slices separately, so that they do not count as load. */
@@ -128,7 +167,7 @@ public record MovePlan(
         state.shards().stream()
             .collect(Collectors.groupingBy(shard -> finalSlices(state, shard) > 0))
             .values()) {
-      List<PreferenceList> lists = place(holders, groups(shards), replication);
+      List<PreferenceList> lists = Topology.place(state, holders, groups(shards), replication);
       for (int i = 0; i < shards.size(); i++) {
         placed.put(shards.get(i).getId(), lists.get(i));
       }
@@ -158,6 +197,9 @@ public record MovePlan(
             : state.holdsShare(before) ? io.capstan.v1.Duty.DUTY_HOLDS : before.getDuty());
     if (change.hasWeight()) {
       after.setWeight(change.getWeight());
+    }
+    if (change.hasRegion()) {
+      after.setRegion(change.getRegion());
     }
     if (change.hasZone()) {
       after.setZone(change.getZone());
@@ -189,9 +231,18 @@ public record MovePlan(
             .count();
   }
 
-  private static List<PreferenceList> place(
-      List<Member> holders, List<PreferenceList> now, int replication) {
-    return Rebalance.plan(holders, now, replication).placement();
+  private static List<PreferenceList> placeSlices(
+      ClusterState state, List<Member> holders, int replication) {
+    Map<String, Integer> counts = RegionCounts.of(state.metadata().getRegionsList());
+    return counts.isEmpty()
+        ? Rebalance.plan(holders, slices(state), replication).placement()
+        : RegionalPlacement.rebalance(holders, slices(state), slice -> counts).placement();
+  }
+
+  private static List<PreferenceList> plannedSlices(ClusterState state) {
+    return state.metadata().getSlicesList().stream()
+        .map(slice -> now(slice.getReplicasList(), slice.getPlannedReplicasList()))
+        .toList();
   }
 
   private static List<PreferenceList> groups(List<Shard> groups) {
@@ -211,10 +262,23 @@ public record MovePlan(
     return new PreferenceList(next.isEmpty() ? replicas : next);
   }
 
+  /** Returns all members, with their attributes after the change. */
+  List<Node> members() {
+    Map<String, Node> members = new TreeMap<>();
+    Stream.concat(state.nodes().stream(), nodes.stream())
+        .forEach(node -> members.put(node.getId(), node));
+    return List.copyOf(members.values());
+  }
+
+  /** Returns true if replicas are counted by region after the change. */
+  boolean hasRegions() {
+    return state.hasRegions() || !regions.isEmpty();
+  }
+
   /** Returns the metadata command that starts the plan. */
   public MetadataCommand command() {
     PlanReplicas.Builder plan =
-        PlanReplicas.newBuilder().setEpoch(state.epoch()).addAllNodes(nodes);
+        PlanReplicas.newBuilder().setEpoch(state.epoch()).addAllNodes(nodes).addAllRegions(regions);
     if (replication != state.metadata().getReplication()) {
       plan.setReplication(replication);
     }
@@ -241,52 +305,7 @@ public record MovePlan(
 
   /** Returns the moves from the current placement to the planned one. */
   public List<ReplicaMove> moves() {
-    List<ReplicaMove> moves = new ArrayList<>();
-    for (int i = 0; i < shards.size(); i++) {
-      Shard shard = state.shards().get(i);
-      ReplicaMove what = ReplicaMove.newBuilder().setShard(shard.getId()).build();
-      moves.addAll(moves(what, shard.getReplicasList(), shards.get(i).nodes()));
-    }
-    ReplicaMove group = ReplicaMove.newBuilder().setMetadata(true).build();
-    moves.addAll(moves(group, state.metadataGroup().getReplicasList(), metadata.nodes()));
-    moves.addAll(movesOfSlices());
-    return moves;
-  }
-
-  /** Returns the slice moves, aggregated by source and destination because there are many. */
-  private List<ReplicaMove> movesOfSlices() {
-    Map<List<String>, Integer> counts = new LinkedHashMap<>();
-    for (int slice = 0; slice < slices.size(); slice++) {
-      moves(
-              ReplicaMove.getDefaultInstance(),
-              state.replicasOfSlice(slice),
-              slices.get(slice).nodes())
-          .forEach(move -> counts.merge(List.of(move.getFrom(), move.getTo()), 1, Integer::sum));
-    }
-    return counts.entrySet().stream()
-        .map(
-            each ->
-                ReplicaMove.newBuilder()
-                    .setSlices(each.getValue())
-                    .setFrom(each.getKey().get(0))
-                    .setTo(each.getKey().get(1))
-                    .build())
-        .toList();
-  }
-
-  private static List<ReplicaMove> moves(
-      ReplicaMove what, List<String> present, List<String> planned) {
-    List<String> removed = present.stream().filter(not(planned)).toList();
-    List<String> added = planned.stream().filter(not(present)).toList();
-    List<ReplicaMove> moves = new ArrayList<>();
-    for (int i = 0; i < Math.max(removed.size(), added.size()); i++) {
-      moves.add(
-          what.toBuilder()
-              .setFrom(i < removed.size() ? removed.get(i) : "")
-              .setTo(i < added.size() ? added.get(i) : "")
-              .build());
-    }
-    return moves;
+    return ReplicaMoves.of(this);
   }
 
   private static Predicate<String> not(List<String> nodes) {
@@ -295,7 +314,7 @@ public record MovePlan(
 
   /**
    * Throws UNAVAILABLE unless each group has a reachable majority among both its current and its
-   * planned replicas, and no slice loses its reachable majority.
+   * planned replicas, and no slice loses its reachable majority, overall or in a region.
    */
   public void requireMajorities(Predicate<String> reachable) {
     for (int i = 0; i < shards.size(); i++) {
@@ -307,6 +326,18 @@ public record MovePlan(
       if (hasMajority(state.replicasOfSlice(slice), reachable)) {
         requireMajority("slice " + slice, slices.get(slice).nodes(), reachable);
       }
+      for (Region region : state.metadata().getRegionsList()) {
+        requireLocalMajority(slice, region.getName(), reachable);
+      }
+    }
+  }
+
+  private void requireLocalMajority(int slice, String region, Predicate<String> reachable) {
+    List<String> planned = RegionCounts.within(state, region, slices.get(slice).nodes());
+    if (!planned.isEmpty()
+        && hasMajority(
+            RegionCounts.within(state, region, state.replicasOfSlice(slice)), reachable)) {
+      requireMajority("slice " + slice + " in region " + region, planned, reachable);
     }
   }
 
@@ -320,8 +351,7 @@ public record MovePlan(
     return 2 * nodes.stream().filter(reachable).count() > nodes.size();
   }
 
-  private static void requireMajority(
-      String name, List<String> nodes, Predicate<String> reachable) {
+  static void requireMajority(String name, List<String> nodes, Predicate<String> reachable) {
     if (!hasMajority(nodes, reachable)) {
       throw CapstanException.of(
           Failure.UNAVAILABLE,

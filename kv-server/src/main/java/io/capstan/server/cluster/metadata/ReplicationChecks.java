@@ -4,19 +4,15 @@ import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.protocol.Feature;
 import io.capstan.ring.Member;
-import io.capstan.server.core.quorum.Quorums;
 import io.capstan.v1.Keyspace;
 import io.capstan.v1.KeyspaceOptions;
-import io.capstan.v1.Quorum;
-import io.capstan.v1.Shard;
-import io.capstan.v1.Slice;
+import java.util.Collection;
 import java.util.List;
 import java.util.function.Predicate;
-import java.util.stream.Stream;
 
 /** The preconditions for changing the replication factor. Pure. */
 final class ReplicationChecks {
-  private static final int REPLICATION_MAX = 7;
+  static final int REPLICATION_MAX = 7;
 
   private ReplicationChecks() {}
 
@@ -32,12 +28,19 @@ final class ReplicationChecks {
           "a replication factor of %d needs as many nodes that hold data, but the cluster has %d; add nodes first (kv admin node add)"
               .formatted(replication, holders));
     }
-    state.metadata().getKeyspacesList().forEach(keyspace -> requireWritable(keyspace, replication));
+    if (!state.hasRegions()) {
+      requireWritable(state, List.of(replication));
+    }
   }
 
-  private static void requireWritable(Keyspace keyspace, int replication) {
+  /** Throws unless every keyspace can meet its {@code min_write} with these replicas by region. */
+  static void requireWritable(ClusterState state, Collection<Integer> counts) {
+    state.metadata().getKeyspacesList().forEach(keyspace -> requireWritable(keyspace, counts));
+  }
+
+  private static void requireWritable(Keyspace keyspace, Collection<Integer> counts) {
     KeyspaceOptions options = keyspace.getOptions();
-    int write = Quorums.needed(Quorum.QUORUM_UNSPECIFIED, options.getWriteQuorum(), replication);
+    int write = QuorumOptions.smallestWrite(options, counts);
     if (options.getMinWrite() > write) {
       throw invalid(
           "keyspace '%s' has min_write %d, but its writes would wait for %d of %d replicas; first run kv keyspace alter %s --min-write %d"
@@ -45,7 +48,7 @@ final class ReplicationChecks {
                   keyspace.getName(),
                   options.getMinWrite(),
                   write,
-                  replication,
+                  QuorumOptions.total(counts),
                   keyspace.getName(),
                   write));
     }
@@ -61,12 +64,17 @@ final class ReplicationChecks {
       ClusterState state, int replication, List<Member> holders, Predicate<String> reachable) {
     boolean reduces =
         replication < state.metadata().getReplication()
-            || Stream.concat(
-                    state.shards().stream().map(Shard::getReplicasCount),
-                    state.metadata().getSlicesList().stream().map(Slice::getReplicasCount))
-                .anyMatch(replicas -> replicas > replication);
+            || state.shards().stream().anyMatch(shard -> shard.getReplicasCount() > replication)
+            || (!state.hasRegions()
+                && state.metadata().getSlicesList().stream()
+                    .anyMatch(slice -> slice.getReplicasCount() > replication));
+    return live(holders, reduces ? replication : holders.size(), reachable);
+  }
+
+  /** Returns the reachable holders, which must be all of them or at least {@code wanted}. */
+  static List<Member> live(List<Member> holders, int wanted, Predicate<String> reachable) {
     List<Member> live = holders.stream().filter(node -> reachable.test(node.id())).toList();
-    int needed = reduces ? Math.min(replication, holders.size()) : holders.size();
+    int needed = Math.min(wanted, holders.size());
     if (live.size() < needed) {
       throw CapstanException.of(
           Failure.UNAVAILABLE,

@@ -8,6 +8,7 @@ import io.capstan.v1.Slice;
 import io.capstan.v1.SliceOrBuilder;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.UnaryOperator;
 
 /**
  * The metadata transitions that move slices of EVENTUAL keyspaces between nodes (repair.md Q6).
@@ -20,19 +21,21 @@ final class SliceTransition {
     ClusterMetadata.Builder after = MetadataTransition.nextEpoch(state);
     // Replicas of release 2 must compute the same state, and they shrink a set without a merge.
     boolean safeShrinks = Feature.REPLICATION_CHANGES.isIn(state.getFormat());
+    UnaryOperator<String> regionOf =
+        state.getRegionsCount() == 0 ? node -> "" : new ClusterState(state)::regionOf;
     boolean changed = false;
     for (AdvanceSlices.At at : command.getSlicesList()) {
       if (isSlice(state, at.getSlice())) {
         Slice.Builder slice = after.getSlicesBuilder(at.getSlice());
         if (slice.getChangedEpoch() == at.getChangedEpoch()
             && !(at.getNeedsNoRows() && awaitsRows(slice) && (safeShrinks || !shrinks(slice)))
-            && advance(slice, safeShrinks)) {
+            && advance(slice, safeShrinks, regionOf)) {
           slice.setChangedEpoch(after.getEpoch());
           changed = true;
         }
       }
     }
-    return MetadataTransition.done(changed ? after.build() : state);
+    return MetadataTransition.done(changed ? RegionCounts.settle(after.build()) : state);
   }
 
   static boolean isSlice(ClusterMetadata state, int number) {
@@ -57,10 +60,11 @@ final class SliceTransition {
   }
 
   /** Advances the move by one step. Returns false if there is nothing to do. */
-  private static boolean advance(Slice.Builder slice, boolean safeShrinks) {
+  private static boolean advance(
+      Slice.Builder slice, boolean safeShrinks, UnaryOperator<String> regionOf) {
     List<String> planned = List.copyOf(slice.getPlannedReplicasList());
     if (slice.getNextReplicasCount() == 0) {
-      List<String> next = next(slice.getReplicasList(), planned, safeShrinks);
+      List<String> next = next(slice.getReplicasList(), planned, safeShrinks, regionOf);
       slice.addAllNextReplicas(next);
       return !next.isEmpty();
     }
@@ -92,22 +96,34 @@ final class SliceTransition {
         .toList();
   }
 
-  /** Returns the replicas after one change toward the plan; empty if no change is planned. */
+  /**
+   * Returns the replicas after one change toward the plan; empty if no change is planned. A step
+   * swaps one replica within a region, or else adds one, or else drops all that are surplus.
+   */
   private static List<String> next(
-      List<String> replicas, List<String> planned, boolean safeShrinks) {
+      List<String> replicas,
+      List<String> planned,
+      boolean safeShrinks,
+      UnaryOperator<String> regionOf) {
     if (planned.isEmpty() || GroupTransition.isSame(replicas, planned)) {
       return List.of();
     }
     List<String> next = new ArrayList<>(replicas);
     List<String> added = planned.stream().filter(node -> !replicas.contains(node)).toList();
     List<String> removed = replicas.stream().filter(node -> !planned.contains(node)).toList();
-    if (removed.isEmpty()) {
-      next.add(added.get(0));
-    } else if (added.isEmpty()) {
+    for (String from : removed) {
+      for (String to : added) {
+        if (regionOf.apply(from).equals(regionOf.apply(to))) {
+          next.set(next.indexOf(from), to);
+          return next;
+        }
+      }
+    }
+    if (added.isEmpty()) {
       // A set in between could depend on a dead node that is about to be dropped.
       next.removeAll(safeShrinks ? removed : removed.subList(0, 1));
     } else {
-      next.set(next.indexOf(removed.get(0)), added.get(0));
+      next.add(added.get(0));
     }
     return next;
   }

@@ -8,6 +8,7 @@ import io.capstan.log.v1.PlanReplicas;
 import io.capstan.log.v1.ShardChange;
 import io.capstan.ring.ShardUsages;
 import io.capstan.server.cluster.metadata.ClusterState;
+import io.capstan.server.cluster.metadata.Topology;
 import io.capstan.v1.ChangeShardsResponse;
 import io.capstan.v1.Migration;
 import io.capstan.v1.Shard;
@@ -73,7 +74,7 @@ record ShardPlan(
                     .clearPlannedReplicas()
                     .clearReplicas()
                     .addAllReplicas(
-                        moved.getOrDefault(shard.getId(), ShardPlanner.destination(shard).nodes()))
+                        moved.getOrDefault(shard.getId(), Topology.destination(shard).nodes()))
                     .build())
         .toList();
   }

@@ -11,6 +11,7 @@ import io.capstan.ring.ShardPlacement;
 import io.capstan.ring.SliceRanges;
 import io.capstan.server.cluster.metadata.ClusterState;
 import io.capstan.server.cluster.metadata.ShardTransition;
+import io.capstan.server.cluster.metadata.Topology;
 import io.capstan.v1.ChangeShardsRequest;
 import io.capstan.v1.Shard;
 import io.capstan.v1.SliceRange;
@@ -29,11 +30,7 @@ final class ShardPlanner {
 
   private ShardPlanner(ClusterState state) {
     this.state = state;
-    this.holders =
-        state.nodes().stream()
-            .filter(state::holdsShare)
-            .map(node -> new Member(node.getId(), node.getZone(), node.getWeight()))
-            .toList();
+    this.holders = Topology.holders(state);
   }
 
   /**
@@ -67,7 +64,7 @@ final class ShardPlanner {
         state.shards().stream().filter(shard -> shard.getSlices() == 0).map(Shard::getId).toList();
     int target = Resharding.reuse(state.layout(), empty, upper).orElse(state.nextShard());
     if (target == state.nextShard()) {
-      place(List.of(target), state.shards().stream().map(ShardPlanner::destination).toList());
+      place(List.of(target), state.shards().stream().map(Topology::destination).toList());
     }
     change.addMigrations(Resharding.migration(split.getShard(), target, upper));
   }
@@ -125,10 +122,14 @@ final class ShardPlanner {
   private void place(List<Integer> ids, List<PreferenceList> fixed) {
     List<PreferenceList> now =
         ids.stream()
-            .map(id -> id < state.nextShard() ? destination(state.shard(id)) : UNPLACED)
+            .map(id -> id < state.nextShard() ? Topology.destination(state.shard(id)) : UNPLACED)
             .toList();
     List<PreferenceList> placed =
-        ShardPlacement.place(holders, now, fixed, state.metadata().getReplication());
+        ShardPlacement.place(
+            holders,
+            now,
+            fixed,
+            Topology.voters(state, holders, state.metadata().getReplication()));
     for (int i = 0; i < ids.size(); i++) {
       if (ids.get(i) >= state.nextShard()) {
         change.addShardsBuilder().addAllReplicas(placed.get(i).nodes());
@@ -136,14 +137,6 @@ final class ShardPlanner {
         moved.put(ids.get(i), placed.get(i).nodes());
       }
     }
-  }
-
-  /** Returns the replicas that a shard has once its planned move, if any, has finished. */
-  static PreferenceList destination(Shard shard) {
-    return new PreferenceList(
-        shard.getPlannedReplicasCount() > 0
-            ? shard.getPlannedReplicasList()
-            : shard.getReplicasList());
   }
 
   private SliceRange slicesOf(int shard) {

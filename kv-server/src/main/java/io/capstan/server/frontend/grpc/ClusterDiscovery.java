@@ -72,6 +72,7 @@ public record ClusterDiscovery(
                 : List.of())
         .addAllMigrations(state.migrations())
         .setReplication(state.metadata().getReplication())
+        .addAllRegions(state.metadata().getRegionsList())
         .setSlices(Token.SLICES)
         .addAllSliceReplicas(state.metadata().getSlicesList())
         .setShardPolicy(state.metadata().getShardPolicy())

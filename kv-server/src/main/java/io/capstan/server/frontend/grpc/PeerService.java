@@ -272,11 +272,16 @@ public final class PeerService extends PeerGrpc.PeerImplBase {
   }
 
   private MetadataCommand joinCommand(JoinRequest request) {
-    if (!request.hasRejoin()) {
-      return MetadataCommand.newBuilder().setAddNode(request.getNode()).build();
-    }
-    if (!view.get().formed()) {
+    ClusterState state = view.get();
+    if (!state.formed() && (request.hasRejoin() || !request.getRegion().isEmpty())) {
       throw CapstanException.of(Failure.UNAVAILABLE, "this node has no cluster yet");
+    }
+    if (!request.hasRejoin()) {
+      Proposals.checkRegion(request.getRegion());
+      var node =
+          request.getNode().toBuilder()
+              .setRegion(state.supports(Feature.REGIONS) ? request.getRegion() : "");
+      return MetadataCommand.newBuilder().setAddNode(node).build();
     }
     RejoinNode rejoin =
         RejoinNode.newBuilder().setNode(request.getNode()).setOptedIn(request.getRejoin()).build();

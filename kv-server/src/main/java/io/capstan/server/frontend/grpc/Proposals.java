@@ -109,15 +109,26 @@ final class Proposals {
     address("admin address", node.getAdminAddress());
   }
 
-  /** Validates the fields that determine replica placement: id, zone and weight. */
+  /** Validates the fields that determine replica placement: id, region, zone and weight. */
   private static void checkShare(Node node) {
     name("id", node.getId());
     name("zone", node.getZone());
+    checkRegion(node.getRegion());
     weight(node.getId(), node.getWeight());
   }
 
-  /** Validates a change to a member's zone or weight, or throws INVALID_ARGUMENT. */
+  /** Validates a node's region, which may be empty. */
+  static void checkRegion(String region) {
+    if (!region.isEmpty()) {
+      name("region", region);
+    }
+  }
+
+  /** Validates a change to a member's region, zone or weight, or throws INVALID_ARGUMENT. */
   static void checkChange(ChangeNodesRequest.Change change) {
+    if (change.hasRegion()) {
+      name("region", change.getRegion());
+    }
     if (change.hasZone()) {
       name("zone", change.getZone());
     }

@@ -9,11 +9,13 @@ import java.util.List;
  *
  * @param id the node's permanent ID, unique in the cluster
  * @param directory the data directory
+ * @param region the site that contains the zone, or empty
  * @param zone the failure domain; nodes in one zone may fail together
  * @param weight the node's share of the replicas, relative to the other nodes' weights
  * @param faults the faults to inject, for Capstan's own tests
  */
-public record NodeConfig(String id, Path directory, String zone, int weight, List<Fault> faults) {
+public record NodeConfig(
+    String id, Path directory, String region, String zone, int weight, List<Fault> faults) {
   static final Setting<String> ID =
       Setting.required(
           "node-id",
@@ -28,6 +30,14 @@ public record NodeConfig(String id, Path directory, String zone, int weight, Lis
           "capstan-data",
           "directory for the node's identity, rows, Raft logs and log files",
           "works without root; in production, use a dedicated disk");
+
+  static final Setting<String> REGION =
+      Setting.of(
+          "region",
+          ValueTypes.nameOrEmpty(),
+          "",
+          "the site that contains the node's zone; read when the node first joins",
+          "a cluster at one site needs no regions");
 
   static final Setting<String> ZONE =
       Setting.of(
@@ -54,7 +64,7 @@ public record NodeConfig(String id, Path directory, String zone, int weight, Lis
           "a node with a fault breaks its guarantees");
 
   static final Section SECTION =
-      new Section("Node", List.of(ID, DIRECTORY, ZONE, WEIGHT, FAULTS), List.of());
+      new Section("Node", List.of(ID, DIRECTORY, REGION, ZONE, WEIGHT, FAULTS), List.of());
 
   public NodeConfig {
     faults = List.copyOf(faults);
@@ -64,6 +74,7 @@ public record NodeConfig(String id, Path directory, String zone, int weight, Lis
     return new NodeConfig(
         values.get(ID),
         values.get(DIRECTORY),
+        values.get(REGION),
         values.get(ZONE),
         values.get(WEIGHT),
         values.get(FAULTS));

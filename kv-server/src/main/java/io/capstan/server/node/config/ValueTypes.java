@@ -87,6 +87,13 @@ final class ValueTypes {
                 .orElseThrow(IllegalArgumentException::new));
   }
 
+  static ValueType<String> nameOrEmpty() {
+    return new ValueType<>(
+        "name",
+        "up to 32 characters from a-z, 0-9 and -",
+        text -> text.isEmpty() ? text : parseName(text));
+  }
+
   /** Returns the type for names of nodes, zones and clusters. */
   static ValueType<String> name() {
     return new ValueType<>("name", "1 to 32 characters from a-z, 0-9 and -", ValueTypes::parseName);

@@ -52,6 +52,7 @@ class ReplicationPlanTest {
             state,
             List.of(),
             1,
+            List.of(),
             same.shards(),
             same.metadata(),
             Collections.nCopies(24, new PreferenceList(List.of(down))));

@@ -21,7 +21,8 @@ class DefaultsTest {
   @Test
   void nodeDefaults() {
     assertEquals(
-        new NodeConfig("n1", Path.of("capstan-data"), "default", 100, List.of()), config.node());
+        new NodeConfig("n1", Path.of("capstan-data"), "", "default", 100, List.of()),
+        config.node());
   }
 
   @Test
