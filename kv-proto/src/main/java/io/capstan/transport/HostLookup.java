@@ -14,7 +14,8 @@ import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 
 /**
- * The resolution of an address, which follows the JVM's proxy settings as gRPC does.
+ * The resolution of an address, which follows {@link HttpProxy} and the JVM's proxy settings as
+ * gRPC does.
  *
  * @param target unresolved if there is a proxy
  * @param proxy the HTTP proxy to connect through, if any
@@ -40,6 +41,10 @@ public record HostLookup(InetSocketAddress target, Optional<InetSocketAddress> p
     var target =
         InetSocketAddress.createUnresolved(
             hostPort.substring(0, colon), Integer.parseInt(hostPort.substring(colon + 1)));
+    Optional<InetSocketAddress> own = HttpProxy.current();
+    if (own.isPresent()) {
+      return new HostLookup(target, own);
+    }
     ProxySelector proxies = ProxySelector.getDefault();
     if (proxies != null
         && SystemNameResolverProvider.isUriHost(hostPort)

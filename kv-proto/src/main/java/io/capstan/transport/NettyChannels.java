@@ -6,6 +6,7 @@ import io.grpc.Channel;
 import io.grpc.ChannelCredentials;
 import io.grpc.ClientInterceptor;
 import io.grpc.ManagedChannel;
+import io.grpc.ProxyDetector;
 import io.grpc.netty.shaded.io.grpc.netty.NettyChannelBuilder;
 import io.grpc.netty.shaded.io.netty.channel.AbstractChannel;
 import io.grpc.netty.shaded.io.netty.channel.ChannelOption;
@@ -14,6 +15,7 @@ import io.grpc.netty.shaded.io.netty.channel.MultiThreadIoEventLoopGroup;
 import io.grpc.netty.shaded.io.netty.channel.nio.NioIoHandler;
 import io.grpc.netty.shaded.io.netty.channel.socket.nio.NioSocketChannel;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
@@ -41,6 +43,7 @@ public final class NettyChannels implements ChannelFactory {
 
   private final ChannelCredentials credentials;
   private final List<ClientInterceptor> interceptors;
+  private final Optional<ProxyDetector> proxy = HttpProxy.current().map(HttpProxy::detector);
   private final EventLoopGroup eventLoops;
   private final Set<ManagedChannel> channels = ConcurrentHashMap.newKeySet();
   private volatile boolean closed;
@@ -108,6 +111,7 @@ public final class NettyChannels implements ChannelFactory {
 
   private NettyChannelBuilder builder(String hostPort) {
     return NettyChannelBuilder.forTarget(SystemNameResolverProvider.target(hostPort), credentials)
+        .proxyDetector(proxy.orElse(null))
         .eventLoopGroup(eventLoops)
         .withOption(ChannelOption.CONNECT_TIMEOUT_MILLIS, CONNECT_TIMEOUT_MILLIS)
         .directExecutor();

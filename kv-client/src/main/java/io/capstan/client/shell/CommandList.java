@@ -13,7 +13,7 @@ import picocli.CommandLine.IHelpSectionRenderer;
 final class CommandList implements IHelpSectionRenderer {
   private static final List<Group> GROUPS =
       List.of(
-          new Group("Local cluster", "up down status logs doctor demo"),
+          new Group("Local cluster", "up down status logs doctor region demo"),
           new Group("One node in the foreground", "server"),
           new Group("Rows", "get put del scan watch outcome"),
           new Group("Atomic changes", "cas incr touch getset getdel"),

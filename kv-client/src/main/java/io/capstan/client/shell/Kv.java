@@ -26,6 +26,7 @@ import io.capstan.client.shell.interactive.ShellCommand;
 import io.capstan.client.shell.local.DoctorCommand;
 import io.capstan.client.shell.local.DownCommand;
 import io.capstan.client.shell.local.LogsCommand;
+import io.capstan.client.shell.local.RegionCommand;
 import io.capstan.client.shell.local.StatusCommand;
 import io.capstan.client.shell.local.UpCommand;
 import io.capstan.client.shell.output.UserPaths;
@@ -64,7 +65,7 @@ import picocli.CommandLine.Spec;
       "  kv up                          starts three nodes on this machine",
       "  kv put greeting hello",
       "  kv get greeting --receipt      the value, and how the read was served",
-      "  kv demo                        each level in three zones, and in a partition",
+      "  kv demo                        each level in three regions, and in a partition",
       "  kv shell                       many commands on one connection",
       "  kv server --check              validates a node's configuration without starting it",
       "  kv help put                    more about one command",
@@ -192,6 +193,7 @@ public final class Kv implements Callable<Integer> {
     commands.put("status", StatusCommand::new);
     commands.put("logs", LogsCommand::new);
     commands.put("doctor", DoctorCommand::new);
+    commands.put("region", RegionCommand::create);
     commands.put("put", PutCommand::new);
     commands.put("get", GetCommand::new);
     commands.put("del", DeleteCommand::new);

@@ -32,11 +32,15 @@ final class ConnectProxy {
   private final IntFunction<Optional<ProxiedPort>> routes;
   private final int port;
 
-  /** Starts the proxy. It refuses the ports for which {@code routes} returns nothing. */
-  ConnectProxy(EventLoopGroup eventLoop, IntFunction<Optional<ProxiedPort>> routes) {
+  /**
+   * Starts the proxy, on any free port if {@code listenPort} is 0. It refuses the ports for which
+   * {@code routes} returns nothing.
+   */
+  ConnectProxy(
+      EventLoopGroup eventLoop, int listenPort, IntFunction<Optional<ProxiedPort>> routes) {
     this.routes = routes;
     this.port =
-        Sockets.listen(eventLoop, Sockets.loopback(0), BACKLOG, this::accept)
+        Sockets.listen(eventLoop, Sockets.loopback(listenPort), BACKLOG, this::accept)
             .localAddress()
             .getPort();
   }

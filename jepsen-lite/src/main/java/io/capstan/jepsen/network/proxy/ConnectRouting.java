@@ -23,7 +23,7 @@ final class ConnectRouting implements NodeRouting {
       // gRPC looks up a proxy only for valid host names, so this node could not be partitioned.
       throw new IllegalArgumentException("the node id " + node + " is not a valid host name");
     }
-    return new ConnectProxy(links.eventLoop(), port -> route(node, port)).systemProperties();
+    return new ConnectProxy(links.eventLoop(), 0, port -> route(node, port)).systemProperties();
   }
 
   private Optional<ProxiedPort> route(String from, int port) {

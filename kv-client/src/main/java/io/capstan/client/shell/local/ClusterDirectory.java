@@ -1,11 +1,13 @@
 package io.capstan.client.shell.local;
 
+import io.capstan.client.CapstanClient;
 import io.capstan.client.shell.CommandFailed;
 import io.capstan.client.shell.Terminal;
 import io.capstan.client.shell.output.FileErrors;
 import io.capstan.client.shell.output.UserPaths;
 import io.capstan.client.shell.security.DevCertificates;
 import io.capstan.transport.ChannelFactory;
+import io.capstan.transport.HttpProxy;
 import io.capstan.transport.PlaintextChannels;
 import io.capstan.transport.TlsChannels;
 import io.capstan.transport.TlsFiles;
@@ -23,6 +25,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -31,6 +34,7 @@ import org.jspecify.annotations.Nullable;
  * <pre>
  * DIR/cluster.properties
  * DIR/certs                    the certificates, if TLS is enabled
+ * DIR/network                  the files of the {@link RegionNetwork}, if there are regions
  * DIR/n1/capstan.properties    the node's configuration
  * DIR/n1/pid                   the process ID, while the node runs
  * DIR/n1/logs/console.log      the node's standard output and error
@@ -77,6 +81,25 @@ public record ClusterDirectory(Path root) {
         .sorted(Comparator.comparing(node -> !node.id().equals(preferred)))
         .map(LocalNode::address)
         .toList();
+  }
+
+  /**
+   * Builds a client of this cluster. If regions are simulated, the client has the given region's
+   * delays and cuts, and tries its nodes first.
+   */
+  public CapstanClient buildIn(String region, CapstanClient.Builder builder) {
+    LocalCluster cluster = read().filter(found -> found.regions().isPresent()).orElse(null);
+    if (cluster == null) {
+      return builder.build();
+    }
+    cluster.requireRegion(region);
+    new RegionNetwork(this).requireRunning();
+    builder.seeds(
+        Stream.concat(cluster.nodesIn(region).stream(), cluster.nodes().stream())
+            .distinct()
+            .map(LocalNode::address)
+            .toList());
+    return HttpProxy.using(cluster.proxy(region), builder::build);
   }
 
   Path path() {
@@ -185,7 +208,8 @@ public record ClusterDirectory(Path root) {
       if (lock == null) {
         channel.close();
         throw CommandFailed.unavailable(
-            "another kv up or kv down is running in " + root, "wait for it, then try again");
+            "another kv up, kv down or kv region is running in " + root,
+            "wait for it, then try again");
       }
       return lock;
     } catch (IOException e) {

@@ -5,11 +5,13 @@ import io.capstan.util.SettingsFile;
 import java.io.IOException;
 import java.io.StringWriter;
 import java.io.UncheckedIOException;
+import java.time.Duration;
 import java.time.Instant;
 import java.time.format.DateTimeParseException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Properties;
 import java.util.TreeMap;
 
@@ -21,6 +23,8 @@ final class ClusterFile {
   private static final String HEAP = "heap";
   private static final String FIRST = "first.nodes";
   private static final String NODE = "node.";
+  private static final String REGION = "region.";
+  private static final String ROUND_TRIP = "round.trip";
   private static final String SETTING = "set.";
 
   private ClusterFile() {}
@@ -35,6 +39,13 @@ final class ClusterFile {
       lines.put(FIRST, Integer.toString(cluster.first()));
     }
     cluster.nodes().forEach(node -> lines.put(NODE + node.id(), node.endpoints()));
+    for (LocalNode node : cluster.nodes()) {
+      cluster.regionOf(node).ifPresent(region -> lines.put(REGION + node.id(), region));
+    }
+    cluster
+        .regions()
+        .flatMap(RegionLayout::uniformRoundTrip)
+        .ifPresent(time -> lines.put(ROUND_TRIP, time.toString()));
     cluster.settings().forEach((key, value) -> lines.put(SETTING + key, value));
     return properties("A local Capstan cluster, made by kv up.", lines);
   }
@@ -56,7 +67,8 @@ final class ClusterFile {
           Integer.parseInt(lines.getProperty(FIRST, "" + nodes.size())),
           Integer.parseInt(required(lines, STRONG_SHARDS)),
           required(lines, HEAP),
-          settings(lines));
+          settings(lines),
+          regions(lines, nodes));
     } catch (IllegalArgumentException | DateTimeParseException e) {
       throw CommandFailed.usage(
           source + " cannot be read: " + e.getMessage(),
@@ -101,6 +113,16 @@ final class ClusterFile {
       throw new IllegalArgumentException("'" + NODE + "n1' is missing");
     }
     return nodes;
+  }
+
+  private static Optional<RegionLayout> regions(Properties lines, List<LocalNode> nodes) {
+    if (!lines.containsKey(REGION + "n1")) {
+      return Optional.empty();
+    }
+    return Optional.of(
+        new RegionLayout(
+            nodes.stream().map(node -> required(lines, REGION + node.id())).toList(),
+            Optional.ofNullable(lines.getProperty(ROUND_TRIP)).map(Duration::parse)));
   }
 
   private static Map<String, String> settings(Properties lines) {

@@ -1,5 +1,7 @@
 package io.capstan.client.shell.local;
 
+import static java.util.stream.Collectors.joining;
+
 import io.capstan.client.shell.CommandFailed;
 import io.capstan.client.shell.Terminal;
 import io.capstan.client.shell.output.ProgressLine;
@@ -15,6 +17,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.Function;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
@@ -70,15 +73,22 @@ final class ClusterStart {
             : admitted(directory, cluster, chosen);
     List<LocalNode> missing = stopped(directory, wanted);
     Ports.requireFree(missing);
+    var network = new RegionNetwork(directory);
+    network.requireFreePorts(cluster);
     LocalCluster before = directory.read().orElseGet(() -> cluster.withoutSettings());
     directory.write(cluster);
     var server = ServerCommand.ofThisProcess(terminal.environment());
+    if (cluster.regions().isPresent()) {
+      network.start(server);
+    }
     try (var channels = directory.channels()) {
       var probe = new NodeProbe(channels, NodeProbe.DEFAULT_TIMEOUT);
       Set<LocalNode> joining = withNewDisk(directory, cluster, missing, probe);
       var launcher = new Launcher(directory, cluster, server, joining);
-      new ClusterStart(terminal, directory, launcher)
-          .run(missing, wanted, new Readiness(probe), timeout);
+      // During a cut, some nodes cannot become ready.
+      Function<List<LocalNode>, List<String>> pending =
+          network.cut().isEmpty() ? new Readiness(probe)::await : Readiness::notListening;
+      new ClusterStart(terminal, directory, launcher).run(missing, wanted, pending, timeout);
     } catch (WrongSettings e) {
       directory.write(before);
       throw CommandFailed.usage(
@@ -146,14 +156,14 @@ final class ClusterStart {
   private void run(
       List<LocalNode> missing,
       List<LocalNode> wanted,
-      Readiness readiness,
+      Function<List<LocalNode>, List<String>> pending,
       @Nullable Duration timeout) {
     Thread notice = Threads.daemon("interrupted", () -> reportInterrupt(wanted));
     Runtime.getRuntime().addShutdownHook(notice);
     try {
       Map<LocalNode, Process> started = new LinkedHashMap<>();
       missing.forEach(node -> started.put(node, launcher.start(node)));
-      await(started, wanted, readiness, timeout);
+      await(started, wanted, pending, timeout);
     } finally {
       removeHook(notice);
     }
@@ -162,7 +172,7 @@ final class ClusterStart {
   private void await(
       Map<LocalNode, Process> started,
       List<LocalNode> all,
-      Readiness readiness,
+      Function<List<LocalNode>, List<String>> pending,
       @Nullable Duration timeout) {
     Duration stallTimeout = timeout == null ? STALL_TIMEOUT : timeout;
     List<String> waitingFor = new ArrayList<>();
@@ -177,7 +187,7 @@ final class ClusterStart {
                   () -> {
                     started.forEach(this::requireAlive);
                     waitingFor.clear();
-                    waitingFor.addAll(readiness.await(all));
+                    waitingFor.addAll(pending.apply(all));
                     progress.show("waiting for " + String.join("; ", waitingFor));
                     return waitingFor.isEmpty();
                   });

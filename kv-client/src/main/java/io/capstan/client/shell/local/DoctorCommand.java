@@ -52,6 +52,7 @@ public final class DoctorCommand implements Callable<Integer> {
         cluster.map(LocalCluster::nodes).orElse(LocalCluster.layOut(3, LocalNode.HOST, 7400));
     findings.addAll(ports(directory, nodes));
     cluster.ifPresent(existing -> findings.addAll(serving(directory, existing)));
+    new RegionNetwork(directory).problem().ifPresent(findings::add);
     report(findings);
     boolean failed = findings.stream().anyMatch(finding -> finding.grade() == Grade.FAIL);
     return (failed ? Exit.UNAVAILABLE : Exit.OK).code();

@@ -90,6 +90,9 @@ public final class DownCommand implements Callable<Integer> {
     for (LocalNode node : chosen) {
       NodeProcess.forget(directory, node);
     }
+    if (stillRunning(directory, Set.copyOf(directory.require().nodes())).isEmpty()) {
+      new RegionNetwork(directory).stop();
+    }
     if (!running.isEmpty()) {
       terminal.out().println("Stopped " + ids(running.keySet()) + ".");
     }

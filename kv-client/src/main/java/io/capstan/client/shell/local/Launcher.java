@@ -1,11 +1,14 @@
 package io.capstan.client.shell.local;
 
+import static java.util.stream.Collectors.joining;
+
 import io.capstan.client.shell.CommandFailed;
 import io.capstan.client.shell.output.FileErrors;
 import java.io.IOException;
 import java.lang.ProcessBuilder.Redirect;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
@@ -33,19 +36,28 @@ final class Launcher {
 
   /** Writes the node's configuration and starts its process, which outlives this one. */
   Process start(LocalNode node) {
-    Path log = directory.consoleLog(node);
     Map<String, String> settings =
         NodeSettings.of(cluster, node, directory.nodeDirectory(node), joining.contains(node));
+    writeConfiguration(node, settings);
+    String[] options =
+        cluster.regionOf(node).map(cluster::proxyOption).stream().toArray(String[]::new);
+    List<String> line = server.line(directory.configuration(node), cluster.heap(), options);
+    return spawn(directory, node, line, overridingVariables(cluster));
+  }
+
+  /** Starts a process in a node's directory, without the given environment variables. */
+  static Process spawn(
+      ClusterDirectory directory, LocalNode node, List<String> line, Set<String> unset) {
+    Path log = directory.consoleLog(node);
     try {
-      writeConfiguration(node, settings);
       Files.createDirectories(log.getParent());
       ProcessBuilder builder =
-          new ProcessBuilder(server.line(directory.configuration(node), cluster.heap()))
+          new ProcessBuilder(line)
               .directory(directory.nodeDirectory(node).toFile())
               .redirectInput(Redirect.from(Path.of("/dev/null").toFile()))
               .redirectOutput(Redirect.appendTo(log.toFile()))
               .redirectErrorStream(true);
-      builder.environment().keySet().removeAll(overridingVariables(cluster));
+      builder.environment().keySet().removeAll(unset);
       Process process = builder.start();
       NodeProcess.remember(directory, node, process.toHandle());
       return process;
@@ -62,7 +74,8 @@ final class Launcher {
   static Set<String> overridingVariables(LocalCluster cluster) {
     Stream<String> own = Stream.of("seeds", "node-id", "port", "raft-port", "admin-port");
     Stream<String> shared = cluster.nodes().size() > 1 ? Stream.of("directory") : Stream.of();
-    return Stream.of(own, shared, cluster.settings().keySet().stream())
+    Stream<String> region = cluster.regions().stream().map(layout -> "region");
+    return Stream.of(own, shared, region, cluster.settings().keySet().stream())
         .flatMap(keys -> keys)
         .map(Launcher::variable)
         .collect(Collectors.toSet());

@@ -1,6 +1,7 @@
 package io.capstan.client.shell.local;
 
 import io.capstan.client.shell.CommandFailed;
+import io.capstan.transport.HttpProxy;
 import io.capstan.util.SettingText;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -21,6 +22,7 @@ import java.util.TreeMap;
  * @param strongShards the number of STRONG shards, or 0 for the server default
  * @param heap the servers' {@code -Xmx}
  * @param settings the {@code --set} settings, added to every node's configuration
+ * @param regions the simulated regions, if any
  */
 record LocalCluster(
     String id,
@@ -29,19 +31,33 @@ record LocalCluster(
     int first,
     int strongShards,
     String heap,
-    Map<String, String> settings) {
+    Map<String, String> settings,
+    Optional<RegionLayout> regions) {
 
   static final int NODES_MAX = 100;
   static final String HEAP = "768m";
   static final String ETCD_PORT = "etcd-port";
   private static final int RAFT_PORTS = 100;
   private static final int ADMIN_PORTS = 200;
+  private static final int PROXY_PORTS = 400;
   private static final int BASE_PORT_MIN = 1024;
   private static final int BASE_PORT_MAX = 65535 - ADMIN_PORTS - NODES_MAX;
 
   LocalCluster {
     nodes = List.copyOf(nodes);
     settings = Collections.unmodifiableMap(new TreeMap<>(settings));
+  }
+
+  /** Describes a cluster without regions. */
+  LocalCluster(
+      String id,
+      Instant created,
+      List<LocalNode> nodes,
+      int first,
+      int strongShards,
+      String heap,
+      Map<String, String> settings) {
+    this(id, created, nodes, first, strongShards, heap, settings, Optional.empty());
   }
 
   /** Returns the effective cluster ID: the {@code cluster-id} setting, or else the generated ID. */
@@ -85,17 +101,66 @@ record LocalCluster(
     var merged = new LinkedHashMap<>(settings);
     merged.putAll(moreSettings);
     merged.values().removeIf(String::isEmpty);
-    return new LocalCluster(id, created, nodes, first, strongShards, newHeap, merged);
+    return new LocalCluster(id, created, nodes, first, strongShards, newHeap, merged, regions);
   }
 
   /** Returns a copy that is extended to {@code count} nodes. The new nodes join the cluster. */
   LocalCluster withNodes(int count) {
     List<LocalNode> all = layOut(count, nodes.get(0).host(), nodes.get(0).clientPort());
-    return new LocalCluster(id, created, all, first, strongShards, heap, settings);
+    return new LocalCluster(id, created, all, first, strongShards, heap, settings, regions);
+  }
+
+  /** Returns a copy in simulated regions, or throws a usage error if it cannot have them. */
+  LocalCluster in(RegionLayout layout) {
+    if (settings.containsKey("region")) {
+      throw CommandFailed.usage(
+          "--set region: --regions assigns each node's region", "leave the setting out");
+    }
+    if (nodes.get(0).clientPort() + PROXY_PORTS + layout.regions().size() > 65536) {
+      throw CommandFailed.usage(
+          "--base-port leaves no room for the regions' proxies at PORT+" + PROXY_PORTS,
+          "choose a lower port");
+    }
+    return new LocalCluster(
+        id, created, nodes, first, strongShards, heap, settings, Optional.of(layout));
+  }
+
+  List<String> regionNames() {
+    return regions.map(RegionLayout::regions).orElse(List.of());
+  }
+
+  void requireRegion(String region) {
+    if (!regionNames().contains(region)) {
+      throw CommandFailed.usage(
+          "there is no region '" + region + "' in this cluster",
+          "its regions: " + String.join(", ", regionNames()));
+    }
+  }
+
+  Optional<String> regionOf(LocalNode node) {
+    return regions.map(layout -> layout.regionOf(node.id()));
+  }
+
+  List<LocalNode> nodesIn(String region) {
+    return nodes.stream().filter(node -> regionOf(node).equals(Optional.of(region))).toList();
+  }
+
+  int proxyPort(String region) {
+    return nodes.get(0).clientPort() + PROXY_PORTS + regionNames().indexOf(region);
+  }
+
+  /** Returns the address of the proxy through which a region's nodes and clients connect. */
+  String proxy(String region) {
+    return LocalNode.HOST + ":" + proxyPort(region);
+  }
+
+  /** Returns the JVM option that places a process in a region. */
+  String proxyOption(String region) {
+    return "-D" + HttpProxy.PROPERTY + "=" + proxy(region);
   }
 
   LocalCluster withoutSettings() {
-    return new LocalCluster(id, created, nodes, first, strongShards, heap, Map.of());
+    return new LocalCluster(id, created, nodes, first, strongShards, heap, Map.of(), regions);
   }
 
   /** Returns the node with this ID, or throws a usage error. */

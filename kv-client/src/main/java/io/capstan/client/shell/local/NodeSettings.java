@@ -37,6 +37,7 @@ final class NodeSettings {
               .map(LocalNode::address)
               .collect(Collectors.joining(",")));
     }
+    cluster.regionOf(node).ifPresent(region -> settings.put("region", region));
     settings.put("listen", node.host());
     settings.put("port", Integer.toString(node.clientPort()));
     settings.put("raft-port", Integer.toString(node.raftPort()));

@@ -26,14 +26,17 @@ final class Readiness {
 
   /** Like {@link #missing}, but each listening node briefly waits to become ready (long poll). */
   List<String> await(List<LocalNode> nodes) {
-    List<String> starting =
-        nodes.stream()
-            .filter(node -> !Ports.isListening(node))
-            .map(node -> node.id() + ": " + STARTING)
-            .toList();
+    List<String> starting = notListening(nodes);
     return starting.isEmpty()
         ? missing(nodes, GetNodeStatusRequest.newBuilder().setAwaitReady(true).build())
         : starting;
+  }
+
+  static List<String> notListening(List<LocalNode> nodes) {
+    return nodes.stream()
+        .filter(node -> !Ports.isListening(node))
+        .map(node -> node.id() + ": " + STARTING)
+        .toList();
   }
 
   private List<String> missing(List<LocalNode> nodes, GetNodeStatusRequest request) {

@@ -30,8 +30,11 @@ public record RegionLayout(List<String> nodeRegions, Optional<Duration> uniformR
 
   public RegionLayout {
     nodeRegions = List.copyOf(nodeRegions);
-    if (nodeRegions.stream().distinct().count() > REGIONS_MAX) {
-      throw new IllegalArgumentException("at most " + REGIONS_MAX + " regions can be simulated");
+    if (nodeRegions.stream().distinct().count() > REGIONS_MAX
+        || nodeRegions.size() > LocalCluster.NODES_MAX) {
+      throw new IllegalArgumentException(
+          "at most %d regions and %d nodes can be simulated"
+              .formatted(REGIONS_MAX, LocalCluster.NODES_MAX));
     }
   }
 

@@ -40,7 +40,7 @@ public record ServerCommand(
         Detacher.find(environment));
   }
 
-  List<String> line(Path configuration, String heap) {
+  List<String> line(Path configuration, String heap, String... options) {
     List<String> line = new ArrayList<>(detach);
     line.add(java.toString());
     // The young generation is a share of the initial heap, and grows only in a full collection.
@@ -49,9 +49,23 @@ public record ServerCommand(
     if (processors <= FEW_PROCESSORS) {
       line.addAll(SharedCpuOptions.switches());
     }
+    line.addAll(List.of(options));
+    return withMain(line, MAIN, configuration);
+  }
+
+  /** Returns the command line of a background process other than a node. */
+  List<String> toolLine(String main, Path configuration) {
+    List<String> line = new ArrayList<>(detach);
+    line.addAll(
+        List.of(
+            java.toString(), "-Xms32m", "-Xmx1g", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1"));
+    return withMain(line, main, configuration);
+  }
+
+  private List<String> withMain(List<String> line, String main, Path configuration) {
     line.addAll(archive);
     line.addAll(requiredOptions(feature));
-    line.addAll(List.of("-cp", classPath, MAIN, "--config", configuration.toString()));
+    line.addAll(List.of("-cp", classPath, main, "--config", configuration.toString()));
     return line;
   }
 

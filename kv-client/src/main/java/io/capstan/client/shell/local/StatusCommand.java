@@ -71,6 +71,7 @@ public final class StatusCommand implements Callable<Integer> {
     LocalCluster cluster = directory.require();
     List<NodeLine> lines = lines(directory, cluster);
     int code = show(cluster.clusterId(), lines);
+    new RegionNetwork(directory).warnOfProblem(terminal);
     if (directory.administrator().isPresent()) {
       printHandshakeFailures(directory, lines);
     }

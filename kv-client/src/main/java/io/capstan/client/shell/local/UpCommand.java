@@ -30,6 +30,7 @@ import picocli.CommandLine.Parameters;
       "%nExamples:",
       "  kv up                                three nodes in .kv, on ports from 7400",
       "  kv up --nodes 1 --dir /tmp/one       one node elsewhere",
+      "  kv up --regions eu,us,ap             in three simulated regions; see kv region",
       "  kv up --secure                       with TLS and users",
       "  kv up --etcd-port 2379               with the etcd API",
       "  kv up --nodes 4                      adds a fourth node to the cluster",
@@ -51,6 +52,8 @@ public final class UpCommand implements Callable<Integer> {
           "Number of nodes: 3. Nodes added to an existing cluster join it, and hold nothing until"
               + " kv admin node add.")
   private @Nullable Integer nodes;
+
+  @Mixin private RegionFlags regions = new RegionFlags();
 
   @Mixin private DirectoryFlag flag = new DirectoryFlag();
 
@@ -126,7 +129,7 @@ public final class UpCommand implements Callable<Integer> {
     }
   }
 
-  private int up(ClusterDirectory directory) {
+  private int up(ClusterDirectory directory) throws IOException {
     settings = NodeSettings.withCanonicalKeys(settings);
     // The nodes honor this variable, so kv must record the cluster ID that they will use.
     String clusterId = terminal.environment().get(Launcher.variable(CLUSTER_ID));
@@ -140,14 +143,13 @@ public final class UpCommand implements Callable<Integer> {
       secure(directory);
     }
     Optional<LocalCluster> existing = directory.read();
-    LocalCluster cluster =
-        new ClusterRequest(nodes, host, basePort, strongShards, heap, settings).in(directory);
+    LocalCluster cluster = requested(directory, existing);
     if (existing.isPresent() && settings.containsKey("replication")) {
       terminal.warn(
           "the replication setting applies only to a new cluster; use: kv admin replication N");
     }
     List<LocalNode> named = chosen.stream().map(cluster::node).distinct().toList();
-    List<LocalNode> started = ClusterStart.ofMissing(terminal, directory, cluster, named, timeout);
+    List<LocalNode> started = start(directory, cluster, named);
     List<String> spares =
         started.stream()
             .filter(node -> !existing.orElse(cluster).nodes().contains(node))
@@ -155,6 +157,35 @@ public final class UpCommand implements Callable<Integer> {
             .toList();
     report(directory, cluster, started, spares);
     return Exit.OK.code();
+  }
+
+  private LocalCluster requested(ClusterDirectory directory, Optional<LocalCluster> existing) {
+    Optional<RegionLayout> layout = regions.layout(existing, nodes);
+    Integer count = layout.map(RegionLayout::nodeCount).orElse(nodes);
+    LocalCluster cluster =
+        new ClusterRequest(count, host, basePort, strongShards, heap, settings).in(directory);
+    return layout.map(cluster::in).orElse(cluster);
+  }
+
+  private List<LocalNode> start(
+      ClusterDirectory directory, LocalCluster cluster, List<LocalNode> named) throws IOException {
+    var leaders = new PendingLeaderRegions(directory);
+    regions.requested().ifPresent(leaders::save);
+    List<LocalNode> started = ClusterStart.ofMissing(terminal, directory, cluster, named, timeout);
+    var network = new RegionNetwork(directory);
+    network.warnOfProblem(terminal);
+    if (named.isEmpty() && network.cut().isEmpty()) {
+      leaders.apply(cluster);
+    }
+    return started;
+  }
+
+  private void printRegions(ClusterDirectory directory, LocalCluster cluster) {
+    var table = RegionTable.of(cluster, new RegionNetwork(directory));
+    table.print(terminal.out());
+    terminal.out().println();
+    table.printHints(terminal.out());
+    terminal.out().println();
   }
 
   /** Creates certificates if necessary and adds the TLS settings for the nodes. */
@@ -216,6 +247,9 @@ public final class UpCommand implements Callable<Integer> {
     }
     table.print(terminal.out());
     terminal.out().println();
+    if (cluster.regions().isPresent()) {
+      printRegions(directory, cluster);
+    }
     if (!ClusterDirectory.choose(null, terminal).path().equals(directory.path())) {
       terminal.out().println("First: export KV_HOME=" + ClientHints.quoted(directory.path()));
     }
