@@ -37,8 +37,9 @@ final class Download {
   /** Blocks until all files are durable. No thread writes after it returns, even if it fails. */
   void into(Path directory) throws IOException {
     findMissing(directory);
+    int parallelism = imports.parallelism.applyAsInt(export.manifest().getSource());
     List<Thread> threads =
-        IntStream.rangeClosed(1, Math.min(imports.parallelism, missing.size()))
+        IntStream.rangeClosed(1, Math.min(parallelism, missing.size()))
             .mapToObj(number -> Threads.start("capstan-download-" + number, this::work))
             .toList();
     awaitAll(threads);

@@ -17,6 +17,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
+import java.util.function.ToIntFunction;
 
 /** The receiving side of bulk transfers. Thread-safe. */
 public final class Imports implements AutoCloseable {
@@ -33,7 +34,7 @@ public final class Imports implements AutoCloseable {
 
   private final Pace pace;
   final Ticker ticker;
-  final int parallelism;
+  final ToIntFunction<String> parallelism;
   private final TransferRequest header;
   private final Sources sources;
   private final BooleanSupplier diskHasRoom;
@@ -42,7 +43,7 @@ public final class Imports implements AutoCloseable {
   /**
    * Creates an idle instance.
    *
-   * @param parallelism the number of files that a download writes at once
+   * @param parallelism returns the number of files that a download from a node writes at once
    */
   public Imports(
       String self,
@@ -50,7 +51,7 @@ public final class Imports implements AutoCloseable {
       Sources sources,
       Pace pace,
       BooleanSupplier diskHasRoom,
-      int parallelism,
+      ToIntFunction<String> parallelism,
       Ticker ticker) {
     this.header = TransferRequest.newBuilder().setClusterId(clusterId).setReceiver(self).build();
     this.sources = sources;

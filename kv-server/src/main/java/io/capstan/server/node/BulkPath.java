@@ -11,6 +11,7 @@ import java.io.IOException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ExecutorService;
+import java.util.concurrent.TimeUnit;
 
 /**
  * The wiring of bulk transfers and of progress reports.
@@ -22,6 +23,11 @@ record BulkPath(
     implements AutoCloseable {
   /** More threads than a small machine has CPUs, because each also waits for the disk. */
   private static final int THREADS_MIN = 4;
+
+  /** Fills gRPC's largest flow-control window. */
+  private static final int CHUNKS_MAX = 8;
+
+  private static final long ROUND_TRIP_NANOS_PER_CHUNK = TimeUnit.MILLISECONDS.toNanos(8);
 
   static BulkPath open(Seams seams, NodeStorage storage, Membership cluster, NodeThreads threads)
       throws IOException {
@@ -41,10 +47,18 @@ record BulkPath(
             cluster.peers()::transfer,
             pace,
             storage.disk()::hasPlenty,
-            parallelism,
+            source ->
+                Math.max(parallelism, chunksInFlight(cluster.view().roundTrips().nanos(source))),
             seams.ticker()),
         new LongOperations(seams.ticker()),
         NodeThreads.fixed("capstan-export", parallelism));
+  }
+
+  /**
+   * Returns the parallelism that hides a round trip, given that each file has one chunk in flight.
+   */
+  private static int chunksInFlight(long roundTripNanos) {
+    return (int) Math.min(CHUNKS_MAX, roundTripNanos / ROUND_TRIP_NANOS_PER_CHUNK);
   }
 
   CompletionStage<TransferResponse> answer(TransferRequest request) {

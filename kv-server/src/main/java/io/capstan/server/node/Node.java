@@ -5,6 +5,7 @@ import io.capstan.runtime.Futures;
 import io.capstan.server.cluster.metadata.ClusterState;
 import io.capstan.server.cluster.metadata.MetadataApplier;
 import io.capstan.server.cluster.metadata.MetadataFollower;
+import io.capstan.server.cluster.placement.LeaderRanks;
 import io.capstan.server.cluster.recovery.online.Fence;
 import io.capstan.server.node.config.ServerConfig;
 import io.capstan.server.node.config.Timeouts;
@@ -212,7 +213,7 @@ public final class Node implements AutoCloseable {
       return;
     }
     LOG.info("Stopping node {}", parts.self.getId());
-    close(parts.strong.raft()::handOver);
+    close(() -> parts.strong.raft().handOver(new LeaderRanks(parts.view.get())::of));
     listeners.close();
     parts.strong.freshness().close();
     parts.strong.local().close();

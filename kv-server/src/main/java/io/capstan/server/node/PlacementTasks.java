@@ -7,6 +7,7 @@ import io.capstan.server.cluster.placement.GroupMoves;
 import io.capstan.server.cluster.placement.LeaderBalance;
 import io.capstan.server.cluster.placement.PlacedGroups;
 import io.capstan.server.cluster.placement.PlacementKeeper;
+import io.capstan.server.cluster.placement.PreferredLeaders;
 import io.capstan.server.cluster.placement.Replacements;
 import io.capstan.server.cluster.placement.SliceMoves;
 import io.capstan.server.eventual.slice.Decisions;
@@ -58,6 +59,7 @@ final class PlacementTasks {
             peers,
             cluster.changes(),
             seams.ticker()),
+        new PreferredLeaders(view, strong.raft(), seams.ticker(), threads.moving()),
         new LeaderBalance(
             id, view, shards::logs, strong.raft(), peers, seams.ticker(), threads.moving()));
   }

@@ -208,14 +208,17 @@ public final class GroupMoves {
     // Followers learn of a commit a moment after the leader does.
     var unused =
         new Poll(ticker, COMMIT_POLL)
-            .until(COMMIT_PROPAGATION_MAX, () -> lagging(replica, voters, planned).isEmpty());
+            .until(
+                view.plusRoundTrips(COMMIT_PROPAGATION_MAX, 2),
+                () -> lagging(replica, voters, planned).isEmpty());
     requireStayingVoters(replica, voters, planned);
     // Clients look for the leader among the reported replicas, so a new voter is reported first.
     List<String> successors =
         target(group).stream().filter(group.getReplicasList()::contains).toList();
     if (!target(group).contains(self)
         && peerIds(view.get(), successors).stream().anyMatch(voters::contains)) {
-      replica.handOver(successors::contains); // The next leader continues the move.
+      // The next leader continues the move.
+      replica.handOver(successors::contains, new LeaderRanks(view.get())::of);
       return CompletableFuture.completedFuture(null);
     }
     ReportVoters report =

@@ -106,7 +106,7 @@ public final class LeaderBalance {
       return;
     }
     Futures.reportFailure(
-        Hellos.of(peers, LeaderLoads.candidates(state))
+        Hellos.of(peers, LeaderLoads.candidates(self, state))
             .thenAcceptAsync(this::balance, blocking)
             .whenComplete((done, failure) -> busy.set(false)));
   }
@@ -120,7 +120,7 @@ public final class LeaderBalance {
         groups()
             .collect(groupingBy(RaftGroup::leaderNodeId, mapping(RaftGroup::lineage, toList())));
     Map<String, HelloResponse> known = new HashMap<>();
-    for (Node node : LeaderLoads.candidates(state)) {
+    for (Node node : LeaderLoads.candidates(self, state)) {
       List<Long> lineages = byLeader.getOrDefault(node.getId(), List.of());
       known.put(
           node.getId(),

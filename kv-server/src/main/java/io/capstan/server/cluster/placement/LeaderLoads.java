@@ -16,7 +16,7 @@ import java.util.stream.Stream;
 
 /**
  * The distribution of STRONG shard leaders, as seen by one node, and the transfer that improves it.
- * Only shards with slices count. Pure.
+ * Only shards with slices count, and only nodes in regions that are as preferred as this one. Pure.
  *
  * <p>A node sheds a shard only if the final recipient is no more loaded than the node afterward,
  * which prevents oscillation. If no replica qualifies, the node starts a shortest augmenting path:
@@ -48,6 +48,8 @@ final class LeaderLoads {
           }
         });
     note(self, own);
+    LeaderRanks ranks = new LeaderRanks(state);
+    counts.keySet().removeIf(node -> ranks.of(node) != ranks.of(self));
   }
 
   private void note(String node, List<Long> lineages) {
@@ -61,17 +63,19 @@ final class LeaderLoads {
     return state.shards().stream().filter(shard -> shard.getSlices() > 0);
   }
 
-  /** Returns the nodes that have a replica of a shard with slices. */
-  static List<Node> candidates(ClusterState state) {
+  /** Returns the nodes of the same rank as this one that have a replica of a shard with slices. */
+  static List<Node> candidates(String self, ClusterState state) {
+    LeaderRanks ranks = new LeaderRanks(state);
     return countedShards(state)
         .flatMap(shard -> shard.getReplicasList().stream())
         .distinct()
+        .filter(id -> ranks.of(id) == ranks.of(self))
         .flatMap(id -> state.node(id).stream())
         .toList();
   }
 
   /** Returns true if the group is the source or target of the running migration. */
-  private static boolean isMigrating(ClusterState state, long lineage) {
+  static boolean isMigrating(ClusterState state, long lineage) {
     return state.migrations().stream()
         .limit(1)
         .flatMap(running -> Stream.of(running.getSource(), running.getTarget()))

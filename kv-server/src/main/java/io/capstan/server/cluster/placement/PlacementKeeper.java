@@ -18,6 +18,7 @@ public record PlacementKeeper(
     SliceTransfers transfers,
     Migrations migrations,
     Replacements replacements,
+    PreferredLeaders preferred,
     LeaderBalance leaders) {
   /** Opens, moves and removes replicas according to the current metadata. */
   public void follow() {
@@ -33,6 +34,7 @@ public record PlacementKeeper(
   public void run() {
     follow();
     replacements.run();
+    preferred.run();
     leaders.run();
   }
 }

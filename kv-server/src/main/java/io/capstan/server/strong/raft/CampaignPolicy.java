@@ -23,6 +23,7 @@ public final class CampaignPolicy {
   private final Ticker ticker;
   private final Duration electionTimeout;
   private final AtomicInteger votesInProgress = new AtomicInteger();
+  private final AtomicInteger concessions = new AtomicInteger();
   private volatile boolean standsAside;
   private volatile long leaderKnownNanos;
   private volatile long deferredUntilNanos;
@@ -67,6 +68,19 @@ public final class CampaignPolicy {
   /** Defers campaigns while the candidate persists its term, assuming a disk like this one. */
   public void preVoteGranted() {
     deferredUntilNanos = ticker.nanos() + syncAllowance().toNanos();
+  }
+
+  /**
+   * Abandons the pre-vote in flight, if any, in favor of a rival. Two candidates that granted each
+   * other's pre-votes would otherwise split the vote, and then wait for the silent leader's.
+   */
+  public void concede() {
+    concessions.incrementAndGet();
+  }
+
+  /** Returns a count that changes when the pre-vote in flight is abandoned. */
+  public int concessions() {
+    return concessions.get();
   }
 
   public void beginVote() {

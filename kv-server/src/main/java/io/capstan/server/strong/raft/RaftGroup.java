@@ -19,6 +19,7 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Predicate;
+import java.util.function.ToIntFunction;
 import java.util.stream.Collectors;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
 import org.apache.ratis.proto.RaftProtos.CommitInfoProto;
@@ -380,6 +381,18 @@ public final class RaftGroup implements GroupReplica {
         && Handover.successor(division, nodeId::equals).isPresent();
   }
 
+  /** Returns true if the node's replica has recently replied to this leader. */
+  public boolean hearsFrom(String nodeId) {
+    return appenders().stream()
+        .flatMap(GroupAppenders::responsive)
+        .anyMatch(peer -> RaftPeerSpec.nodeIdOf(peer.toString()).equals(nodeId));
+  }
+
+  /** Returns true if this replica has led long enough to know which followers respond. */
+  public boolean isEstablishedLeader() {
+    return leads() && Candidacy.hasStableRole(division);
+  }
+
   /** Returns the last entry that a node's replica is known to have committed. */
   public Optional<Long> committedOn(String nodeId) {
     return division.getCommitInfos().stream()
@@ -401,7 +414,12 @@ public final class RaftGroup implements GroupReplica {
    * @param eligible tests whether a node may become the leader
    */
   public void handOver(Predicate<String> eligible) {
-    Handover.of(List.of(division), eligible);
+    handOver(eligible, node -> 0);
+  }
+
+  /** Works like {@link #handOver(Predicate)}, and prefers the node with the lowest rank. */
+  public void handOver(Predicate<String> eligible, ToIntFunction<String> rank) {
+    Handover.of(List.of(division), eligible, rank);
   }
 
   public boolean hasPeers() {

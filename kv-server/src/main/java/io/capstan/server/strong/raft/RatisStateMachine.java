@@ -2,6 +2,7 @@ package io.capstan.server.strong.raft;
 
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
+import io.capstan.runtime.RoundTrips;
 import io.capstan.runtime.Threads;
 import io.capstan.runtime.Ticker;
 import io.capstan.server.strong.log.Admission;
@@ -74,6 +75,7 @@ public final class RatisStateMachine extends BaseStateMachine {
   private final DurableRows rows;
   private volatile @Nullable GroupAppenders appenders;
   private final Ticker ticker;
+  private final RoundTrips roundTrips;
   private volatile long leaderSinceNanos;
   private volatile @Nullable CopyWanted snapshotRequest;
   private volatile @Nullable String failure;
@@ -91,6 +93,7 @@ public final class RatisStateMachine extends BaseStateMachine {
     this.logDisk = runtime.logDisk();
     this.events = runtime.events();
     this.ticker = runtime.ticker();
+    this.roundTrips = runtime.roundTrips();
     this.leaderSinceNanos = ticker.nanos();
     this.submissions = new Submissions(lineage);
     this.rows = new DurableRows(applier);
@@ -149,6 +152,10 @@ public final class RatisStateMachine extends BaseStateMachine {
   /** Returns how long ago the current leader was elected or, if later, became ready. */
   Duration leaderAge() {
     return Duration.ofNanos(ticker.nanos() - leaderSinceNanos);
+  }
+
+  RoundTrips roundTrips() {
+    return roundTrips;
   }
 
   /**

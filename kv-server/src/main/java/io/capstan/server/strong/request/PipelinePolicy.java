@@ -22,11 +22,21 @@ record PipelinePolicy(long roundTripNanos, long commitNanos) {
    */
   static final int LARGE_BATCH = 64;
 
-  private static final int ENTRIES_MAX = 8;
+  /** Limits a write's wait for its entry to about 3% of a long round trip. */
+  private static final int ENTRIES_MAX = 32;
+
+  /** The entries per round on a busy node, which needs larger batches more than shorter waits. */
+  private static final int BUSY_ENTRIES = 8;
 
   /**
-   * The bytes in flight at which no entry is added. Ratis allows 32 MiB, counts each entry in whole
-   * MiB, and the added entry can have 10 MiB.
+   * Entries are at least their processing time divided by this apart, until the node counts as
+   * busy.
+   */
+  private static final int PROCESSING_PART = 4;
+
+  /**
+   * The bytes in flight at which no entry is added. Ratis allows 32 MiB, and the added entry can
+   * have 10 MiB.
    */
   private static final int BYTES_MAX = 8 << 20;
 
@@ -70,6 +80,7 @@ record PipelinePolicy(long roundTripNanos, long commitNanos) {
     }
     // The upper limit keeps one stalled entry from delaying the entries after it.
     long round = Math.max(roundTripNanos, Math.min(commitNanos, 2 * roundTripNanos));
-    return Math.max(0, round / window() - sinceLastNanos);
+    long busySpacing = Math.min((round - roundTripNanos) / PROCESSING_PART, round / BUSY_ENTRIES);
+    return Math.max(0, Math.max(round / window(), busySpacing) - sinceLastNanos);
   }
 }

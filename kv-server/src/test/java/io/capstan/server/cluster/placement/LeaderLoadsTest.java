@@ -90,6 +90,18 @@ class LeaderLoadsTest {
   }
 
   @Test
+  void leadersAreBalancedOnlyWithinThePreferredRegion() {
+    List<String> leaders = List.of("n2", "n2", "n2", "n4", "n5", "n5");
+    ClusterMetadata.Builder metadata = ring().addLeaderRegions("eu");
+    metadata.getNodesBuilder(2).setRegion("eu");
+    assertEquals(Optional.empty(), next(new ClusterState(metadata.build()), "n2", leaders));
+    metadata.getNodesBuilder(4).setRegion("eu");
+    assertEquals(
+        Optional.of(new Transfer(2, "n4")),
+        next(new ClusterState(metadata.build()), "n2", leaders));
+  }
+
+  @Test
   void emptyAndRemovedShardsAreNoLoad() {
     ClusterMetadata.Builder metadata = ring().removeShards(2);
     metadata.getShardsBuilder(0).setSlices(0);

@@ -116,9 +116,49 @@ class FailoverTest {
   @Test
   void aLeaderHandsOverBeforeItStops() {
     RaftCluster.Node first = cluster.awaitLeader();
-    first.host.orElseThrow().handOver();
+    first.host.orElseThrow().handOver(node -> 0);
     assertNotEquals(first, cluster.awaitLeader());
     assertEquals(2, cluster.submit("after"));
+  }
+
+  @Test
+  void aLeaderHandsOverToTheBestRankedFollower() {
+    RaftGroup leader = cluster.awaitLeader().group();
+    String best = leader.nodeId().equals("n3") ? "n2" : "n3";
+    Await.until("it is up to date", () -> leader.isCurrent(best));
+    leader.handOver(node -> true, node -> node.equals(best) ? 0 : 1);
+    assertEquals(best, cluster.awaitLeader().spec.nodeId());
+  }
+
+  @Test
+  void aFollowerThatOnlyReceivesReachesNoMajority() {
+    RaftGroup leader = cluster.awaitLeader().group();
+    String follower = cluster.awaitFollower().spec.nodeId();
+    assertTrue(Await.result(Handover.reachesMajority(leader, follower)));
+    network.drop(
+        message -> message.kind() == RaftNetwork.Kind.VOTE && message.from().equals(follower));
+    assertFalse(Await.result(Handover.reachesMajority(leader, follower)));
+  }
+
+  @Test
+  void simultaneousDistantCandidatesDoNotSplitTheVote() {
+    RaftGroup silent = cluster.awaitLeader().group();
+    long term = silent.term();
+    List<RaftServer.Division> rivals = followers().toList();
+    Await.until(
+        "the logs are equal",
+        () ->
+            cluster
+                .running()
+                .allMatch(node -> node.group().lastEntry().equals(silent.lastEntry())));
+    network.drop(
+        message -> message.from().equals(silent.nodeId()) || message.to().equals(silent.nodeId()));
+    network.delayRoundTrips(Duration.ofSeconds(1));
+    rivals.forEach(
+        rival -> Await.until("it campaigns", () -> Candidacy.startElection(rival, term)));
+    Await.until(
+        "one wins the next term",
+        () -> cluster.running().anyMatch(node -> node.group().leads(term + 1)));
   }
 
   @Test
@@ -128,7 +168,7 @@ class FailoverTest {
         .map(node -> node.spec.nodeId())
         .forEach(cluster::stop);
     RaftGroup group = leader.group();
-    leader.host.orElseThrow().handOver();
+    leader.host.orElseThrow().handOver(node -> 0);
     assertFalse(group.isClosed());
     cluster.stop(leader.spec.nodeId());
     assertTrue(group.isClosed());

@@ -2,6 +2,7 @@ package io.capstan.server.strong.raft;
 
 import io.capstan.server.strong.raft.transport.RaftPeerSpec;
 import io.capstan.server.strong.raft.transport.RaftTransport;
+import java.time.Duration;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
@@ -60,6 +61,7 @@ public final class RaftNetwork implements RaftTransport.Interceptor {
   private final Set<Configuration> configurations = new LinkedHashSet<>();
   private final List<Predicate<Message>> dropped = new CopyOnWriteArrayList<>();
   private volatile ToLongFunction<Message> delayMillis = message -> 0;
+  private volatile Duration replyDelay = Duration.ZERO;
   private volatile Consumer<String> configurationListener = leader -> {};
 
   /**
@@ -88,6 +90,12 @@ public final class RaftNetwork implements RaftTransport.Interceptor {
     delayMillis = millis;
   }
 
+  /** Delays all requests and replies, each by half of the given time. */
+  public void delayRoundTrips(Duration roundTrip) {
+    replyDelay = roundTrip.dividedBy(2);
+    delay(message -> replyDelay.toMillis());
+  }
+
   public boolean drops(Message message) {
     return dropped.stream().anyMatch(rule -> rule.test(message));
   }
@@ -110,6 +118,7 @@ public final class RaftNetwork implements RaftTransport.Interceptor {
         .get()
         .thenApply(
             reply -> {
+              LockSupport.parkNanos(replyDelay.toNanos());
               // The answer to a vote request is not a candidacy of its sender.
               if (message.kind() != Kind.VOTE) {
                 failIfDropped(new Message(message.kind(), message.to(), message.from()));

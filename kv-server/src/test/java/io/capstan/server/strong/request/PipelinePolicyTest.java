@@ -20,8 +20,23 @@ class PipelinePolicyTest {
 
   @Test
   void entriesAreSpreadOverTheCommitLatency() {
-    assertEquals(2 * MS, distant.delayNanos(1, 100, MS, false));
-    assertEquals(0, distant.delayNanos(7, 100, 3 * MS, false));
+    assertEquals(24 * MS / 10 - MS, distant.delayNanos(1, 100, MS, false));
+    assertEquals(0, distant.delayNanos(9, 100, 3 * MS, false));
+  }
+
+  @Test
+  void aWriteWaitsForAtMostFourPercentOfALongRoundTrip() {
+    for (long roundTrip : List.of(70 * MS, 180 * MS, 300 * MS)) {
+      assertEquals(
+          0,
+          new PipelinePolicy(roundTrip, roundTrip + 5 * MS)
+              .delayNanos(31, 100, roundTrip / 25, false));
+    }
+  }
+
+  @Test
+  void aBusyNodeSubmitsEightEntriesPerRound() {
+    assertEquals(140 * MS / 8, new PipelinePolicy(70 * MS, 140 * MS).delayNanos(1, 100, 0, false));
   }
 
   @Test
@@ -32,12 +47,12 @@ class PipelinePolicyTest {
 
   @Test
   void entriesAndBytesInFlightAreLimited() {
-    assertEquals(PipelinePolicy.NEVER, distant.delayNanos(8, 100, 9 * MS, true));
+    assertEquals(PipelinePolicy.NEVER, distant.delayNanos(10, 100, 9 * MS, true));
     assertEquals(PipelinePolicy.NEVER, distant.delayNanos(1, 8 << 20, 9 * MS, true));
   }
 
   @Test
-  void aStalledEntryAtMostDoublesTheSpacing() {
+  void aStalledEntrySpacesOthersByAtMostAQuarterOfTheRoundTrip() {
     assertEquals(5 * MS, new PipelinePolicy(20 * MS, 9000 * MS).delayNanos(1, 100, 0, false));
   }
 }

@@ -313,7 +313,7 @@ class SnapshotFetcherTest {
                     .thenApply(network),
             (bytes, worked) -> {},
             () -> diskHasRoom,
-            1,
+            source -> 1,
             nanos::get);
     staged = new StagedSnapshots(FileOps.system(), directory.resolve("copies"));
     var rows = new ShardSnapshots(() -> source, all -> all, nanos::get, random);

@@ -12,6 +12,9 @@ final class AppendWindow {
   private static final int APPENDS_MAX = 16;
   private static final int BYTES_MAX = 2 << 20;
 
+  /** Covers the entries that the nearest majority commits during a much longer round trip. */
+  private static final int DISTANT_APPENDS_MAX = 128;
+
   /** The size from which one append would delay the messages of other groups. */
   private static final int BULK_BYTES = 512 << 10;
 
@@ -40,6 +43,11 @@ final class AppendWindow {
 
   boolean isProbing() {
     return probing;
+  }
+
+  /** Returns true if a distant follower may get another append, provided that its link has room. */
+  boolean hasRoomIfDistant() {
+    return !probing && inFlight.size() < DISTANT_APPENDS_MAX;
   }
 
   boolean hasRoom() {

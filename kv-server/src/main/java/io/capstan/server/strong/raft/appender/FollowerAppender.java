@@ -22,8 +22,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * The replication of a leader's log to one follower. It has no thread: {@link GroupAppenders} calls
- * {@link #advance} after every event. Confined to the event loop, except for {@link #abandon} and
- * {@link #canTakeOver}.
+ * {@link #advance} after every event. Confined to the event loop, except for {@link #abandon},
+ * {@link #isResponsive} and {@link #canTakeOver}.
  *
  * <p>Entries are retried until they are acknowledged (Ongaro and Ousterhout 2014, section 5.3).
  * After a failure or a rejection, the appender rewinds and starts a new attempt. Replies to earlier
@@ -96,9 +96,12 @@ final class FollowerAppender {
 
   /** Returns true if the follower is a responsive voter that syncs and applies entries promptly. */
   boolean canTakeOver() {
-    return promptSuccessor
-        && log.isRunning()
-        && !log.isNewcomer()
+    return promptSuccessor && !log.isNewcomer() && isResponsive();
+  }
+
+  /** Returns true if the follower has replied within the minimum election timeout. */
+  boolean isResponsive() {
+    return log.isRunning()
         && follower.getLastRpcResponseTime().elapsedTimeMs()
             < log.getServer().properties().minRpcTimeoutMs();
   }
@@ -134,7 +137,7 @@ final class FollowerAppender {
   }
 
   private long replicate(long now, long logEnd, long spareUntil) {
-    if (waiting || !window.hasRoom() || mustChangeConnection()) {
+    if (waiting || !hasRoom() || mustChangeConnection()) {
       return NEVER;
     }
     if (now < window.retryNanos()) {
@@ -150,6 +153,13 @@ final class FollowerAppender {
       return notifyOfSnapshot(firstAvailable, now);
     }
     return follower.getNextIndex() < logEnd ? append(now, logEnd, spareUntil) : NEVER;
+  }
+
+  private boolean hasRoom() {
+    return window.hasRoom()
+        || (window.hasRoomIfDistant()
+            && group.links().isDistant(follower.getId())
+            && group.links().hasRoom(follower.getId()));
   }
 
   /** Returns true if the next append belongs on the bulk connection, where it could overtake. */

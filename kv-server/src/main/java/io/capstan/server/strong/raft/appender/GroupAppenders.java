@@ -7,7 +7,6 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
-import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Future;
@@ -16,6 +15,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
+import java.util.stream.Stream;
 import org.apache.ratis.protocol.RaftPeerId;
 import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.leader.FollowerInfo;
@@ -89,14 +89,18 @@ public final class GroupAppenders {
     }
   }
 
-  /** Returns the eligible follower with the longest log among those that can take over promptly. */
-  public Optional<RaftPeerId> successor(Predicate<RaftPeerId> eligible) {
+  /** Returns the followers that can take over promptly. */
+  public Stream<FollowerInfo> successors() {
     return appenders.stream()
         .filter(FollowerAppender::canTakeOver)
-        .map(appender -> appender.log().getFollower())
-        .filter(follower -> eligible.test(follower.getId()))
-        .max(Comparator.comparingLong(FollowerInfo::getMatchIndex))
-        .map(FollowerInfo::getId);
+        .map(appender -> appender.log().getFollower());
+  }
+
+  /** Returns the followers that have replied within the minimum election timeout. */
+  public Stream<RaftPeerId> responsive() {
+    return appenders.stream()
+        .filter(FollowerAppender::isResponsive)
+        .map(appender -> appender.log().getFollowerId());
   }
 
   /** Brings a follower up to date at once, because it has begun to serve reads or is to lead. */
@@ -131,7 +135,7 @@ public final class GroupAppenders {
     return submittedBytes.get();
   }
 
-  RaftLinks links() {
+  public RaftLinks links() {
     return links;
   }
 
@@ -217,12 +221,19 @@ public final class GroupAppenders {
       long overdue = appender.window().overdueNanos();
       if (needed > 0 && appender.isCurrent() && now < overdue) {
         if (--needed == 0) {
-          roundTripNanos = links.roundTripNanos(appender.log().getFollowerId());
+          updateRoundTrip(links.roundTripNanos(appender.log().getFollowerId()));
         }
         spareUntil = Math.min(spareUntil, overdue);
       }
     }
     return due;
+  }
+
+  /** Keeps the last estimate until a new connection has its own, so that pipelining continues. */
+  private void updateRoundTrip(long measuredNanos) {
+    if (measuredNanos > 0) {
+      roundTripNanos = measuredNanos;
+    }
   }
 
   private long readLogEnd() {

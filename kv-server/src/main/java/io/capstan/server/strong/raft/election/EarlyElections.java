@@ -1,6 +1,7 @@
 package io.capstan.server.strong.raft.election;
 
 import io.capstan.runtime.Poll;
+import io.capstan.runtime.RoundTrips;
 import io.capstan.runtime.Threads;
 import io.capstan.runtime.Ticker;
 import io.capstan.server.strong.raft.Candidacy;
@@ -46,7 +47,7 @@ public final class EarlyElections {
   private static final Duration CLOSING_MAX = Duration.ofMillis(500);
 
   private static final Duration POLL_INTERVAL = Duration.ofMillis(5);
-  private static final int CONNECT_MILLIS_MAX = 100;
+  private static final Duration CONNECT_MAX = Duration.ofMillis(100);
 
   /** The delay before the next follower campaigns unprompted; much longer than an election. */
   private static final Duration TURN = Duration.ofMillis(500);
@@ -58,6 +59,7 @@ public final class EarlyElections {
 
   private final Supplier<Collection<RaftGroup>> groups;
   private final Function<String, Optional<String>> addresses;
+  private final RoundTrips roundTrips;
   private final Set<RaftPeerId> suspects = ConcurrentHashMap.newKeySet();
   private final Map<RaftGroupId, Refusal> refusals = new ConcurrentHashMap<>();
   private final Ticker ticker = Ticker.system();
@@ -72,7 +74,10 @@ public final class EarlyElections {
    * @param addresses looks up the current address of a voter that has moved, by peer id
    */
   public EarlyElections(
-      Supplier<Collection<RaftGroup>> groups, Function<String, Optional<String>> addresses) {
+      Supplier<Collection<RaftGroup>> groups,
+      Function<String, Optional<String>> addresses,
+      RoundTrips roundTrips) {
+    this.roundTrips = roundTrips;
     this.groups = groups;
     this.addresses = addresses;
   }
@@ -100,12 +105,24 @@ public final class EarlyElections {
       boolean resolved =
           new Poll(ticker, POLL_INTERVAL)
               .until(
-                  STAGGER.multipliedBy(orphan.placesAfter(candidate)),
+                  stagger().multipliedBy(orphan.placesAfter(candidate)),
                   () -> !orphan.waits() || !isLeaderSilent(replica));
       if (!resolved) {
         var unused = campaign(orphan);
       }
     }
+  }
+
+  private Duration stagger() {
+    return plusRoundTrips(STAGGER, 2); // a pre-vote and a vote
+  }
+
+  private Duration turnLength() {
+    return plusRoundTrips(TURN, 6);
+  }
+
+  private Duration plusRoundTrips(Duration lan, int count) {
+    return lan.plusNanos(count * roundTrips.longestNanos());
   }
 
   private static boolean isLeaderSilent(RaftServer.Division replica) {
@@ -145,12 +162,15 @@ public final class EarlyElections {
   }
 
   private boolean isGone(Endpoint address) {
-    return new Poll(ticker, POLL_INTERVAL).until(CLOSING_MAX, () -> refuses(address));
+    return new Poll(ticker, POLL_INTERVAL)
+        .until(plusRoundTrips(CLOSING_MAX, 2), () -> refuses(address));
   }
 
-  private static boolean refuses(Endpoint address) {
+  private boolean refuses(Endpoint address) {
     try (Socket socket = new Socket()) {
-      socket.connect(new InetSocketAddress(address.host(), address.port()), CONNECT_MILLIS_MAX);
+      socket.connect(
+          new InetSocketAddress(address.host(), address.port()),
+          (int) plusRoundTrips(CONNECT_MAX, 2).toMillis());
       return false;
     } catch (ConnectException refusal) {
       return true;
@@ -176,7 +196,7 @@ public final class EarlyElections {
           due.add(orphan);
         }
       }
-      var unused = poll.until(TURN, () -> campaignWhereDue(leaderless, due, unstable));
+      var unused = poll.until(turnLength(), () -> campaignWhereDue(leaderless, due, unstable));
     }
   }
 
@@ -202,8 +222,8 @@ public final class EarlyElections {
       return false;
     }
     long age = ticker.nanos() - last.nanos();
-    return age >= STAGGER.toNanos() * orphan.placesAfter(last.candidate())
-        && age < TURN.toNanos()
+    return age >= stagger().toNanos() * orphan.placesAfter(last.candidate())
+        && age < turnLength().toNanos()
         && refusals.remove(orphan.group(), last);
   }
 

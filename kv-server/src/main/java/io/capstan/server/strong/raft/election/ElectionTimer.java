@@ -4,21 +4,11 @@ import io.capstan.runtime.Futures;
 import io.capstan.server.strong.log.RaftSettings;
 import io.capstan.server.strong.raft.Candidacy;
 import io.capstan.server.strong.raft.RaftGroup;
-import io.capstan.server.strong.raft.transport.Priority;
 import io.capstan.server.strong.raft.transport.RaftLinks;
 import io.capstan.server.strong.raft.transport.RaftLoop;
-import io.capstan.server.strong.raft.transport.RaftMethod;
-import io.capstan.server.strong.raft.transport.RaftPeerSpec;
-import io.capstan.server.strong.raft.transport.VoterConnections;
-import java.util.ArrayList;
-import java.util.List;
-import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.random.RandomGenerator;
-import org.apache.ratis.protocol.RaftPeer;
-import org.apache.ratis.protocol.RaftPeerId;
 import org.apache.ratis.server.RaftServer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -93,7 +83,9 @@ public final class ElectionTimer {
       checkAfter(remaining);
     } else {
       Futures.reportFailure(
-          (formerLeader ? majorityAnswers() : CompletableFuture.completedFuture(null))
+          (formerLeader
+                  ? new MajorityCheck(group, links).run()
+                  : CompletableFuture.completedFuture(null))
               .thenRunAsync(this::campaign, loop.blocking())
               .whenCompleteAsync((done, failure) -> checkAfter(RETRY_NANOS), loop));
     }
@@ -138,39 +130,5 @@ public final class ElectionTimer {
     } catch (IllegalStateException e) {
       LOG.warn("Cannot start an election in group {}", group.lineage(), e);
     }
-  }
-
-  /**
-   * Pings the other voters. The result is canceled unless they form a majority with this replica.
-   */
-  private CompletableFuture<Void> majorityAnswers() {
-    var majority = new CompletableFuture<Void>();
-    Set<String> answered = ConcurrentHashMap.newKeySet();
-    List<CompletableFuture<?>> pings = new ArrayList<>();
-    for (RaftPeer voter : group.peers()) {
-      pings.add(
-          ping(voter.getId())
-              .thenRun(
-                  () -> {
-                    answered.add(RaftPeerSpec.nodeIdOf(voter.getId().toString()));
-                    if (group.isMajority(answered)) {
-                      majority.complete(null);
-                    }
-                  }));
-    }
-    Futures.onCompletion(
-        CompletableFuture.allOf(pings.toArray(CompletableFuture<?>[]::new)),
-        (done, failure) -> majority.cancel(false));
-    return majority;
-  }
-
-  private CompletableFuture<?> ping(RaftPeerId voter) {
-    return voter.equals(replica.getId())
-        ? CompletableFuture.completedFuture(null)
-        : links.call(
-            voter,
-            RaftMethod.REQUEST_VOTE,
-            VoterConnections.ping(replica.getMemberId(), voter),
-            Priority.NORMAL);
   }
 }

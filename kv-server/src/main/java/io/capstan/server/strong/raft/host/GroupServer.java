@@ -340,7 +340,7 @@ final class GroupServer {
   }
 
   private RatisRpc newRpc(Endpoint listen) {
-    RaftLoop loop = new RaftLoop();
+    RaftLinks links = new RaftLinks(transport, new RaftLoop(), settings.requestTimeout());
     PeerRequests requests =
         new PeerRequests(
             peerId(),
@@ -349,10 +349,9 @@ final class GroupServer {
                     .filter(group -> group.division().getMemberId().getGroupId().equals(id)),
             request -> terms.apply(request),
             () -> disk.get(),
-            new EarlyElections(this::groups, transport.addresses()),
+            new EarlyElections(this::groups, transport.addresses(), runtime.roundTrips()),
             transport.interceptor(),
-            loop.blocking());
-    RaftLinks links = new RaftLinks(transport, loop, settings.requestTimeout());
+            links);
     return new RatisRpc(transport, listen, links, requests, settings.spareDelay());
   }
 

@@ -25,6 +25,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
 import java.util.function.Supplier;
+import java.util.function.ToIntFunction;
 
 /**
  * The host of all Raft groups of one node, in a single Ratis server on one port. This class is the
@@ -275,9 +276,11 @@ public final class RaftHost implements GroupHost, AutoCloseable {
   /**
    * Transfers leadership of this node's groups to other nodes where possible. Blocks for at most a
    * few seconds. Called before {@link #close}, while the node is still serving.
+   *
+   * @param rank orders the successors by node id; the lowest is preferred
    */
-  public void handOver() {
-    Handover.of(groups().stream().map(RaftGroup::division).toList(), node -> true);
+  public void handOver(ToIntFunction<String> rank) {
+    Handover.of(groups().stream().map(RaftGroup::division).toList(), node -> true, rank);
   }
 
   /** Applies the entries known to be committed, and closes all groups and the port. */

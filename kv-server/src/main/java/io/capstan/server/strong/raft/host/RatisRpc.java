@@ -174,6 +174,7 @@ final class RatisRpc implements RaftServerRpc, ServerFactory {
     if (request.getPreVote() && !group.campaigns().mayCampaign()) {
       throw new IOException("the replica does not campaign now");
     }
+    int concessions = group.campaigns().concessions();
     long timeout =
         request.getPreVote()
             ? group.division().properties().maxRpcTimeout().toLong(TimeUnit.NANOSECONDS)
@@ -185,6 +186,9 @@ final class RatisRpc implements RaftServerRpc, ServerFactory {
     links.loop().execute(() -> supervise(group, request, reply, links.loop().nanos() + timeout));
     RequestVoteReplyProto vote = await(reply);
     if (request.getPreVote() && vote.getServerReply().getSuccess()) {
+      if (group.campaigns().concessions() != concessions) {
+        throw new IOException("the replica has conceded to another candidate");
+      }
       RatisInternals.awaitAllVotes(group.division());
     }
     return vote;
@@ -243,6 +247,7 @@ final class RatisRpc implements RaftServerRpc, ServerFactory {
   @Override
   public StartLeaderElectionReplyProto startLeaderElection(StartLeaderElectionRequestProto request)
       throws IOException {
+    requests.group(request.getServerRequest().getRaftGroupId()).ifPresent(Handover::drain);
     var reply = send(request.getServerRequest(), RaftMethod.START_ELECTION, request);
     return await(Timers.system().failAfter(ELECTION_REPLY_TIMEOUT, reply));
   }

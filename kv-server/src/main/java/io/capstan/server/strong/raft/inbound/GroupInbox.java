@@ -19,7 +19,7 @@ import java.util.function.Supplier;
  * @param slots bounds the requests, and so the threads and memory, that a blocked replica holds
  */
 record GroupInbox(Executor entries, Executor heartbeats, TermTurn turn, Semaphore slots) {
-  private static final int REQUESTS_MAX = 64;
+  private static final int REQUESTS_MAX = 256;
 
   static GroupInbox on(Executor pool) {
     return new GroupInbox(

@@ -7,8 +7,10 @@ import io.capstan.peer.v1.TermCheckResponse;
 import io.capstan.server.strong.raft.RaftGroup;
 import io.capstan.server.strong.raft.RatisInternals;
 import io.capstan.server.strong.raft.election.EarlyElections;
+import io.capstan.server.strong.raft.election.MajorityCheck;
 import io.capstan.server.strong.raft.election.VoteRequests;
 import io.capstan.server.strong.raft.transport.RaftHandler;
+import io.capstan.server.strong.raft.transport.RaftLinks;
 import io.capstan.server.strong.raft.transport.RaftTransport;
 import io.capstan.server.strong.raft.transport.VoterConnections;
 import java.io.IOException;
@@ -49,6 +51,7 @@ public final class PeerRequests implements RaftHandler {
   private final Supplier<DiskCheckResponse> disk;
   private final EarlyElections elections;
   private final RaftTransport.Interceptor interceptor;
+  private final RaftLinks links;
   private final Executor pool;
 
   /** The inboxes by lineage. An inbox outlives the reopening of its group. */
@@ -64,7 +67,6 @@ public final class PeerRequests implements RaftHandler {
    * @param groups looks up an open group without blocking
    * @param terms answers a term check without blocking
    * @param disk answers a disk check without blocking
-   * @param pool starts a thread whenever none is idle
    */
   public PeerRequests(
       RaftPeerId self,
@@ -73,14 +75,15 @@ public final class PeerRequests implements RaftHandler {
       Supplier<DiskCheckResponse> disk,
       EarlyElections elections,
       RaftTransport.Interceptor interceptor,
-      Executor pool) {
+      RaftLinks links) {
     this.self = self;
     this.groups = groups;
     this.terms = terms;
     this.disk = disk;
     this.elections = elections;
     this.interceptor = interceptor;
-    this.pool = pool;
+    this.links = links;
+    this.pool = links.loop().blocking();
   }
 
   public Optional<RaftGroup> group(RaftGroupIdProto id) {
@@ -120,10 +123,13 @@ public final class PeerRequests implements RaftHandler {
     if (VoterConnections.isWarmUp(request)) {
       return reply;
     }
+    RaftPeerId candidate = RaftPeerId.valueOf(request.getServerRequest().getRequestorId());
     if (reply.getServerReply().getSuccess()) {
       group.campaigns().preVoteGranted();
+      if (candidate.toString().compareTo(self.toString()) < 0) {
+        group.campaigns().concede();
+      }
     } else {
-      RaftPeerId candidate = RaftPeerId.valueOf(request.getServerRequest().getRequestorId());
       pool.execute(() -> elections.preVoteRefused(group.division(), candidate));
     }
     return reply;
@@ -191,6 +197,18 @@ public final class PeerRequests implements RaftHandler {
         .appenders()
         .ifPresent(all -> all.catchUpNow(RaftPeerId.valueOf(request.getRequestorId())));
     return CompletableFuture.completedFuture(RaftRpcReplyProto.getDefaultInstance());
+  }
+
+  @Override
+  public CompletableFuture<RaftRpcReplyProto> majorityCheck(RaftRpcRequestProto request) {
+    return deliver(
+        request,
+        request,
+        NO_TERM,
+        group ->
+            new MajorityCheck(group, links)
+                .run()
+                .thenApply(done -> RaftRpcReplyProto.getDefaultInstance()));
   }
 
   @Override

@@ -3,6 +3,7 @@ package io.capstan.server.strong.raft.transport;
 import io.capstan.peer.v1.RaftMessage;
 import java.io.IOException;
 import java.util.concurrent.CompletableFuture;
+import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
 import org.apache.ratis.proto.RaftProtos.RequestVoteRequestProto;
 
 /** A request that awaits its reply. */
@@ -41,6 +42,11 @@ record RaftCall<Q, R>(
   /** Returns true for a vote, which waits for the voter's disk. The candidate sets its timeout. */
   boolean isVote() {
     return request instanceof RequestVoteRequestProto vote && !vote.getPreVote();
+  }
+
+  /** Returns the size of an append, or 0 for another request. */
+  int appendBytes() {
+    return request instanceof AppendEntriesRequestProto append ? append.getSerializedSize() : 0;
   }
 
   void fail(Throwable cause) {

@@ -22,7 +22,6 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
-import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -50,6 +49,7 @@ final class RaftConnection extends ClientCall.Listener<RaftFrame> {
   private long usedNanos;
   private long receivedNanos;
   private long lastId;
+  private long pendingBytes;
 
   /** The highest id that was answered. The peer has received all messages before it. */
   private long deliveredId;
@@ -79,6 +79,7 @@ final class RaftConnection extends ClientCall.Listener<RaftFrame> {
 
   private void enqueue(RaftCall<?, ?> call) {
     pending.put(++lastId, call);
+    pendingBytes += call.appendBytes();
     transmit(lastId, call);
   }
 
@@ -88,7 +89,7 @@ final class RaftConnection extends ClientCall.Listener<RaftFrame> {
     } else if (LegacyProtocol.supports(call.method())) {
       legacy.send(call.toMessage(id), call.request());
     } else {
-      pending.remove(id);
+      remove(id);
       call.fail(new UnsupportedOperationException("the peer runs release 1 or 2"));
     }
   }
@@ -108,7 +109,7 @@ final class RaftConnection extends ClientCall.Listener<RaftFrame> {
   private void receive(RaftMessage reply) {
     receivedNanos = loop.nanos();
     deliveredId = Math.max(deliveredId, reply.getId());
-    RaftCall<?, ?> call = pending.remove(reply.getId());
+    RaftCall<?, ?> call = remove(reply.getId());
     if (call != null) {
       call.complete(reply);
     }
@@ -156,7 +157,7 @@ final class RaftConnection extends ClientCall.Listener<RaftFrame> {
         return;
       }
       if (id < deliveredId && (!call.isVote() || call.reply().isDone())) {
-        pending.remove(id);
+        remove(id);
         call.fail(new TimeoutException("the peer did not reply in time"));
         if (legacy != null) {
           legacy.cancel(id);
@@ -167,14 +168,13 @@ final class RaftConnection extends ClientCall.Listener<RaftFrame> {
 
   /** Returns the size of the unanswered appends. */
   long pendingBytes() {
-    long bytes = 0;
-    for (RaftCall<?, ?> call : pending.values()) {
-      bytes +=
-          call.request() instanceof AppendEntriesRequestProto append
-              ? append.getSerializedSize()
-              : 0;
-    }
-    return bytes;
+    return pendingBytes;
+  }
+
+  private @Nullable RaftCall<?, ?> remove(long id) {
+    RaftCall<?, ?> call = pending.remove(id);
+    pendingBytes -= call == null ? 0 : call.appendBytes();
+    return call;
   }
 
   /**
@@ -226,6 +226,7 @@ final class RaftConnection extends ClientCall.Listener<RaftFrame> {
       channel.shutdownNow();
       List<RaftCall<?, ?>> lost = List.copyOf(pending.values());
       pending.clear();
+      pendingBytes = 0;
       lost.forEach(call -> call.fail(cause));
     }
   }

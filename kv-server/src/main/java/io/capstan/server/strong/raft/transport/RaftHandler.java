@@ -39,6 +39,9 @@ public interface RaftHandler {
   /** Notifies a leader that the requesting follower has begun to serve reads. */
   CompletableFuture<RaftRpcReplyProto> announceReaders(RaftRpcRequestProto request);
 
+  /** Fails unless a majority of the group's voters answers this node. */
+  CompletableFuture<RaftRpcReplyProto> majorityCheck(RaftRpcRequestProto request);
+
   /** Returns true if this node's replica of the group serves reads. */
   boolean hasReaders(RaftGroupIdProto group);
 

@@ -25,6 +25,8 @@ public final class RaftLinks {
 
   private static final int CONGESTED_BYTES = 512 << 10;
 
+  private static final long DISTANT_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
+
   /** The timeout of a bulk request, as a multiple of the usual one. */
   private static final int BULK_TIMEOUTS = 10;
 
@@ -75,6 +77,20 @@ public final class RaftLinks {
   public boolean isCongested(RaftPeerId peer) {
     RaftConnection connection = normal.get(address(peer));
     return connection != null && connection.pendingBytes() >= CONGESTED_BYTES;
+  }
+
+  /** Returns true if a voter is across a wide-area network. Must be called on the loop. */
+  public boolean isDistant(RaftPeerId peer) {
+    return roundTripNanos(peer) >= DISTANT_NANOS;
+  }
+
+  /**
+   * Returns true unless the bulk appends of all groups fill a voter's flow-control window. Must be
+   * called on the loop.
+   */
+  public boolean hasRoom(RaftPeerId peer) {
+    RaftConnection connection = bulk.get(address(peer));
+    return connection == null || connection.pendingBytes() < RaftTransport.WINDOW_BYTES;
   }
 
   private @Nullable String address(RaftPeerId peer) {

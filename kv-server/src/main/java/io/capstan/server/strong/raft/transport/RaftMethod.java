@@ -63,6 +63,13 @@ public record RaftMethod<Q, R>(
           RaftRpcRequestProto.parser(),
           RaftRpcReplyProto.parser(),
           RaftHandler::announceReaders);
+  public static final RaftMethod<RaftRpcRequestProto, RaftRpcReplyProto> MAJORITY_CHECK =
+      ofRatis(
+          Kind.KIND_MAJORITY_CHECK,
+          RaftRpcRequestProto.parser(),
+          RaftRpcReplyProto.parser(),
+          RaftHandler::majorityCheck);
+
   public static final RaftMethod<TermCheckRequest, TermCheckResponse> TERM_CHECK =
       new RaftMethod<>(
           Kind.KIND_TERM_CHECK,
@@ -109,6 +116,7 @@ public record RaftMethod<Q, R>(
       case KIND_REQUEST_VOTE -> REQUEST_VOTE;
       case KIND_INSTALL_SNAPSHOT -> INSTALL_SNAPSHOT;
       case KIND_START_ELECTION -> START_ELECTION;
+      case KIND_MAJORITY_CHECK -> MAJORITY_CHECK;
       case KIND_ANNOUNCE_READERS -> ANNOUNCE_READERS;
       case KIND_TERM_CHECK -> TERM_CHECK;
       case KIND_DISK_CHECK -> DISK_CHECK;

@@ -52,7 +52,7 @@ public record RaftTransport(
   private static final int MESSAGE_BYTES_MAX = 8 << 20;
 
   /** The limit on unread bytes per connection. A fixed window needs no pings to size it. */
-  private static final int WINDOW_BYTES = 8 << 20;
+  static final int WINDOW_BYTES = 8 << 20;
 
   /**
    * The limit per connection. The {@link LegacyProtocol} needs a few calls for each of 65 groups.

@@ -20,6 +20,7 @@ class AppendWindowTest {
   void oneAppendProbesAndLaterOnesArePipelinedUpToALimit() {
     AppendWindow.Append probe = window.add(0, 1, false, 0);
     assertFalse(window.hasRoom());
+    assertFalse(window.hasRoomIfDistant());
 
     window.acknowledge(probe, 1);
     int sent = 0;
@@ -28,6 +29,10 @@ class AppendWindowTest {
     }
 
     assertEquals(16, sent);
+    while (window.hasRoomIfDistant()) {
+      var unused = window.add(++sent, 1, false, 1);
+    }
+    assertEquals(128, sent);
   }
 
   @Test
