@@ -1,6 +1,7 @@
 package io.capstan.jepsen.cluster;
 
 import io.capstan.client.shell.CommandFailed;
+import io.capstan.client.shell.local.RegionLayout;
 import io.capstan.runtime.Randoms;
 import io.capstan.transport.ChannelFactory;
 import java.nio.file.Path;
@@ -55,7 +56,7 @@ public final class ProcessCluster implements AutoCloseable {
     List<NodePlan> plans =
         IntStream.rangeClosed(1, nodes).mapToObj(number -> plan("n" + number)).toList();
     String first =
-        plans.stream()
+        RegionLayout.interleave(plans, plan -> plan.settings().getOrDefault("region", "")).stream()
             .map(plan -> plan.id() + "=" + plan.address())
             .collect(Collectors.joining(","));
     plans.forEach(plan -> add(plan.with("initial-nodes", first)));

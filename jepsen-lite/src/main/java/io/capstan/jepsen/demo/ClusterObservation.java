@@ -96,9 +96,9 @@ record ClusterObservation(
                 minority.key(),
                 minority.question().keyspace().id(),
                 minority.shown(),
-                minority.scene().zone(),
+                minority.scene().region(),
                 majority.shown(),
-                majority.scene().zone());
+                majority.scene().region());
     boolean differ = !minority.shown().equals(majority.shown());
     return of(
         2,
@@ -129,7 +129,7 @@ record ClusterObservation(
             .formatted(
                 put.key(),
                 value,
-                put.scene().zone(),
+                put.scene().region(),
                 put.verdict().word(),
                 happened ? "applied" : "not applied",
                 found.map(row -> "'" + row + "'").orElse("absent")),

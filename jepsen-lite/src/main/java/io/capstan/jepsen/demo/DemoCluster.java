@@ -3,12 +3,14 @@ package io.capstan.jepsen.demo;
 import io.capstan.client.CapstanClient;
 import io.capstan.client.shell.CommandFailed;
 import io.capstan.client.shell.Terminal;
+import io.capstan.client.shell.local.RegionLayout;
 import io.capstan.error.CapstanException;
 import io.capstan.jepsen.cluster.Await;
 import io.capstan.jepsen.cluster.Directories;
 import io.capstan.jepsen.cluster.Keyspaces;
 import io.capstan.jepsen.cluster.NodePlan;
 import io.capstan.jepsen.cluster.ProcessCluster;
+import io.capstan.jepsen.cluster.Retried;
 import io.capstan.jepsen.cluster.ServerJvm;
 import io.capstan.jepsen.cluster.ServerProcess;
 import io.capstan.jepsen.nemesis.LinkAction;
@@ -43,46 +45,53 @@ import java.util.stream.Collectors;
  * one thread.
  */
 final class DemoCluster implements AutoCloseable {
-  private static final int NODES = 3;
+  private static final int VOTERS = 3;
+  private static final Duration PREFERENCE_MAX = Duration.ofMinutes(2);
   private static final Duration TIMEOUT = Duration.ofSeconds(5);
   private static final Duration ELECTION_MAX = Duration.ofSeconds(20);
   private static final int REMOVALS_MAX = 50;
 
   private final Terminal terminal;
   private final Path directory;
+  private final Optional<RegionLayout> layout;
   private final ProxyNetwork network = new ProxyNetwork(Randoms.system(), Ticker.system(), false);
   private final ProcessCluster cluster;
   private final CapstanTarget target;
   private final Map<String, ChannelFactory> channels = new HashMap<>();
   private final Thread shutdownHook = Threads.daemon("remove-demo", this::end);
 
-  private DemoCluster(Terminal terminal, Path directory, int nodes, Map<String, String> settings) {
+  private DemoCluster(
+      Terminal terminal, Optional<RegionLayout> layout, int nodes, Map<String, String> settings)
+      throws IOException {
     this.terminal = terminal;
-    this.directory = directory;
+    this.directory = Files.createTempDirectory("kv-demo-");
+    this.layout = layout;
+    layout.ifPresent(network::inRegions);
     Map<String, String> all = new HashMap<>(settings);
-    all.put("replication", Integer.toString(nodes));
+    all.putIfAbsent("replication", Integer.toString(nodes));
     this.cluster =
         new ProcessCluster(directory, "demo", nodes, ServerJvm.ofThisProcess(), all, network);
     this.target = new CapstanTarget(cluster, network, TIMEOUT, false);
     Runtime.getRuntime().addShutdownHook(shutdownHook);
   }
 
-  /** Starts one node in each of three {@link Zones}, and creates the demo's keyspaces. */
-  static DemoCluster startInZones(Terminal terminal) throws IOException {
-    return start(terminal, NODES, Map.of(), DemoCluster::bootInZones);
+  /** Starts a cluster with three voters and the demo's keyspaces, led from the first region. */
+  static DemoCluster startInRegions(Terminal terminal, RegionLayout layout) throws IOException {
+    Map<String, String> settings = Map.of("replication", Integer.toString(VOTERS));
+    return start(
+        new DemoCluster(terminal, Optional.of(layout), layout.nodeCount(), settings),
+        DemoCluster::bootInRegions);
   }
 
   /** Starts the nodes, each with the given settings, and waits until they are ready. */
   static DemoCluster start(Terminal terminal, int nodes, Map<String, String> settings)
       throws IOException {
-    return start(terminal, nodes, settings, DemoCluster::bootWithConsoles);
+    return start(
+        new DemoCluster(terminal, Optional.empty(), nodes, settings),
+        DemoCluster::bootWithConsoles);
   }
 
-  private static DemoCluster start(
-      Terminal terminal, int nodes, Map<String, String> settings, Consumer<DemoCluster> boot)
-      throws IOException {
-    Path directory = Files.createTempDirectory("kv-demo-");
-    var demo = new DemoCluster(terminal, directory, nodes, settings);
+  private static DemoCluster start(DemoCluster demo, Consumer<DemoCluster> boot) {
     try {
       boot.accept(demo);
       return demo;
@@ -96,12 +105,19 @@ final class DemoCluster implements AutoCloseable {
     }
   }
 
-  private void bootInZones() {
-    for (ServerProcess node : List.copyOf(cluster.nodes())) {
-      cluster.add(node.plan().with("zone", Zones.of(node.id())));
-    }
+  private void bootInRegions() {
     target.start();
     try (CapstanClient client = clientBeside(nodes().first())) {
+      var unused =
+          Retried.get(
+              "the leader preference is set",
+              () ->
+                  client
+                      .admin()
+                      .setLeaderRegions(layout().regions())
+                      .thenApply(done -> true)
+                      .toCompletableFuture()
+                      .join());
       KeyspaceOptions defaults = KeyspaceOptions.getDefaultInstance();
       for (DemoKeyspace keyspace : DemoKeyspace.values()) {
         Keyspaces.ensure(
@@ -110,16 +126,21 @@ final class DemoCluster implements AutoCloseable {
             () -> client.admin().createKeyspace(keyspace.id(), keyspace.mode(), defaults));
       }
     }
-    delayLinks();
+    String home = layout().regions().get(0);
+    var unused =
+        Await.system()
+            .until(
+                () -> "the leader is in " + home,
+                PREFERENCE_MAX,
+                () -> target.leader().filter(layout().nodesIn(home)::contains).isPresent());
   }
 
-  /** Delays all traffic between zones. Healing the network removes the delay. */
-  void delayLinks() {
-    network.disturb(network.links(), new Disturbance.Delay(Zones.DELAY, Duration.ZERO));
+  RegionLayout layout() {
+    return layout.orElseThrow();
   }
 
-  /** Returns the median transit time of the latest canary on each link. */
-  Duration measuredDelay() {
+  /** Returns the median time by which the latest canaries exceeded their links' latencies. */
+  Duration proxyOverhead() {
     long[] nanos =
         network.canaries().values().stream().mapToLong(Canary::travelledNanos).sorted().toArray();
     return Duration.ofNanos(nanos.length == 0 ? 0 : nanos[nanos.length / 2]);
@@ -179,13 +200,13 @@ final class DemoCluster implements AutoCloseable {
   }
 
   /**
-   * Creates a client in the node's zone, which prefers that zone and reaches the other zones
+   * Creates a client in the node's region, which prefers that region and reaches the other regions
    * through the node's links. The caller must close it.
    */
   CapstanClient clientBeside(String node) {
     return CapstanClient.builder()
         .seeds(cluster.addresses())
-        .zone(Zones.of(node))
+        .region(layout().regionOf(node))
         .clientChannels(channels.computeIfAbsent(node, network::channelsBeside))
         .build();
   }

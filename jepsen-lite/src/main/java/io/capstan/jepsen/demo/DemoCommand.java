@@ -3,8 +3,10 @@ package io.capstan.jepsen.demo;
 import io.capstan.client.shell.CommandFailed;
 import io.capstan.client.shell.Exit;
 import io.capstan.client.shell.Terminal;
+import io.capstan.client.shell.local.RegionLayout;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -25,6 +27,7 @@ import picocli.CommandLine.Option;
       "%nExamples:",
       "  kv demo                  takes about a minute",
       "  kv demo --check          also checks a short run under load, and writes a report",
+      "  kv demo --latency        only the latency from each region, measured for longer",
       "  kv demo --no-partition   cuts no links, so the demo must fail",
       "  kv demo --console        cut links yourself from a browser; runs until Ctrl-C",
       "%nStarts three nodes in a temporary directory, delays and cuts the links between them, and",
@@ -33,6 +36,9 @@ import picocli.CommandLine.Option;
     })
 final class DemoCommand implements Callable<Integer> {
   private static final Path RUNS = Path.of("jepsen-runs");
+  private static final Duration WARM_UP = Duration.ofSeconds(6);
+  private static final Duration LENGTH = Duration.ofSeconds(15);
+  private static final Duration LATENCY_PHASE = Duration.ofSeconds(30);
   private static final int NODES_MIN = 3;
 
   /** The maximum replication factor. */
@@ -70,6 +76,17 @@ final class DemoCommand implements Callable<Integer> {
       description = "Number of nodes for --console, from 3 to 7. Default: 3.")
   private @Nullable Integer nodes;
 
+  @Option(
+      names = "--latency",
+      description = "Only measures the latency from each region, for 30 s after a warm-up of 30 s.")
+  private boolean latency;
+
+  @Option(
+      names = "--regions",
+      paramLabel = "NAME[=NODES],...",
+      description = "The regions for --latency, as in kv up. Default: eu,us,ap.")
+  private @Nullable String regions;
+
   private final Terminal terminal;
 
   DemoCommand(Terminal terminal) {
@@ -85,6 +102,16 @@ final class DemoCommand implements Callable<Integer> {
     if (!console && nodes != null) {
       throw CommandFailed.usage(
           "--nodes requires --console: the demo has three nodes", "omit --nodes or add --console");
+    }
+    if (latency && (console || noPartition || check || out != null)) {
+      throw CommandFailed.usage(
+          "--console, --no-partition, --check and --out cannot be used with --latency",
+          "omit them");
+    }
+    if (!latency && regions != null) {
+      throw CommandFailed.usage(
+          "--regions requires --latency: the demo has one node in each of eu, us and ap",
+          "omit --regions or add --latency");
     }
     return console ? runInteractive(nodes == null ? NODES_MIN : nodes) : runDemo();
   }
@@ -116,16 +143,29 @@ final class DemoCommand implements Callable<Integer> {
     }
   }
 
+  private RegionLayout layout() {
+    RegionLayout layout = regions == null ? Regions.LAYOUT : RegionLayout.parseOption(regions);
+    if (layout.regions().size() < 2 || layout.nodeCount() < NODES_MIN) {
+      throw CommandFailed.usage(
+          "--regions needs at least two regions and three nodes", "try: --regions eu=2,us");
+    }
+    return layout;
+  }
+
   private void tour(Narrator narrator) throws IOException {
+    RegionLayout layout = layout();
     narrator.note(
-        "Starting n1, n2 and n3 in zone-1, zone-2 and zone-3, which are %s apart one way."
-            .formatted(Text.of(Zones.DELAY)));
+        "Starting %d nodes in %d regions, with round trips of %s."
+            .formatted(layout.nodeCount(), layout.regions().size(), Regions.roundTrips(layout)));
     narrator.note(
         "The keyspace accounts has mode STRONG, and the keyspace carts has mode EVENTUAL.");
-    try (DemoCluster cluster = DemoCluster.startInZones(terminal)) {
-      narrator.begin(1, "All zones are connected");
-      Benchmark.run(cluster, narrator);
-      if (!narrator.isContradicted()) {
+    try (DemoCluster cluster = DemoCluster.startInRegions(terminal, layout)) {
+      narrator.begin(1, "All regions are connected");
+      try (var benchmark = new Benchmark(cluster)) {
+        benchmark.run(
+            narrator, latency ? LATENCY_PHASE : WARM_UP, latency ? LATENCY_PHASE : LENGTH);
+      }
+      if (!latency && !narrator.isContradicted()) {
         try (Tour tour = new Tour(cluster, narrator, !noPartition)) {
           tour.run();
         }

@@ -22,6 +22,10 @@ enum DemoKeyspace {
     return mode;
   }
 
+  String heading() {
+    return id() + " (" + modeName() + " mode)";
+  }
+
   String modeName() {
     return mode.name().substring("MODE_".length());
   }

@@ -4,8 +4,11 @@ import io.capstan.client.Level;
 import io.capstan.client.Quorum;
 import io.capstan.client.RequestOptions;
 import java.time.Duration;
+import java.util.Comparator;
+import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** A kind of request that the demo sends, and a row of its table. */
@@ -22,7 +25,11 @@ enum DemoRequest {
   PUT_MAJORITY("put MAJORITY", 2, null, Quorum.MAJORITY),
   PUT_ALL("put ALL", 3, null, Quorum.ALL),
   GET_ONE("get ONE", 1, Level.EVENTUAL, Quorum.ONE),
-  GET_MAJORITY("get MAJORITY", 2, Level.EVENTUAL, Quorum.MAJORITY);
+  GET_MAJORITY("get MAJORITY", 2, Level.EVENTUAL, Quorum.MAJORITY),
+  PUT_LOCAL("put LOCAL_MAJORITY", 1, null, Quorum.LOCAL_MAJORITY),
+  PUT_EACH("put EACH_MAJORITY", 3, null, Quorum.EACH_MAJORITY),
+  GET_LOCAL("get LOCAL_MAJORITY", 1, Level.EVENTUAL, Quorum.LOCAL_MAJORITY),
+  GET_EACH("get EACH_MAJORITY", 3, Level.EVENTUAL, Quorum.EACH_MAJORITY);
 
   private final String jsonName;
   private final int needs;
@@ -43,11 +50,24 @@ enum DemoRequest {
     this.quorum = quorum;
   }
 
+  /** Returns a keyspace's requests in the order of the tables: puts, then gets. */
+  static List<DemoRequest> in(DemoKeyspace keyspace) {
+    return Stream.of(values())
+        .filter(request -> request.keyspace() == keyspace)
+        .sorted(Comparator.comparing(request -> !request.isPut()))
+        .toList();
+  }
+
+  /** Returns false for the request that makes sense only in a partition. */
+  boolean isMeasured() {
+    return this != STRONG_GET_CARRIED;
+  }
+
   DemoKeyspace keyspace() {
     return quorum == Quorum.KEYSPACE_DEFAULT ? DemoKeyspace.ACCOUNTS : DemoKeyspace.CARTS;
   }
 
-  /** Returns the key. Each quorum has its own, so a get reads a row written at the same quorum. */
+  /** Returns the key. Puts have one per quorum, and a get reads the row that it should see. */
   String key() {
     return switch (quorum) {
       case KEYSPACE_DEFAULT -> "ann";
@@ -55,7 +75,7 @@ enum DemoRequest {
       case MAJORITY -> "dan";
       case ALL -> "fay";
       case LOCAL_MAJORITY -> "gus";
-      case EACH_MAJORITY -> "hal";
+      case EACH_MAJORITY -> isPut() ? "hal" : PUT_LOCAL.key();
     };
   }
 
@@ -72,6 +92,7 @@ enum DemoRequest {
       case STRONG_GET_CARRIED -> "get in a moved session";
       case STRONG_GET_STRONG, STRONG_GET_SESSION, STRONG_GET_EVENTUAL ->
           "get at level " + level().orElseThrow().kind();
+      case PUT_LOCAL, PUT_EACH, GET_LOCAL, GET_EACH -> verb + " at " + quorum;
       default -> verb + " at quorum " + quorum;
     };
   }
@@ -93,12 +114,16 @@ enum DemoRequest {
       case PUT_ONE -> "on 1 replica";
       case PUT_MAJORITY, PUT_ALL -> "on " + needs + " replicas";
       case GET_MAJORITY -> "sees MAJORITY puts";
+      case PUT_LOCAL -> "in its region";
+      case PUT_EACH -> "in every region";
+      case GET_LOCAL -> "sees its region";
+      case GET_EACH -> "sees every region";
     };
   }
 
   /** Returns the guaranteed maximum staleness of a read of {@link #key}, if there is one. */
   Optional<Duration> stalenessBound() {
-    return this == STRONG_GET_STRONG || this == GET_MAJORITY
+    return this == STRONG_GET_STRONG || this == GET_MAJORITY || this == GET_EACH
         ? Optional.of(Duration.ZERO)
         : level().flatMap(Level::maxStaleness);
   }

@@ -33,7 +33,7 @@ final class Explanations {
   private void together() {
     explain(
         served(DemoRequest.STRONG_PUT, DemoRequest.STRONG_GET_STRONG),
-        "In accounts, a put or a get at level STRONG goes to the leader, which waits for a follower.");
+        "In accounts, a put or a get at level STRONG needs the leader and one follower.");
     explain(
         served(DemoRequest.PUT_ONE, DemoRequest.PUT_MAJORITY, DemoRequest.PUT_ALL),
         "In carts, the quorum says how many replicas a put or get waits for.");
@@ -42,7 +42,7 @@ final class Explanations {
   private void cutOff() {
     explain(
         notServed(DemoRequest.STRONG_PUT, DemoRequest.STRONG_GET_STRONG),
-        "Consistent, not available: the isolated zone serves no put to accounts and no STRONG get.");
+        "Consistent, not available: the isolated region serves no put to accounts and no STRONG get.");
     explain(
         verdict(DemoRequest.STRONG_PUT).equals(Optional.of(Verdict.UNKNOWN)),
         "Its put to accounts is unknown, not refused: it was sent, and may still be committed later.");
@@ -53,8 +53,9 @@ final class Explanations {
         notServed(DemoRequest.STRONG_GET_CARRIED),
         "A session that has seen the other side's put is refused rather than shown an older row.");
     explain(
-        served(DemoRequest.PUT_ONE, DemoRequest.GET_ONE),
-        "Available, not consistent: at quorum ONE, the isolated zone serves carts on its own.");
+        served(
+            DemoRequest.PUT_ONE, DemoRequest.GET_ONE, DemoRequest.PUT_LOCAL, DemoRequest.GET_LOCAL),
+        "Available, not consistent: at ONE and LOCAL_MAJORITY, the isolated region serves carts alone.");
     explain(
         notServed(DemoRequest.PUT_MAJORITY, DemoRequest.GET_MAJORITY),
         "At quorum MAJORITY it does not: each request chooses how many replicas to wait for.");
@@ -63,7 +64,7 @@ final class Explanations {
   private void others() {
     explain(
         served(DemoRequest.STRONG_PUT, DemoRequest.STRONG_GET_STRONG, DemoRequest.PUT_MAJORITY),
-        "The other two zones elect a leader and serve every request except a put at quorum ALL.");
+        "The other two regions elect a leader and serve every request except at ALL and EACH_MAJORITY.");
   }
 
   private void explain(boolean observed, String line) {

@@ -9,7 +9,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
 
 /**
- * The latency and staleness of one kind of request while all zones are connected. Only a broken
+ * The latency and staleness of one kind of request while all regions are connected. Only a broken
  * guarantee is a contradiction; slow and failed requests are not.
  *
  * @param latencies the latency of each successful request

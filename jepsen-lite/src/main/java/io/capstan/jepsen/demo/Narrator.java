@@ -53,7 +53,9 @@ final class Narrator {
 
   void saw(Observation seen) {
     observations.add(seen);
-    note("  " + seen.line());
+    if (!seen.line().isEmpty()) {
+      note("  " + seen.line());
+    }
     seen.contradiction().ifPresent(what -> note("  UNEXPECTED: " + what));
     if (json) {
       JsonWriter.print(terminal.out(), fields -> writeTo(fields, seen));
@@ -81,12 +83,17 @@ final class Narrator {
     return !summary().contradictions().isEmpty();
   }
 
-  /** Prints the table and the unmet expectations, and returns the command's exit status. */
+  /** Prints the tables and the unmet expectations, and returns the command's exit status. */
   Exit close() {
-    var tradeOff = new TradeOffTable(summary());
     note("");
-    tradeOff.caption().forEach(this::note);
-    show(tradeOff.table());
+    RegionalTable.CAPTION.forEach(this::note);
+    show(new RegionalTable(summary().all(RegionalMeasurement.class).toList()).table());
+    if (summary().all(RequestObservation.class).findAny().isPresent()) {
+      var tradeOff = new TradeOffTable(summary());
+      note("");
+      tradeOff.caption().forEach(this::note);
+      show(tradeOff.table());
+    }
     List<String> missing = summary().contradictions();
     if (json) {
       JsonWriter.print(

@@ -8,6 +8,7 @@ interface Observation {
   /** Returns the number of the act, starting at 1. */
   int act();
 
+  /** Returns the text to print, which is empty if only a table shows this observation. */
   String line();
 
   /** Describes the unmet expectation, or returns empty if the observation is as expected. */

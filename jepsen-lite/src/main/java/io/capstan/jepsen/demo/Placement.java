@@ -8,12 +8,18 @@ import java.util.concurrent.TimeUnit;
 /**
  * The conditions under which latency and staleness were measured.
  *
- * @param beside the node in whose zone the measuring client ran
- * @param leader the leader when the measurement began, in whose zone the writer ran
+ * @param clientRegion the region whose measurements the {@link TradeOffTable} shows
+ * @param leaderRegion the region of the writer, and of the leader when the measurement began
  * @param leaderMoved whether another node was the leader when the measurement ended
- * @param delay the one-way delay between zones, as measured by canaries
+ * @param delay the one-way delay between the two regions
+ * @param measuredDelay that delay plus the proxies' overhead, as measured by canaries
  */
-record Placement(String beside, String leader, boolean leaderMoved, Duration delay)
+record Placement(
+    String clientRegion,
+    String leaderRegion,
+    boolean leaderMoved,
+    Duration delay,
+    Duration measuredDelay)
     implements Observation {
   @Override
   public int act() {
@@ -22,7 +28,9 @@ record Placement(String beside, String leader, boolean leaderMoved, Duration del
 
   @Override
   public String line() {
-    return "canaries (probe messages) take %s from one zone to another".formatted(Text.of(delay));
+    return "canaries (probe messages) show that the proxies add %s to each one-way delay"
+            .formatted(Text.of(measuredDelay.minus(delay)))
+        + (leaderMoved ? "; the leader changed during the measurement" : "");
   }
 
   @Override
@@ -33,10 +41,12 @@ record Placement(String beside, String leader, boolean leaderMoved, Duration del
   @Override
   public void writeTo(JsonWriter json) {
     json.field("saw", "placement")
-        .field("client_zone", Zones.of(beside))
-        .field("leader_zone", Zones.of(leader))
+        .field("client_region", clientRegion)
+        .field("client_zone", clientRegion)
+        .field("leader_region", leaderRegion)
+        .field("leader_zone", leaderRegion)
         .field("leader_moved", leaderMoved)
-        .field("delay_micros", TimeUnit.MICROSECONDS.convert(Zones.DELAY))
-        .field("delay_measured_micros", TimeUnit.MICROSECONDS.convert(delay));
+        .field("delay_micros", TimeUnit.MICROSECONDS.convert(delay))
+        .field("delay_measured_micros", TimeUnit.MICROSECONDS.convert(measuredDelay));
   }
 }

@@ -12,7 +12,11 @@ final class ReceiptLine {
     String node = receipt.getServedBy();
     return switch (receipt.getPath()) {
       case PATH_LOG -> "committed by leader " + node + " in term " + receipt.getTerm();
-      case PATH_TERM_CHECK -> "from leader " + node + ", confirmed by " + peers(receipt);
+      case PATH_TERM_CHECK ->
+          (receipt.getByLeader() ? "from leader " : "from follower ")
+              + node
+              + ", confirmed by "
+              + peers(receipt);
       case PATH_LOCAL -> "from " + node + ", " + bound(receipt);
       case PATH_QUORUM ->
           (request.isPut() ? "stored on " : "from ")

@@ -70,12 +70,12 @@ record RequestObservation(Scene scene, DemoRequest question, Result result, Dura
             : value().map(value -> key() + "=" + value).orElse("no row " + key())
                 + receipt().map(receipt -> " " + ReceiptLine.of(receipt, question)).orElse("");
     return "%s  %s  %s: %s (%s)"
-        .formatted(scene.zone(), question.columns(), verdict().word(), detail, Text.of(took));
+        .formatted(scene.region(), question.columns(), verdict().word(), detail, Text.of(took));
   }
 
   @Override
   public Optional<String> contradiction() {
-    String where = " from " + scene.zone();
+    String where = " from " + scene.region();
     if (result instanceof Result.Served served) {
       return scene.stage().serves(question)
           ? contradiction(served).map(what -> question + where + what)
@@ -127,7 +127,8 @@ record RequestObservation(Scene scene, DemoRequest question, Result result, Dura
     json.field("saw", "request")
         .field("stage", scene.stage().column())
         .field("beside", scene.beside())
-        .field("zone", scene.zone())
+        .field("region", scene.region())
+        .field("zone", scene.region())
         .field("keyspace", question.keyspace().id())
         .field("keyspace_mode", question.keyspace().modeName())
         .field("key", key())

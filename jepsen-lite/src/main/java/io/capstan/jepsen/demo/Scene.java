@@ -14,8 +14,8 @@ record Scene(Stage stage, String beside, String account, Set<String> unreachable
     unreachable = Set.copyOf(unreachable);
   }
 
-  String zone() {
-    return Zones.of(beside);
+  String region() {
+    return Regions.of(beside);
   }
 
   String key(DemoRequest request) {

@@ -76,7 +76,7 @@ final class Tour implements AutoCloseable {
   private void together() {
     narrator.note("");
     narrator.note(
-        "  One request of each kind, with the zone of its client and a summary of its receipt:");
+        "  One request of each kind, with the region of its client and a summary of its receipt:");
     ask(majority, Stage.TOGETHER, DemoRequest.STRONG_PUT::equals);
     // This put goes second, so that its session sees the other put.
     ask(minority, Stage.TOGETHER, DemoRequest.STRONG_PUT::equals);
@@ -85,12 +85,12 @@ final class Tour implements AutoCloseable {
   }
 
   private void apart() {
-    String zone = "%s, with the leader %s,".formatted(Zones.of(leader), leader);
+    String region = "%s, with the leader %s,".formatted(Regions.of(leader), leader);
     narrator.begin(
         2,
         cutting
-            ? "A partition isolates " + zone + " from the other two zones"
-            : "No link is cut, so " + zone + " stays connected");
+            ? "A partition isolates " + region + " from the other two regions"
+            : "No link is cut, so " + region + " stays connected");
     if (cutting) {
       cut.inject();
     }
@@ -121,7 +121,6 @@ final class Tour implements AutoCloseable {
     long healNanos = ticker.nanos();
     if (cutting) {
       cut.end();
-      cluster.delayLinks();
     }
     CompletionStage<RequestObservation> back =
         minority.ask(Stage.HEALED, DemoRequest.STRONG_GET_STRONG, SERVICE_MAX);

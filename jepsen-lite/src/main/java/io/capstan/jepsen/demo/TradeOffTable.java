@@ -14,36 +14,33 @@ record TradeOffTable(Summary summary) {
     List<String> lines = new ArrayList<>();
     for (Placement placement : summary.all(Placement.class).toList()) {
       lines.add(
-          "Three zones, %s apart one way. The client is in %s, the leader in %s."
+          "The client is in %s and the leader in %s, a round trip of %s away."
               .formatted(
-                  Text.of(Zones.DELAY),
-                  Zones.of(placement.beside()),
-                  Zones.of(placement.leader())));
+                  placement.clientRegion(),
+                  placement.leaderRegion(),
+                  Text.of(placement.delay().multipliedBy(2))));
       if (placement.leaderMoved()) {
         lines.add("The leader changed during the measurement, so the figures mix both positions.");
       }
     }
     lines.add(
-        "A writer in the leader's zone updates each row that is read, pausing %s between puts."
+        "A writer in the leader's region updates each row that is read, pausing %s between puts."
             .formatted(Text.of(Benchmark.WRITER_PAUSE)));
     lines.add("A get is stale if a newer put was acknowledged before the get was sent.");
     lines.add("A get in carts has level EVENTUAL, and reads a row written at the same quorum.");
+    lines.add("The exception is EACH_MAJORITY, which reads the row written at LOCAL_MAJORITY.");
     lines.add(
-        "The last two columns show a partition that isolates the leader's zone. Each side has a client.");
+        "The last two columns show a partition that isolates the leader's region. Each side has a client.");
     lines.add("A moved session has seen a put on the other side, and reads at level SESSION.");
     return lines;
   }
 
   Table table() {
     var table = new Table("", "MEDIAN", "STALE GETS", "", "ISOLATED", "OTHER TWO");
-    table.row("REQUEST", "LATENCY", "OBSERVED", "GUARANTEE", "ZONE", "ZONES");
+    table.row("REQUEST", "LATENCY", "OBSERVED", "GUARANTEE", "REGION", "REGIONS");
     for (DemoKeyspace keyspace : DemoKeyspace.values()) {
-      table.row("%s (%s mode)".formatted(keyspace.id(), keyspace.modeName()), "", "", "", "", "");
-      for (DemoRequest request : DemoRequest.values()) {
-        if (request.keyspace() == keyspace) {
-          addRow(table, request);
-        }
-      }
+      table.row(keyspace.heading(), "", "", "", "", "");
+      DemoRequest.in(keyspace).forEach(request -> addRow(table, request));
     }
     return table;
   }

@@ -49,38 +49,38 @@ class ContradictionTest {
   @Test
   void anAnswerWithoutEnoughReplicasIsAContradiction() {
     assertContradiction(
-        "accounts get at level STRONG from zone-1 should have failed, but was served",
+        "accounts get at level STRONG from eu should have failed, but was served",
         read(Stage.CUT_OFF, DemoRequest.STRONG_GET_STRONG, "$100", "n1"));
   }
 
   @Test
   void noAnswerWithEnoughReplicasIsAContradiction() {
     assertContradiction(
-        "carts put at quorum MAJORITY from zone-2 should have been served, but was not: unknown",
+        "carts put at quorum MAJORITY from us should have been served, but was not: unknown",
         failed(Stage.OTHERS, DemoRequest.PUT_MAJORITY, Failure.OUTCOME_UNKNOWN));
   }
 
   @Test
   void aFailureThatNoPartitionExplainsIsAContradiction() {
     assertContradiction(
-        "accounts get at level STRONG from zone-1 should have failed for lack of replicas, but failed with CORRUPT_ROW",
+        "accounts get at level STRONG from eu should have failed for lack of replicas, but failed with CORRUPT_ROW",
         failed(Stage.CUT_OFF, DemoRequest.STRONG_GET_STRONG, Failure.CORRUPT_ROW));
   }
 
   @Test
   void aReceiptNamingANodeAcrossThePartitionIsAContradiction() {
     assertContradiction(
-        "carts get at quorum ONE from zone-1 should not have involved n2, but its receipt says it did",
+        "carts get at quorum ONE from eu should not have involved n2, but its receipt says it did",
         read(Stage.CUT_OFF, DemoRequest.GET_ONE, "bread", "n2"));
   }
 
   @Test
   void anUnexpectedlyStaleReadIsAContradiction() {
     assertContradiction(
-        "accounts get at level SESSION from zone-2 should have returned '$300', but returned '$100'",
+        "accounts get at level SESSION from us should have returned '$300', but returned '$100'",
         read(Stage.OTHERS, DemoRequest.STRONG_GET_SESSION, "$100", "n2"));
     assertContradiction(
-        "carts get at quorum ONE from zone-1 should have returned 'cheese', but returned 'bread'",
+        "carts get at quorum ONE from eu should have returned 'cheese', but returned 'bread'",
         read(Stage.HEALED, DemoRequest.GET_ONE, "bread", "n1"));
   }
 

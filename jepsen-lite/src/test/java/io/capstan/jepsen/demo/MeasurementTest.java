@@ -31,7 +31,9 @@ class MeasurementTest {
   void aStaleReadContradictsOnlyTheRequestsThatForbidIt() {
     for (DemoRequest request : DemoRequest.values()) {
       assertEquals(
-          request == DemoRequest.STRONG_GET_STRONG || request == DemoRequest.GET_MAJORITY,
+          request == DemoRequest.STRONG_GET_STRONG
+              || request == DemoRequest.GET_MAJORITY
+              || request == DemoRequest.GET_EACH,
           measure(request, sample(215, 216, 1)).contradiction().isPresent(),
           request::toString);
     }

@@ -37,9 +37,20 @@ class TradeOffTableTest {
   }
 
   @Test
+  void roundTripsAreToTheLeaderOrElseToTheNearestRegion() {
+    assertEquals("210 ms = 1.17", cell("ap", DemoRequest.STRONG_GET_STRONG));
+    assertEquals("210 ms = 3.00", cell("eu", DemoRequest.STRONG_PUT));
+    assertEquals("210 ms = 1.50", cell("ap", DemoRequest.PUT_MAJORITY));
+  }
+
+  private static String cell(String region, DemoRequest request) {
+    return RegionalMeasurement.of(Regions.LAYOUT, region, "eu", measured(request, 210)).cell();
+  }
+
+  @Test
   void theWidestTableFits() {
     List<Observation> seen = new ArrayList<>();
-    seen.add(new Placement("n2", "n1", true, Duration.ofMillis(21)));
+    seen.add(new Placement("us", "eu", true, Duration.ofMillis(20), Duration.ofMillis(21)));
     for (DemoRequest request : DemoRequest.values()) {
       seen.add(measured(request, 999, Duration.ofMillis(999)));
       seen.add(failed(Stage.CUT_OFF, request, Failure.CORRUPT_ROW));

@@ -41,20 +41,24 @@ class DemoIT {
     run.has("(n\\d->n\\d, ){3}n\\d->n\\d are cut: canaries stopped within .*");
     run.has(
         "n\\d serves a put to accounts after .*s, as leader of term \\d+ \\(previous leader: n\\d\\)");
-    run.has("zone-(\\d) +carts +put at quorum ONE +ok: cara=bread stored on n\\1[, ].*");
-    run.has("zone-\\d +accounts get at level STRONG +refused: [A-Z_]+.*");
-    run.has("row ann of accounts reads '\\$100' in zone-\\d and '\\$300' in zone-\\d");
+    run.has("eu +carts +put at quorum ONE +ok: cara=bread stored on n1[, ].*");
+    run.has("eu +accounts get at level STRONG +refused: [A-Z_]+.*");
+    run.has("row ann of accounts reads '\\$100' in eu and '\\$300' in us");
     run.has(".* have healed: a canary arrived on each within .*s");
-    run.has("the put of bob=\\$200 from zone-\\d, which ended as .*: the row is '.*'");
+    run.has("the put of bob=\\$200 from eu, which ended as .*: the row is '.*'");
     run.has("the replicas on all nodes are equal .*s after the partition healed .*");
-    run.has("Three zones, 20 ms apart one way. The client is in zone-(\\d), .* in zone-(?!\\1).*");
+    run.has("The client is in us and the leader in eu, a round trip of 70 ms away.");
+    run.has("accounts \\(STRONG mode\\) +RTT 70 ms +RTT 70 ms +RTT 180 ms");
+    run.has("get at level STRONG( +[\\d.]+ m?s = [1-9][\\d.]+.*){3}");
+    run.has("put at LOCAL_MAJORITY +[\\d.]+ m?s +- +in its region +ok +ok");
+    run.has("get at quorum MAJORITY .* refused +ok");
     run.has("get at level STRONG +[\\d.]+ m?s +0 of \\d+ +never stale +refused +ok");
     run.has("get at level EVENTUAL +[\\d.]+ m?s .* no staleness bound +ok, stale +ok(, stale)?");
     run.has("put at quorum MAJORITY +[\\d.]+ m?s +- +on 2 replicas +(unknown|refused) +ok");
     run.has("VALID +eventual-one .*");
     run.has("the run is VALID; its report: .*/report.html");
     assertTrue(
-        run.text().strip().matches("(?s).*\\n  get at quorum MAJORITY [^\\n]* refused +ok"),
+        run.text().strip().matches("(?s).*\\n  get at EACH_MAJORITY [^\\n]* refused +refused"),
         () -> "the output ends on the table: " + run);
     run.assertFits();
     assertTrue(Files.exists(runs.resolve("latest/report.html")));
@@ -90,7 +94,7 @@ class DemoIT {
         "kv: unexpected result: the links .* should have been cut, but canaries still arrive on .*");
     run.has(
         "kv: unexpected result: a node other than (n\\d) should have become leader, but \\1 served .*");
-    run.has("kv: unexpected result: accounts put from zone-\\d should have failed, but was served");
+    run.has("kv: unexpected result: accounts put from eu should have failed, but was served");
     run.has("kv: unexpected result: the two sides should have differed, but .*");
     run.assertFits();
     assertFalse(Files.exists(lab.directory("runs")), "there is no report card");

@@ -26,7 +26,8 @@ final class NodeSettings {
     settings.put("node-id", node.id());
     settings.put("directory", nodeDirectory.resolve("data").toString());
     settings.put("cluster-id", cluster.id());
-    List<LocalNode> first = cluster.nodes().subList(0, cluster.first());
+    List<LocalNode> first =
+        RegionLayout.interleave(cluster.nodes().subList(0, cluster.first()), cluster::regionOf);
     if (first.contains(node) && !joins) {
       settings.put("initial-nodes", members(first, LocalNode::address));
     } else {

@@ -29,12 +29,7 @@ final class RegionFlags {
   private @Nullable Duration roundTrip;
 
   Optional<RegionLayout> requested() {
-    try {
-      return Optional.ofNullable(regions).map(RegionLayout::parse);
-    } catch (IllegalArgumentException e) {
-      throw CommandFailed.usage(
-          "--regions: " + e.getMessage(), "write for example eu,us,ap or eu=3,us=3");
-    }
+    return Optional.ofNullable(regions).map(RegionLayout::parseOption);
   }
 
   /** Returns the cluster's layout with these options applied. {@code nodes} is {@code --nodes}. */

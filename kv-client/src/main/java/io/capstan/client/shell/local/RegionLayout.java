@@ -2,11 +2,14 @@ package io.capstan.client.shell.local;
 
 import static java.util.stream.Collectors.joining;
 
+import io.capstan.client.shell.CommandFailed;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Function;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.IntStream;
@@ -59,6 +62,30 @@ public record RegionLayout(List<String> nodeRegions, Optional<Duration> uniformR
       nodeRegions.addAll(Collections.nCopies(count, parts.group(1)));
     }
     return new RegionLayout(nodeRegions, Optional.empty());
+  }
+
+  /** Parses the value of {@code --regions}, or throws a usage error. */
+  public static RegionLayout parseOption(String text) {
+    try {
+      return parse(text);
+    } catch (IllegalArgumentException e) {
+      throw CommandFailed.usage(
+          "--regions: " + e.getMessage(), "write for example eu,us,ap or eu=3,us=3");
+    }
+  }
+
+  /**
+   * Orders founders so that the regions take turns. The first founders are the metadata voters,
+   * which then span the regions from the start.
+   */
+  public static <T> List<T> interleave(List<T> nodes, Function<T, ?> regionOf) {
+    List<?> regions = nodes.stream().map(regionOf).toList();
+    return IntStream.range(0, nodes.size())
+        .boxed()
+        .sorted(
+            Comparator.comparing(i -> Collections.frequency(regions.subList(0, i), regions.get(i))))
+        .map(nodes::get)
+        .toList();
   }
 
   /** Returns a copy with the same round trip between all regions. */

@@ -1,5 +1,7 @@
 package io.capstan.client.shell.local;
 
+import static java.util.stream.Collectors.joining;
+
 import io.capstan.client.shell.CommandFailed;
 import io.capstan.client.shell.Exit;
 import io.capstan.client.shell.Terminal;
@@ -112,6 +114,7 @@ public final class UpCommand implements Callable<Integer> {
               + " progress.")
   private @Nullable Duration timeout;
 
+  private static final int USUAL_REPLICAS = 3;
   private static final String CLUSTER_ID = "cluster-id";
 
   private final Terminal terminal;
@@ -253,7 +256,7 @@ public final class UpCommand implements Callable<Integer> {
     if (!ClusterDirectory.choose(null, terminal).path().equals(directory.path())) {
       terminal.out().println("First: export KV_HOME=" + ClientHints.quoted(directory.path()));
     }
-    terminal.out().println("Next:  " + nextCommands(spares));
+    terminal.out().println("Next:  " + nextCommands(cluster, spares));
     LocalNode first = running(directory, cluster).get(0);
     ClientHints hints = new ClientHints(directory, cluster, first);
     terminal.out().println("Look:  " + hints.console() + "   in a browser");
@@ -265,10 +268,17 @@ public final class UpCommand implements Callable<Integer> {
     terminal.out().println("Stop:  kv down");
   }
 
-  private static String nextCommands(List<String> spares) {
+  private static String nextCommands(LocalCluster cluster, List<String> spares) {
+    String newRegions =
+        cluster.regionNames().stream()
+            .filter(region -> spares.contains(cluster.nodesIn(region).get(0).id()))
+            .map(region -> region + "=" + Math.min(USUAL_REPLICAS, cluster.nodesIn(region).size()))
+            .collect(joining(","));
     return spares.isEmpty()
         ? "kv put greeting hello   then   kv get greeting --receipt"
-        : "kv admin node add %s   then   kv admin shard rebalance"
-            .formatted(String.join(" ", spares));
+        : "kv admin node add %s   then   kv admin %s"
+            .formatted(
+                String.join(" ", spares),
+                newRegions.isEmpty() ? "shard rebalance" : "replication " + newRegions);
   }
 }

@@ -41,6 +41,14 @@ class LocalRegionsTest {
   }
 
   @Test
+  void foundersAlternateBetweenRegions() {
+    Map<String, String> settings = NodeSettings.of(REGIONAL, REGIONAL.node("n3"), directory, false);
+    assertEquals("us", settings.get("region"));
+    assertEquals(
+        "n1=127.0.0.1:27900,n3=127.0.0.1:27902,n2=127.0.0.1:27901", settings.get("initial-nodes"));
+  }
+
+  @Test
   void theClusterFileKeepsTheRegions() {
     assertEquals(REGIONAL, ClusterFile.read(ClusterFile.write(REGIONAL), "file"));
   }
