@@ -2,8 +2,8 @@ package io.capstan.jepsen.analyze;
 
 import io.capstan.client.shell.CommandFailed;
 import io.capstan.client.shell.Terminal;
+import io.capstan.client.shell.local.RegionLayout;
 import io.capstan.client.shell.output.Amounts;
-import io.capstan.jepsen.nemesis.StallFault;
 import io.capstan.jepsen.run.Plan;
 import io.capstan.jepsen.run.Planner;
 import io.capstan.jepsen.run.Schedule;
@@ -17,6 +17,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -40,6 +41,7 @@ import picocli.CommandLine.Option;
       "  kv jepsen run --workload register --nemesis partition-leader --seconds 30 --seed 1",
       "  kv jepsen run --workload counter --nemesis kill-leader,pause --lanes strong",
       "  kv jepsen run --nemesis disk-hang-leader --lanes strong --require-liveness",
+      "  kv jepsen run --regions eu=2,us=2,ap=2 --workload session --nemesis partition-region",
     })
 final class RunCommand implements Callable<Integer> {
   private static final int ETCD_LANES = 2;
@@ -91,6 +93,13 @@ final class RunCommand implements Callable<Integer> {
       description =
           "Number of nodes. Default: 5, or 3 with fewer than four CPUs if the faults allow it.")
   private @Nullable Integer nodes;
+
+  @Option(
+      names = "--regions",
+      paramLabel = "LAYOUT",
+      description =
+          "Places nodes and clients in distant regions, such as eu=3,us=3,ap=3. Leaders prefer the first.")
+  private @Nullable String regions;
 
   @Option(
       names = "--processes",
@@ -145,7 +154,9 @@ final class RunCommand implements Callable<Integer> {
   }
 
   private Plan plan() {
-    int nodeCount = nodes == null ? defaultNodes() : nodes;
+    Optional<RegionLayout> layout = layout();
+    int nodeCount =
+        nodes == null ? layout.map(RegionLayout::nodeCount).orElseGet(this::defaultNodes) : nodes;
     requireWithin("--nodes", nodeCount, 1, 50);
     int clients = processes == null ? defaultProcesses(nodeCount) : processes;
     requireWithin("--processes", clients, 1, 200);
@@ -165,15 +176,25 @@ final class RunCommand implements Callable<Integer> {
         rate,
         length,
         chosen,
-        Schedule.of(faults(), length, Randoms.seeded(chosen)));
+        Schedule.of(faults(), length, Randoms.seeded(chosen)),
+        layout);
   }
 
-  /** Returns {@code --seconds}, or as much more as stall faults need. */
+  private Optional<RegionLayout> layout() {
+    try {
+      return Optional.ofNullable(regions).map(RegionLayout::parse);
+    } catch (IllegalArgumentException e) {
+      throw CommandFailed.usage(
+          "--regions: " + e.getMessage(), "specify a layout such as eu=2,us=2,ap=2");
+    }
+  }
+
+  /** Returns {@code --seconds}, or as much more as stall and region faults need. */
   private Duration length() {
     Duration asked = Duration.ofSeconds(seconds);
     Duration needed = Schedule.lengthFor(faults());
-    boolean stalls = faults().stream().anyMatch(fault -> StallFault.of(fault).isPresent());
-    return stalls && needed.compareTo(asked) > 0 ? needed : asked;
+    boolean extended = faults().stream().anyMatch(Schedule::outlastsBound);
+    return extended && needed.compareTo(asked) > 0 ? needed : asked;
   }
 
   /** etcd spends no CPU on JIT compilation, so a full cluster of it fits on any machine. */
@@ -193,7 +214,7 @@ final class RunCommand implements Callable<Integer> {
       return ETCD_LANES;
     }
     return Workloads.NAMES.contains(workload)
-        ? CapstanTarget.defaultLanes(Workloads.named(workload))
+        ? CapstanTarget.defaultLanes(Workloads.named(workload), regions != null)
         : 1;
   }
 

@@ -9,6 +9,7 @@ import io.capstan.runtime.Ticker;
 import io.capstan.v1.ChangeNodesRequest;
 import io.capstan.v1.ChangeNodesRequest.Change;
 import io.capstan.v1.Duty;
+import io.capstan.v1.Region;
 import io.capstan.v1.SetReplicationRequest;
 import io.capstan.v1.Shard;
 import java.time.Duration;
@@ -83,6 +84,19 @@ public final class Members {
         SetReplicationRequest.newBuilder().setReplication(replicas).build();
     epoch =
         retry("the replication factor is " + replicas, () -> client.admin().setReplication(request))
+            .getEpoch();
+  }
+
+  /** Changes a region's replica count; 0 retires it. Returns once the moves are planned. */
+  public void setReplication(String region, int replicas) {
+    SetReplicationRequest request =
+        SetReplicationRequest.newBuilder()
+            .addRegions(Region.newBuilder().setName(region).setReplicas(replicas))
+            .build();
+    epoch =
+        retry(
+                region + " has " + replicas + " replicas",
+                () -> client.admin().setReplication(request))
             .getEpoch();
   }
 

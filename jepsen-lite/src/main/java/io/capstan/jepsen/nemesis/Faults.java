@@ -71,6 +71,9 @@ public final class Faults {
 
   static {
     ScalingFault.ALL.forEach((name, fault) -> DESCRIPTIONS.put(name, fault.description()));
+    for (RegionFault fault : RegionFault.values()) {
+      DESCRIPTIONS.put(fault.word(), fault.description());
+    }
     for (StallFault fault : StallFault.values()) {
       DESCRIPTIONS.put(fault.word(), fault.description());
     }
@@ -113,6 +116,9 @@ public final class Faults {
     }
     requireSupportedBy(network.name(), fault);
     nodeFaults.require(fault);
+    RegionFault.of(fault)
+        .ifPresent(
+            cut -> cut.requireRegions(ids().stream().map(target::regionOf).distinct().count()));
     var unused = ScalingFault.of(fault).map(this::scaling);
     if (delaysSyncs(fault)) {
       var unusedToo = syncs(ids(), SyncDelay.FOREVER);
@@ -229,7 +235,9 @@ public final class Faults {
 
   /** Returns true if the fault's target depends on which node leads at injection time. */
   public static boolean followsLeader(String fault) {
-    return hitsLeader(fault) || fault.equals("partition-one-way");
+    return hitsLeader(fault)
+        || fault.equals("partition-one-way")
+        || RegionFault.of(fault).filter(RegionFault::followsLeader).isPresent();
   }
 
   /**
@@ -272,8 +280,14 @@ public final class Faults {
           ScalingFault.of(fault)
               .map(this::scaling)
               .or(() -> StallFault.of(fault).map(stall -> stall(stall, on)))
+              .or(() -> RegionFault.of(fault).map(cut -> cutRegion(cut, on)))
               .orElseGet(() -> nodeFaults.action(fault, hit(on, any()).get(0)));
     };
+  }
+
+  private Action cutRegion(RegionFault fault, List<String> on) {
+    return cut(
+        on, fault.links(around(on, fault.followsLeader() ? leader() : any()), target::regionOf));
   }
 
   private Action stall(StallFault fault, List<String> on) {

@@ -38,6 +38,7 @@ final class PlanSection {
     writeFact("workload", plan.workload());
     writeFact("lanes", String.join(", ", plan.lanes()));
     writeFact("nodes", plan.nodes() + ": " + String.join(", ", result.nodes()));
+    plan.regions().ifPresent(layout -> writeFact("regions", layout.toString()));
     writeFact("processes per lane", Numbers.count(plan.processes()));
     writeFact("requests per second per lane", "at most " + Numbers.count(plan.ratePerLane()));
     writeFact("length", Numbers.duration(plan.length()));

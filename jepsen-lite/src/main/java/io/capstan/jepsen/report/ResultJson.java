@@ -75,6 +75,7 @@ final class ResultJson {
         .put("rate_per_lane", plan.ratePerLane())
         .put("length_ms", Numbers.millis(plan.length()))
         .put("seed", plan.seed());
+    plan.regions().ifPresent(layout -> json.put("regions", layout.toString()));
     ArrayNode steps = json.putArray("steps");
     for (Plan.Step step : plan.steps()) {
       steps

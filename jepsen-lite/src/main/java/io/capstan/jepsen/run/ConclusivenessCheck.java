@@ -7,16 +7,18 @@ import io.capstan.jepsen.history.Operation;
 import io.capstan.jepsen.nemesis.Faults;
 import io.capstan.jepsen.nemesis.Injection;
 import io.capstan.jepsen.nemesis.Nemesis;
+import io.capstan.jepsen.store.capstan.Regions;
 import io.capstan.jepsen.workload.Lane;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.OptionalLong;
 import java.util.TreeMap;
 
 /**
  * The check that a lane's history is conclusive: enough requests succeeded, each fault took effect
  * and healed, each leader fault caused a leader change, the replicas converged, and every final
- * read succeeded.
+ * read succeeded. With several regions, followers must have served STRONG reads.
  */
 record ConclusivenessCheck(Plan plan, Sufficiency enough) {
   /** Checks all operations of a lane. Returns VALID, or UNKNOWN with the unmet conditions. */
@@ -37,6 +39,17 @@ record ConclusivenessCheck(Plan plan, Sufficiency enough) {
     Verdict served = enough.judge(operations, scheduled, intervals);
     if (!served.isValid()) {
       missing.add(0, served.reason());
+    }
+    OptionalLong atFollowers =
+        plan.regions().filter(layout -> layout.regions().size() > 1).isPresent()
+            ? Regions.followerReads(
+                lane,
+                operations.stream()
+                    .filter(one -> one.invoke().nanos() < recorded.quietNanos())
+                    .toList())
+            : OptionalLong.empty();
+    if (atFollowers.equals(OptionalLong.of(0))) {
+      missing.add("no receipt shows a STRONG read at a follower");
     }
     return missing.isEmpty()
         ? served

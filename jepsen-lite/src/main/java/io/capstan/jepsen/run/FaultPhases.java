@@ -10,6 +10,7 @@ import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.function.Function;
 
 /**
  * The division of a run into phases, each with the clients that can reach a healthy majority.
@@ -42,6 +43,15 @@ record FaultPhases(Set<String> nodes, boolean failsOver, Duration timeout) {
 
   /** Returns the phases between two times. They end early with a fault that did not heal. */
   List<Phase> of(List<Injection> faults, long fromNanos, long untilNanos) {
+    return of(faults, fromNanos, untilNanos, this::withMajority);
+  }
+
+  /** Returns the phases, given the nodes whose clients reach enough replicas during a fault. */
+  List<Phase> of(
+      List<Injection> faults,
+      long fromNanos,
+      long untilNanos,
+      Function<Injection, Set<String>> available) {
     List<Phase> phases = new ArrayList<>();
     String calm = "before any fault";
     long from = fromNanos;
@@ -50,7 +60,7 @@ record FaultPhases(Set<String> nodes, boolean failsOver, Duration timeout) {
       long injected = Math.max(from, fault.injectedNanos());
       phases.add(new Phase(calm, from, injected, nodes, Liveness.BOUND));
       String name = "%s (%s)".formatted(fault.fault(), fault.what());
-      Set<String> served = rebuilding ? Set.of() : nodesToServe(fault);
+      Set<String> served = rebuilding ? Set.of() : nodesToServe(fault, available);
       long ended = Math.max(injected, fault.endedNanos());
       phases.add(new Phase("during " + name, injected, ended, served, bound(fault.fault())));
       if (fault.healedNanos().isEmpty()) {
@@ -67,14 +77,18 @@ record FaultPhases(Set<String> nodes, boolean failsOver, Duration timeout) {
   }
 
   /** Returns the nodes whose clients must be served during a fault. */
-  private Set<String> nodesToServe(Injection fault) {
+  private Set<String> nodesToServe(Injection fault, Function<Injection, Set<String>> available) {
     if (slowsAllDisks(fault.fault())) {
       return timeout.compareTo(StallFault.SLOW_REQUEST_MAX) >= 0 ? nodes : Set.of();
     }
+    boolean unjudged =
+        UNJUDGED.contains(fault.fault()) || (!failsOver && fault.fault().endsWith("-kill"));
+    return unjudged ? Set.of() : available.apply(fault);
+  }
+
+  private Set<String> withMajority(Injection fault) {
     // With a single side, links are cut but no group of nodes is separated from the others.
-    if (UNJUDGED.contains(fault.fault())
-        || fault.sides().size() == 1
-        || (!failsOver && fault.fault().endsWith("-kill"))) {
+    if (fault.sides().size() == 1) {
       return Set.of();
     }
     Set<String> connected = new HashSet<>(fault.sides().isEmpty() ? nodes : fault.sides().get(0));

@@ -49,6 +49,10 @@ public record LivenessResult(
         plan.target().equals(CapstanTarget.NAME) && CapstanTarget.failsOver(lane.lane());
     Duration timeout = facts.liveness().map(LivenessFacts::timeout).orElse(Duration.ZERO);
     FaultPhases phases = new FaultPhases(Set.copyOf(facts.nodes()), failsOver, timeout);
+    if (plan.regions().isPresent()) {
+      return new RegionalLiveness(plan.regions().get(), phases)
+          .check(lane.lane(), load, facts.injections(), from, facts.quietNanos());
+    }
     return Liveness.check(load, phases.of(facts.injections(), from, facts.quietNanos()));
   }
 

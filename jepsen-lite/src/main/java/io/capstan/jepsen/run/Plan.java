@@ -1,7 +1,9 @@
 package io.capstan.jepsen.run;
 
+import io.capstan.client.shell.local.RegionLayout;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import java.util.function.Predicate;
 
 /**
@@ -18,6 +20,7 @@ import java.util.function.Predicate;
  * @param length the duration of the load, excluding startup and the final reads
  * @param seed the seed for all random choices
  * @param steps the fault schedule
+ * @param regions the region of each node, if the cluster has regions
  */
 public record Plan(
     String target,
@@ -29,13 +32,40 @@ public record Plan(
     int ratePerLane,
     Duration length,
     long seed,
-    List<Step> steps) {
+    List<Step> steps,
+    Optional<RegionLayout> regions) {
   /** The maximum number of requests in a run. The history must fit in memory to be checked. */
   public static final long REQUESTS_MAX = 500_000;
 
   public Plan {
     lanes = List.copyOf(lanes);
     steps = List.copyOf(steps);
+  }
+
+  /** Creates a plan for a cluster without regions. */
+  public Plan(
+      String target,
+      String backend,
+      String workload,
+      List<String> lanes,
+      int nodes,
+      int processes,
+      int ratePerLane,
+      Duration length,
+      long seed,
+      List<Step> steps) {
+    this(
+        target,
+        backend,
+        workload,
+        lanes,
+        nodes,
+        processes,
+        ratePerLane,
+        length,
+        seed,
+        steps,
+        Optional.empty());
   }
 
   /** Throws {@link IllegalArgumentException} if the plan exceeds {@link #REQUESTS_MAX}. */
@@ -56,7 +86,17 @@ public record Plan(
 
   public Plan with(List<Step> others) {
     return new Plan(
-        target, backend, workload, lanes, nodes, processes, ratePerLane, length, seed, others);
+        target,
+        backend,
+        workload,
+        lanes,
+        nodes,
+        processes,
+        ratePerLane,
+        length,
+        seed,
+        others,
+        regions);
   }
 
   /** Returns a copy with another rate and length, and with the fault times multiplied. */
@@ -79,7 +119,8 @@ public record Plan(
                         multiply(step.at(), times),
                         multiply(step.length(), times),
                         step.on()))
-            .toList());
+            .toList(),
+        regions);
   }
 
   private static Duration multiply(Duration time, double times) {

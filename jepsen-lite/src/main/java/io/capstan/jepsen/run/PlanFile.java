@@ -2,6 +2,7 @@ package io.capstan.jepsen.run;
 
 import com.fasterxml.jackson.databind.annotation.JsonDeserialize;
 import com.fasterxml.jackson.databind.util.StdConverter;
+import io.capstan.client.shell.local.RegionLayout;
 import io.capstan.client.shell.output.JsonBinding;
 import io.capstan.client.shell.output.JsonBinding.Range;
 import io.capstan.jepsen.history.MalformedHistoryException;
@@ -11,12 +12,16 @@ import java.io.Reader;
 import java.io.Writer;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /** The JSON format of a {@link Plan}. Unknown fields are rejected, because users edit plans. */
 public final class PlanFile {
   private static final long DAY_MILLIS = 86_400_000;
-  private static final JsonBinding<StoredPlan> JSON = new JsonBinding<>(StoredPlan.class);
+  private static final JsonBinding<StoredPlan> JSON =
+      new JsonBinding<>(
+          StoredPlan.class,
+          JsonBinding.asString(RegionLayout.class, RegionLayout::parse, RegionLayout::toString));
 
   private PlanFile() {}
 
@@ -43,7 +48,8 @@ public final class PlanFile {
       @Range(min = 1, max = 1_000_000) long rate,
       @Range(min = 1, max = DAY_MILLIS) long millis,
       @Nullable Long seed,
-      @Nullable List<StoredStep> faults) {
+      @Nullable List<StoredStep> faults,
+      @Nullable RegionLayout regions) {
     static StoredPlan of(Plan plan) {
       return new StoredPlan(
           plan.target(),
@@ -55,7 +61,8 @@ public final class PlanFile {
           plan.ratePerLane(),
           plan.length().toMillis(),
           plan.seed(),
-          plan.steps().stream().map(StoredStep::of).toList());
+          plan.steps().stream().map(StoredStep::of).toList(),
+          plan.regions().orElse(null));
     }
 
     Plan toPlan() {
@@ -69,7 +76,8 @@ public final class PlanFile {
           (int) rate,
           Duration.ofMillis(millis),
           seed == null ? 0 : seed,
-          faults == null ? List.of() : faults.stream().map(StoredStep::toStep).toList());
+          faults == null ? List.of() : faults.stream().map(StoredStep::toStep).toList(),
+          Optional.ofNullable(regions));
     }
   }
 

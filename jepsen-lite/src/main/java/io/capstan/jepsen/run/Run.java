@@ -2,6 +2,7 @@ package io.capstan.jepsen.run;
 
 import io.capstan.jepsen.checker.run.Sufficiency;
 import io.capstan.jepsen.cluster.Await;
+import io.capstan.jepsen.cluster.LoadDriver;
 import io.capstan.jepsen.cluster.Node;
 import io.capstan.jepsen.history.Event;
 import io.capstan.jepsen.history.Recorder;
@@ -132,7 +133,7 @@ public final class Run {
     boolean settled = awaitConvergence();
     long quietNanos = recorder.nanos();
     progress.accept("doing the final reads of every key on every node");
-    loads.forEach(this::readLast);
+    readLast(loads);
     return new Recorded(recorder.events(), outcomes, quietNanos, settled, ids());
   }
 
@@ -247,15 +248,25 @@ public final class Run {
     }
   }
 
-  private void readLast(Load load) {
-    List<Request> reads = workload.lastReads(load.sentRequests(), ids());
-    for (String node : ids()) {
-      try (StoreClient client = target.client(load.lane())) {
-        boolean responsive = true;
-        for (Request read : reads) {
-          if (read.node().equals(node)) {
-            responsive = readLast(load, client, read, responsive ? LAST_READ_TRIES : 1);
-          }
+  /**
+   * Performs the final reads. With regions, they wait for round trips, so all nodes read at once.
+   */
+  private void readLast(List<Load> loads) {
+    for (Load load : loads) {
+      List<Request> reads = workload.lastReads(load.sentRequests(), ids());
+      LoadDriver readers = new LoadDriver("jepsen-final-reads");
+      Consumer<Runnable> executor = plan.regions().isPresent() ? readers::start : Runnable::run;
+      ids().forEach(node -> executor.accept(() -> readLast(load, reads, node)));
+      readers.stop();
+    }
+  }
+
+  private void readLast(Load load, List<Request> reads, String node) {
+    try (StoreClient client = target.client(load.lane())) {
+      boolean responsive = true;
+      for (Request read : reads) {
+        if (read.node().equals(node) && canReflectNode(load.lane(), read)) {
+          responsive = readLast(load, client, read, responsive ? LAST_READ_TRIES : 1);
         }
       }
     }
@@ -278,6 +289,12 @@ public final class Run {
       Await.sleep(LAST_READ_PAUSE);
     }
     return false;
+  }
+
+  /** Returns false for a read of one replica at a node that has none. */
+  private boolean canReflectNode(Lane lane, Request read) {
+    return lane.reflectsNode(read.node(), read.value(), /* servedBy= */ "")
+        || target.hasReplica(lane, read.prefixedWith(lane));
   }
 
   /** A background thread that reports progress once per second. */

@@ -1,5 +1,6 @@
 package io.capstan.jepsen.run;
 
+import io.capstan.jepsen.nemesis.RegionFault;
 import io.capstan.jepsen.nemesis.StallFault;
 import io.capstan.jepsen.run.Plan.Step;
 import java.time.Duration;
@@ -26,8 +27,8 @@ public final class Schedule {
 
   /**
    * Schedules faults round-robin, each lasting seven to nine seconds, a few seconds apart. Stall
-   * faults last longer by their liveness bound. If the duration is too short for that, one fault
-   * covers its middle third.
+   * and region faults last longer by their liveness bound. If the duration is too short for that,
+   * one fault covers its middle third.
    *
    * @param faults the fault names; may be empty
    * @param random chooses the fault durations
@@ -62,6 +63,11 @@ public final class Schedule {
 
   /** Returns the time added to a fault, so that a store cannot pass by waiting for its end. */
   private static Duration extension(String fault) {
-    return StallFault.of(fault).isPresent() ? FaultPhases.bound(fault) : Duration.ZERO;
+    return outlastsBound(fault) ? FaultPhases.bound(fault) : Duration.ZERO;
+  }
+
+  /** Returns true if the fault is scheduled for longer than its liveness bound. */
+  public static boolean outlastsBound(String fault) {
+    return StallFault.of(fault).isPresent() || RegionFault.of(fault).isPresent();
   }
 }

@@ -2,6 +2,7 @@ package io.capstan.jepsen.run;
 
 import static io.capstan.jepsen.run.RefusedPlanException.preparing;
 
+import io.capstan.client.shell.local.RegionLayout;
 import io.capstan.jepsen.cluster.NodePlan;
 import io.capstan.jepsen.cluster.ProcessCluster;
 import io.capstan.jepsen.cluster.ServerJvm;
@@ -13,6 +14,7 @@ import io.capstan.jepsen.network.UnsupportedFaultException;
 import io.capstan.jepsen.network.docker.DockerNetwork;
 import io.capstan.jepsen.network.netns.NetnsNetwork;
 import io.capstan.jepsen.network.proxy.ProxyNetwork;
+import io.capstan.jepsen.store.Reach;
 import io.capstan.jepsen.store.ScalingFault;
 import io.capstan.jepsen.store.Target;
 import io.capstan.jepsen.store.capstan.CapstanTarget;
@@ -24,6 +26,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.IntSummaryStatistics;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -58,7 +61,7 @@ public record Stores(ServerJvm jvm, Map<String, String> settings, Duration timeo
   public static Duration defaultTimeout(Plan plan) {
     return plan.injects(fault -> StallFault.of(fault).isPresent())
         ? StallFault.SLOW_REQUEST_MAX
-        : Duration.ofSeconds(2);
+        : Duration.ofSeconds(plan.regions().isPresent() ? 3 : 2);
   }
 
   /**
@@ -146,7 +149,9 @@ public record Stores(ServerJvm jvm, Map<String, String> settings, Duration timeo
     requireAmong(BACKENDS, "back-end", plan.backend());
     requireAmong(TARGETS, "target", plan.target());
     plan.steps().forEach(step -> Faults.requireSupportedBy(plan.backend(), step.fault()));
-    if (plan.target().equals(CapstanTarget.NAME) && plan.nodes() > REPLICAS_MAX) {
+    if (plan.regions().isPresent()) {
+      requirePossible(plan, plan.regions().get());
+    } else if (plan.target().equals(CapstanTarget.NAME) && plan.nodes() > REPLICAS_MAX) {
       throw new IllegalArgumentException(
           "%d nodes exceed the limit of %d: every node must hold a replica of all data"
               .formatted(plan.nodes(), REPLICAS_MAX));
@@ -158,6 +163,34 @@ public record Stores(ServerJvm jvm, Map<String, String> settings, Duration timeo
               reason -> {
                 throw new UnsupportedFaultException("etcd cannot be started: " + reason);
               });
+    }
+  }
+
+  private static void requirePossible(Plan plan, RegionLayout layout) {
+    IntSummaryStatistics sizes =
+        layout.regions().stream()
+            .mapToInt(region -> layout.nodesIn(region).size())
+            .summaryStatistics();
+    if (!plan.target().equals(CapstanTarget.NAME) || !plan.backend().equals("proxy")) {
+      throw new IllegalArgumentException("regions need the target capstan and the back-end proxy");
+    } else if (plan.nodes() != layout.nodeCount()) {
+      throw new IllegalArgumentException(
+          "the regions %s have %d nodes, not %d"
+              .formatted(layout, layout.nodeCount(), plan.nodes()));
+    } else if (sizes.getMax() > REPLICAS_MAX) {
+      throw new IllegalArgumentException(
+          "a region can have at most %d nodes, because each must hold every EVENTUAL row"
+              .formatted(REPLICAS_MAX));
+    }
+    for (Plan.Step step : plan.steps()) {
+      String fault = step.fault();
+      if (Faults.wantsSpare(fault) || fault.startsWith("replication")) {
+        throw new UnsupportedFaultException(
+            fault + " is not supported with regions; kv lab regions moves replicas");
+      } else if (Faults.isDataLossFault(fault) && sizes.getMin() == 1) {
+        throw new UnsupportedFaultException(
+            fault + " needs two nodes in each region, or it destroys a whole local majority");
+      }
     }
   }
 
@@ -195,7 +228,7 @@ public record Stores(ServerJvm jvm, Map<String, String> settings, Duration timeo
     if (plan.injects(Faults::dropsConnections)) {
       network.proxyAllClients();
     }
-    return network;
+    return plan.regions().map(network::inRegions).orElse(network);
   }
 
   /** Creates a store on the given network without starting it. The caller closes it. */
@@ -209,7 +242,8 @@ public record Stores(ServerJvm jvm, Map<String, String> settings, Duration timeo
 
   CapstanTarget capstan(Plan plan, FaultyNetwork network, Path directory) {
     Map<String, String> all = new TreeMap<>(settings);
-    all.putIfAbsent("replication", Integer.toString(plan.nodes()));
+    all.putIfAbsent(
+        "replication", Integer.toString(plan.regions().map(Reach::voters).orElse(plan.nodes())));
     if (Workloads.isTransactional(plan.workload())) {
       all.putIfAbsent("strong-shards", "3");
     }
@@ -223,7 +257,7 @@ public record Stores(ServerJvm jvm, Map<String, String> settings, Duration timeo
         new ProcessCluster(directory, "jepsen", plan.nodes(), jvm(plan, directory), all, network);
     boolean spare = plan.injects(Faults::wantsSpare);
     boolean large = plan.injects(Faults::wantsLargeShard);
-    return new CapstanTarget(cluster, network, timeout, spare, large);
+    return new CapstanTarget(cluster, network, timeout, spare, large, plan.regions());
   }
 
   private ServerJvm jvm(Plan plan, Path directory) {

@@ -3,6 +3,7 @@ package io.capstan.jepsen.store;
 import io.capstan.jepsen.cluster.Node;
 import io.capstan.jepsen.cluster.SyncDelay;
 import io.capstan.jepsen.workload.Lane;
+import io.capstan.jepsen.workload.Request;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -25,6 +26,16 @@ public interface Target extends AutoCloseable {
   /** Returns the spare nodes, which hold no data unless a fault moves replicas to them. */
   default List<? extends Node> spares() {
     return List.of();
+  }
+
+  /** Returns a node's region, or an empty string if the store has no regions. */
+  default String regionOf(String node) {
+    return "";
+  }
+
+  /** Returns true if the request's node has a replica of its key. */
+  default boolean hasReplica(Lane lane, Request request) {
+    return true;
   }
 
   /** Returns the node that claims leadership with the highest term. */

@@ -3,6 +3,7 @@ package io.capstan.jepsen.workload;
 import io.capstan.jepsen.checker.Convergence;
 import io.capstan.jepsen.checker.Elements;
 import io.capstan.jepsen.checker.MonotonicReads;
+import io.capstan.jepsen.checker.OwnWrites;
 import io.capstan.jepsen.checker.SetChecker;
 import io.capstan.jepsen.checker.Tally;
 import io.capstan.jepsen.checker.linear.Bounds;
@@ -30,6 +31,9 @@ final class CollectionJudge {
     findings.checkOrdering(history, Specs.named("set", null));
     if (lane.lane().sessionsCoverSets()) {
       findings.put(Guarantee.MONOTONIC_READS, MonotonicReads.ofSets(operations));
+    }
+    if (lane.lane().merges()) {
+      findings.put(Guarantee.READ_YOUR_WRITES, OwnWrites.ofSets(operations));
     }
     findings.put(
         Guarantee.CONVERGENCE,

@@ -3,6 +3,7 @@ package io.capstan.jepsen.workload;
 import io.capstan.jepsen.checker.Convergence;
 import io.capstan.jepsen.checker.CounterChecker;
 import io.capstan.jepsen.checker.MonotonicReads;
+import io.capstan.jepsen.checker.OwnWrites;
 import io.capstan.jepsen.checker.Tally;
 import io.capstan.jepsen.checker.linear.Bounds;
 import io.capstan.jepsen.checker.model.Specs;
@@ -24,6 +25,9 @@ final class CounterJudge {
     List<Operation> finalReads = lane.lastReads(operations);
     findings.put(Guarantee.CONVERGENCE, Convergence.of(finalReads, value -> value));
     findings.put(Guarantee.MONOTONIC_READS, MonotonicReads.ofCounters(operations));
+    if (lane.lane().merges()) {
+      findings.put(Guarantee.READ_YOUR_WRITES, OwnWrites.ofCounters(operations));
+    }
     checkTotals(operations, finalReads, findings);
     return findings.judgement();
   }

@@ -14,6 +14,7 @@ import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
@@ -59,6 +60,31 @@ class BadPlanTest {
     assertEquals(2, replay(PLAN.replace(from, to)));
     assertTrue(kv.err().contains(message), kv::err);
     assertNoRun(parent.resolve("runs"));
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      value = {
+        "--regions eu=0|is not NAME or NAME=NODES",
+        "--regions eu,us --nodes 3|have 2 nodes, not 3",
+        "--regions eu=8|at most 7 nodes",
+        "--regions eu,us --target etcd|regions need the target capstan",
+        "--regions eu,us,ap --nemesis drain|drain is not supported with regions",
+        "--regions eu,us,ap --nemesis rejoin|needs two nodes in each region",
+        "--regions eu,us --nemesis partition-region-leader|needs at least 3 regions",
+        "--nemesis partition-region|needs at least 2 regions",
+      })
+  void anImpossibleUseOfRegionsIsRefused(String options, String message) {
+    Path runs = parent.resolve("runs");
+
+    assertEquals(
+        2,
+        kv.run(
+            Stream.concat(Stream.of("jepsen", "run", "--out", runs), Stream.of(options.split(" ")))
+                .toArray()));
+    assertTrue(kv.err().contains(message), kv::err);
+    assertNoRun(runs);
   }
 
   private static void assertNoRun(Path runs) {

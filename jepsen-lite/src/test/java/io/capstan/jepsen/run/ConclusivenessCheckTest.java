@@ -3,6 +3,7 @@ package io.capstan.jepsen.run;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.capstan.client.shell.local.RegionLayout;
 import io.capstan.jepsen.checker.Verdict;
 import io.capstan.jepsen.checker.run.Sufficiency;
 import io.capstan.jepsen.history.Event;
@@ -10,6 +11,9 @@ import io.capstan.jepsen.history.Operation;
 import io.capstan.jepsen.nemesis.Injection;
 import io.capstan.jepsen.nemesis.Nemesis;
 import io.capstan.jepsen.workload.Lane;
+import java.io.IOException;
+import java.io.StringReader;
+import java.io.StringWriter;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -91,6 +95,35 @@ class ConclusivenessCheckTest {
   private static void assertUnknown(String because, Verdict verdict) {
     assertEquals(Verdict.Kind.UNKNOWN, verdict.kind(), verdict::toString);
     assertTrue(verdict.reason().contains(because), verdict::reason);
+  }
+
+  @Test
+  void aReplayedPlanWithRegionsNeedsAFollowerRead() throws IOException {
+    StringWriter file = new StringWriter();
+    PlanFile.write(
+        new Plan(
+            "capstan",
+            "proxy",
+            "register",
+            List.of(),
+            3,
+            1,
+            1,
+            Duration.ofSeconds(1),
+            1,
+            List.of(),
+            Optional.of(RegionLayout.parse("eu,us,ap"))),
+        file);
+    var check =
+        new ConclusivenessCheck(
+            PlanFile.read(new StringReader(file.toString())), new Sufficiency(1, 0, 0));
+    List<Event> atLeader = request(200, "n2", "n1", Event.Type.OK);
+    List<Event> atFollower =
+        List.of(atLeader.get(0), atLeader.get(1).answeredBy("n2", "n2, follower read"));
+    var recorded = new Run.Recorded(List.of(), List.of(), QUIET, true, List.of());
+
+    assertUnknown("at a follower", check.judge(lane(false), Operation.of(atLeader), recorded));
+    assertTrue(check.judge(lane(false), Operation.of(atFollower), recorded).isValid());
   }
 
   @Test

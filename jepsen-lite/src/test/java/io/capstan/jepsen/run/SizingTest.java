@@ -40,6 +40,6 @@ class SizingTest {
   @ParameterizedTest
   @CsvSource({"register, 8", "cas, 4", "mixed, 1"})
   void lanesAreCountedByWorkload(String workload, int lanes) {
-    assertEquals(lanes, CapstanTarget.defaultLanes(Workloads.named(workload)));
+    assertEquals(lanes, CapstanTarget.defaultLanes(Workloads.named(workload), false));
   }
 }

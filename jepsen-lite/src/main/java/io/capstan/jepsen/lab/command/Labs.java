@@ -22,6 +22,7 @@ import io.capstan.jepsen.lab.scenario.LargeSplitLab;
 import io.capstan.jepsen.lab.scenario.MovesLab;
 import io.capstan.jepsen.lab.scenario.PartitionLab;
 import io.capstan.jepsen.lab.scenario.RebuildLab;
+import io.capstan.jepsen.lab.scenario.RegionsLab;
 import io.capstan.jepsen.lab.scenario.ScaleOutLab;
 import io.capstan.jepsen.lab.scenario.SoakLab;
 import io.capstan.jepsen.lab.scenario.TombstonesLab;
@@ -69,6 +70,9 @@ record Labs(List<Lab> each) {
             new TombstonesLab(),
             new CacheLab(),
             new PartitionLab(),
+            new RegionsLab(),
+            FaultLabs.REGIONS,
+            BrokenLabs.REGIONS,
             new JournalLab(),
             FaultLabs.CONFLICTS,
             new HotKeyLab(),

@@ -14,6 +14,7 @@ import io.capstan.jepsen.lab.Seeds;
 import io.capstan.jepsen.run.Plan;
 import io.capstan.jepsen.run.RunResult;
 import io.capstan.jepsen.run.RunResult.LaneResult;
+import io.capstan.jepsen.workload.Guarantee;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -132,6 +133,16 @@ public final class BrokenLabs {
           /* keepsLateDetections= */ false,
           Required.EVERY_SEED);
 
+  public static final Lab REGIONS =
+      new BrokenLab(
+          "broken-regions",
+          "the harness detects bugs injected into follower reads and moving sessions",
+          Duration.ofSeconds(30),
+          new Seeds(0, 9),
+          BrokenLabs::runRegionBug,
+          /* keepsLateDetections= */ false,
+          Required.EVERY_SEED);
+
   private BrokenLabs() {}
 
   private static Outcome runReplicationBug(long seed, LabContext context) throws IOException {
@@ -196,6 +207,27 @@ public final class BrokenLabs {
             violatedGuarantees(broken),
             "control",
             control.kind() + ": " + control.reason()));
+  }
+
+  private record RegionBug(String name, String lane, Guarantee violated) {}
+
+  private static Outcome runRegionBug(long seed, LabContext context) throws IOException {
+    RegionBug bug =
+        pick(
+            List.of(
+                new RegionBug("unchecked-follower-reads", "strong", Guarantee.LINEARIZABLE),
+                new RegionBug(
+                    "local-write-as-global", "local-session", Guarantee.READ_YOUR_WRITES)),
+            seed);
+    RunResult result =
+        LabRuns.runCold(
+            RegionPlans.exposing(bug.lane(), seed),
+            List.of(bug.name()),
+            new Sufficiency(400, 300, 0),
+            context);
+    String found = violatedGuarantees(result);
+    return LabRuns.outcome(
+        result, found.contains(bug.violated().word()), Map.of(MODE, bug.name(), "found", found));
   }
 
   private static boolean isInvalid(Verdict verdict) {

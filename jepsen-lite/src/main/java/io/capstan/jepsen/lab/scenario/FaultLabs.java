@@ -9,6 +9,7 @@ import io.capstan.jepsen.nemesis.Injection;
 import io.capstan.jepsen.run.Plan;
 import io.capstan.jepsen.run.RunResult;
 import io.capstan.jepsen.store.ScalingFault;
+import io.capstan.jepsen.store.capstan.Regions;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -117,7 +118,31 @@ public final class FaultLabs {
           DEFAULT_CRITERIA,
           FaultLabs::planDetails);
 
+  /** The minimums are low, because requests take round trips, and many must fail during a cut. */
+  public static final Lab REGIONS =
+      new FaultLab(
+          "region-faults",
+          "follower reads, regional quorums and moving sessions keep their guarantees under faults",
+          Duration.ofSeconds(90),
+          new Seeds(1, 8),
+          RegionPlans::faults,
+          new FaultLab.Criteria(
+              new Sufficiency(500, 30, 1),
+              new Sufficiency(300, 0, 1),
+              /* toleratesUnknown= */ false),
+          FaultLabs::regionDetails);
+
   private FaultLabs() {}
+
+  private static Map<String, String> regionDetails(RunResult result) {
+    Map<String, String> details = new TreeMap<>(planDetails(result));
+    details.put("regions", result.plan().regions().orElseThrow().toString());
+    for (RunResult.LaneResult lane : result.lanes()) {
+      Regions.followerReads(lane.lane(), lane.operations())
+          .ifPresent(count -> details.put("follower_reads", Long.toString(count)));
+    }
+    return details;
+  }
 
   private static Map<String, String> planDetails(RunResult result) {
     Plan plan = result.plan();

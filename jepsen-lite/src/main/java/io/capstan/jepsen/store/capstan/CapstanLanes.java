@@ -70,6 +70,16 @@ final class CapstanLanes {
           merging("eventual-merging-session", OF_CRDTS, Level.SESSION, Quorum.MAJORITY),
           history());
 
+  /** The lanes that need regions. A majority in each region intersects every local majority. */
+  private static final List<Row> REGIONAL =
+      List.of(
+          eventual("local-session", Level.SESSION, Quorum.LOCAL_MAJORITY, SESSION),
+          eventual("each-session", Level.SESSION, Quorum.EACH_MAJORITY, SESSION),
+          intersecting("each-write", Quorum.EACH_MAJORITY, Quorum.LOCAL_MAJORITY),
+          intersecting("each-read", Quorum.LOCAL_MAJORITY, Quorum.EACH_MAJORITY),
+          merging("local-merging", OF_CRDTS, Level.SESSION, Quorum.LOCAL_MAJORITY),
+          merging("each-merging", OF_CRDTS, Level.SESSION, Quorum.EACH_MAJORITY));
+
   /** The lane that retries increments without an idempotency key, which the checker must catch. */
   static final String HTTP_UNKEYED = "http-unkeyed";
 
@@ -92,14 +102,24 @@ final class CapstanLanes {
    *
    * @param keyspace the keyspace that stores the lane's rows
    * @param level the consistency level of reads
-   * @param quorum the quorum of reads and writes
+   * @param quorum the quorum of writes
    */
-  record Row(Lane lane, String keyspace, Level level, Quorum quorum) {}
+  record Row(Lane lane, String keyspace, Level level, Quorum quorum, Quorum readQuorum) {
+    Row(Lane lane, String keyspace, Level level, Quorum quorum) {
+      this(lane, keyspace, level, quorum, quorum);
+    }
+  }
 
   private CapstanLanes() {}
 
-  static List<Lane> lanes() {
-    return Stream.concat(rows().map(Row::lane), OF_ETCD_API.stream()).toList();
+  static List<Lane> lanes(boolean hasRegions) {
+    return Stream.concat(rows().map(Row::lane), OF_ETCD_API.stream())
+        .filter(lane -> hasRegions || !needsRegions(lane.name()))
+        .toList();
+  }
+
+  static boolean needsRegions(String lane) {
+    return REGIONAL.stream().anyMatch(row -> row.lane().name().equals(lane));
   }
 
   static boolean usesEtcdApi(String lane) {
@@ -119,7 +139,7 @@ final class CapstanLanes {
   }
 
   private static Stream<Row> rows() {
-    return Stream.of(ROWS, OF_HTTP_API, THROUGH_A_SEED).flatMap(List::stream);
+    return Stream.of(ROWS, REGIONAL, OF_HTTP_API, THROUGH_A_SEED).flatMap(List::stream);
   }
 
   private static Row named(String name, Stream<Row> rows) {
@@ -173,6 +193,12 @@ final class CapstanLanes {
     return new Row(lane, "eventual", level, quorum);
   }
 
+  private static Row intersecting(String name, Quorum writes, Quorum reads) {
+    Row row = eventual(name, Level.EVENTUAL, writes, Set.of(BOUNDED_STALENESS));
+    Lane lane = row.lane().renamed(name, "EVENTUAL, W = %s, R = %s".formatted(writes, reads));
+    return new Row(lane, row.keyspace(), row.level(), writes, reads);
+  }
+
   private static Row overHttp(String name, String nativeLane) {
     return variant(name, nativeLane, "HTTP API");
   }
@@ -223,7 +249,8 @@ final class CapstanLanes {
   /** Returns a lane whose writes merge losslessly with concurrent ones. */
   private static Row merging(String name, String what, Level level, Quorum quorum) {
     String reads = describe(level) + ", W = R = " + quorum + ", " + what;
-    Set<Guarantee> promised = level.equals(Level.SESSION) ? with(ALWAYS, MONOTONIC_READS) : ALWAYS;
+    Set<Guarantee> promised =
+        level.equals(Level.SESSION) ? with(ALWAYS, MONOTONIC_READS, READ_YOUR_WRITES) : ALWAYS;
     Lane lane =
         new Lane(
             name,

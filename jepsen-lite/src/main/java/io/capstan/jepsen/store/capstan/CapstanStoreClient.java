@@ -13,6 +13,7 @@ import io.capstan.client.RequestOptions;
 import io.capstan.client.ScanPage;
 import io.capstan.client.ScanRange;
 import io.capstan.client.Scanner;
+import io.capstan.client.Session;
 import io.capstan.client.ShardHistory;
 import io.capstan.client.Value;
 import io.capstan.client.WriteOp;
@@ -134,7 +135,7 @@ final class CapstanStoreClient implements StoreClient {
   /** Returns the options for a read, which may override the lane's consistency level. */
   private RequestOptions readOptions(Request request) {
     return request.value() == null
-        ? options()
+        ? options().withQuorum(row.readQuorum())
         : options().withLevel(Objects.requireNonNull(LEVELS.get(request.value())));
   }
 
@@ -233,7 +234,7 @@ final class CapstanStoreClient implements StoreClient {
         byNode.computeIfAbsent(node, added -> clients.beside(added, CapstanClient.builder()));
     CapstanClient before = last;
     if (before != null && before != client) {
-      client.session().merge(before.session().token());
+      client.session().merge(Session.parse(before.session().text()).token());
     }
     last = client;
     return client;
@@ -265,7 +266,18 @@ final class CapstanStoreClient implements StoreClient {
             .map(one -> one.getReplicasCount() == 1 ? one.getReplicas(0) : one.getServedBy())
             .distinct()
             .toList();
-    return Reply.ok(value, by.size() == 1 ? by.get(0) : "", describe(receipts));
+    return Reply.ok(
+        value,
+        by.size() == 1 ? by.get(0) : "",
+        describe(receipts)
+            + (receipts.stream().anyMatch(CapstanStoreClient::isFollowerRead)
+                ? Regions.FOLLOWER_READ
+                : ""));
+  }
+
+  private static boolean isFollowerRead(Receipt receipt) {
+    var served = receipt.served();
+    return served.getPath() == io.capstan.v1.Receipt.Path.PATH_TERM_CHECK && !served.getByLeader();
   }
 
   private static String describe(List<Receipt> receipts) {
@@ -276,6 +288,7 @@ final class CapstanStoreClient implements StoreClient {
 
   private static String describe(io.capstan.v1.Receipt receipt) {
     StringBuilder words = new StringBuilder(receipt.getServedBy());
+    words.append(receipt.getServedIn().isEmpty() ? "" : " in " + receipt.getServedIn());
     words.append(receipt.getByLeader() ? " (leader)" : "");
     words.append(", ").append(receipt.getPath().name().substring("PATH_".length()));
     if (receipt.getLogIndex() > 0) {

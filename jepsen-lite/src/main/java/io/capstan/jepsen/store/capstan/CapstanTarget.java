@@ -1,6 +1,9 @@
 package io.capstan.jepsen.store.capstan;
 
+import com.google.protobuf.ByteString;
 import io.capstan.client.CapstanClient;
+import io.capstan.client.routing.ClusterView;
+import io.capstan.client.shell.local.RegionLayout;
 import io.capstan.jepsen.cluster.Ballast;
 import io.capstan.jepsen.cluster.ClusterProbe;
 import io.capstan.jepsen.cluster.Digests;
@@ -10,6 +13,7 @@ import io.capstan.jepsen.cluster.Node;
 import io.capstan.jepsen.cluster.NodePlan;
 import io.capstan.jepsen.cluster.ProcessCluster;
 import io.capstan.jepsen.cluster.Resharder;
+import io.capstan.jepsen.cluster.Retried;
 import io.capstan.jepsen.cluster.ServerProcess;
 import io.capstan.jepsen.cluster.SyncDelay;
 import io.capstan.jepsen.network.FaultyNetwork;
@@ -18,12 +22,14 @@ import io.capstan.jepsen.store.NodeClock;
 import io.capstan.jepsen.store.NodeDisk;
 import io.capstan.jepsen.store.NodeLogs;
 import io.capstan.jepsen.store.NodeTime;
+import io.capstan.jepsen.store.Reach;
 import io.capstan.jepsen.store.ScalingChange;
 import io.capstan.jepsen.store.ScalingFault;
 import io.capstan.jepsen.store.StoreClient;
 import io.capstan.jepsen.store.Target;
 import io.capstan.jepsen.store.etcd.EtcdNodes;
 import io.capstan.jepsen.workload.Lane;
+import io.capstan.jepsen.workload.Request;
 import io.capstan.jepsen.workload.Workload;
 import io.capstan.jepsen.workload.Workloads;
 import io.capstan.runtime.Randoms;
@@ -47,8 +53,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A Capstan cluster as the store under test. Every node replicates all data, so the side of a
- * partition with a majority of nodes also has a majority of replicas. See {@link Target} for thread
- * safety.
+ * partition with a majority of nodes also has a majority of replicas. With regions, that holds only
+ * for EVENTUAL rows. See {@link Target} for thread safety.
  */
 public final class CapstanTarget implements Target {
   public static final String NAME = "capstan";
@@ -89,6 +95,7 @@ public final class CapstanTarget implements Target {
   private final Duration timeout;
   private final boolean spare;
   private final boolean large;
+  private final Optional<RegionLayout> layout;
   private final AtomicInteger switches = new AtomicInteger();
   private final CapstanClient adminClient;
   private final Members members;
@@ -112,13 +119,16 @@ public final class CapstanTarget implements Target {
    * @param spare whether to add a spare node, which holds no data unless a fault moves replicas to
    *     it
    * @param large whether to fill the STRONG shard with rows that no workload uses
+   * @param layout the regions of the network, if it has any
    */
   public CapstanTarget(
       ProcessCluster cluster,
       FaultyNetwork network,
       Duration timeout,
       boolean spare,
-      boolean large) {
+      boolean large,
+      Optional<RegionLayout> layout) {
+    this.layout = layout;
     this.large = large;
     this.cluster = cluster;
     this.network = network;
@@ -137,7 +147,7 @@ public final class CapstanTarget implements Target {
   /** Takes ownership of a cluster that needs no large shard. */
   public CapstanTarget(
       ProcessCluster cluster, FaultyNetwork network, Duration timeout, boolean spare) {
-    this(cluster, network, timeout, spare, false);
+    this(cluster, network, timeout, spare, false, Optional.empty());
   }
 
   @Override
@@ -148,6 +158,7 @@ public final class CapstanTarget implements Target {
   @Override
   public void start() {
     cluster.start();
+    layout.ifPresent(this::setUpRegions);
     if (spare) {
       cluster
           .add(cluster.joining(SpareChange.SPARE).with("weight", SpareChange.SPARE_WEIGHT))
@@ -157,6 +168,36 @@ public final class CapstanTarget implements Target {
     if (large) {
       Ballast.load(adminClient, LARGE_SHARD_BYTES);
     }
+  }
+
+  private void setUpRegions(RegionLayout regions) {
+    for (String region : regions.regions()) {
+      int nodes = regions.nodesIn(region).size();
+      if (nodes > Reach.voters(regions)) {
+        members.setReplication(region, nodes);
+        members.awaitMoved();
+      }
+    }
+    Regions.preferLeaders(adminClient, probe, regions);
+  }
+
+  @Override
+  public String regionOf(String node) {
+    return layout.map(regions -> regions.regionOf(node)).orElse("");
+  }
+
+  @Override
+  public boolean hasReplica(Lane lane, Request request) {
+    if (layout.isEmpty() || !lane.conditional()) {
+      return true;
+    }
+    ClusterView view =
+        Retried.get(
+            "the cluster view is available",
+            () -> adminClient.cluster().toCompletableFuture().join());
+    int id = view.shardOf(ByteString.copyFromUtf8(request.key()));
+    return view.shards().stream()
+        .anyMatch(shard -> shard.getId() == id && shard.getReplicasList().contains(request.node()));
   }
 
   @Override
@@ -176,22 +217,24 @@ public final class CapstanTarget implements Target {
 
   @Override
   public List<Lane> lanes() {
-    return CapstanLanes.lanes();
+    return CapstanLanes.lanes(layout.isPresent());
   }
 
   @Override
   public boolean isUsual(Lane lane) {
-    return isDefault(lane);
+    return isDefault(lane, layout.isPresent());
   }
 
-  private static boolean isDefault(Lane lane) {
-    return !lane.coordinates() && failsOver(lane);
+  private static boolean isDefault(Lane lane, boolean hasRegions) {
+    return hasRegions
+        ? lane.name().equals(Lane.STRONG) || CapstanLanes.needsRegions(lane.name())
+        : !lane.coordinates() && failsOver(lane);
   }
 
   /** Returns the number of lanes that a run of the workload uses if it names none. */
-  public static int defaultLanes(Workload workload) {
-    List<Lane> suited = CapstanLanes.lanes().stream().filter(workload::suits).toList();
-    int usual = (int) suited.stream().filter(CapstanTarget::isDefault).count();
+  public static int defaultLanes(Workload workload, boolean hasRegions) {
+    List<Lane> suited = CapstanLanes.lanes(hasRegions).stream().filter(workload::suits).toList();
+    int usual = (int) suited.stream().filter(lane -> isDefault(lane, hasRegions)).count();
     return usual > 0 ? usual : suited.size();
   }
 
@@ -282,6 +325,7 @@ public final class CapstanTarget implements Target {
   /** Creates a client that prefers the node and reaches the others through that node's links. */
   public CapstanClient colocatedClient(String node, CapstanClient.Builder builder) {
     ChannelFactory channels = channelsBeside.computeIfAbsent(node, network::channelsBeside);
+    layout.ifPresent(regions -> builder.region(regions.regionOf(node)));
     return builder
         .seeds(cluster.addresses())
         .prefer(node)

@@ -3,12 +3,14 @@ package io.capstan.jepsen.store.capstan;
 import static io.capstan.jepsen.workload.TransactionRequests.OPENING_BALANCE;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.capstan.client.Answer;
 import io.capstan.client.Bounds;
 import io.capstan.client.CapstanClient;
 import io.capstan.client.CasOutcome;
 import io.capstan.client.Keyspace;
 import io.capstan.client.Level;
 import io.capstan.client.OutOfBoundsException;
+import io.capstan.client.Receipt;
 import io.capstan.client.RequestOptions;
 import io.capstan.client.Row;
 import io.capstan.client.TransactionContext;
@@ -21,6 +23,7 @@ import io.capstan.jepsen.workload.Request;
 import io.capstan.jepsen.workload.ScanMethod;
 import io.capstan.jepsen.workload.TransactionRequests;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -93,7 +96,7 @@ record TransactionCall(
       default ->
           ScanMethod.of(request.operation())
               .map(method -> scan(method, value))
-              .orElseGet(() -> ok(MicroOp.parse(value).stream().map(this::get).toList()));
+              .orElseGet(() -> get(MicroOp.parse(value)));
     };
   }
 
@@ -155,10 +158,16 @@ record TransactionCall(
     return outcome.applied() ? ok(List.of(MicroOp.read(row, list), append)) : CONFLICT;
   }
 
-  private MicroOp get(MicroOp read) {
+  private Reply get(List<MicroOp> reads) {
     Level level = Objects.requireNonNull(GETS.get(request.operation()));
-    return MicroOp.read(
-        read.key(), list(plain(read.key(), level).get(key(read.key())).value().map(Value::bytes)));
+    List<MicroOp> results = new ArrayList<>();
+    List<Receipt> receipts = new ArrayList<>();
+    for (MicroOp read : reads) {
+      Answer<Optional<Value>> answer = plain(read.key(), level).get(key(read.key()));
+      results.add(MicroOp.read(read.key(), list(answer.value().map(Value::bytes))));
+      receipts.addAll(answer.receipts());
+    }
+    return CapstanStoreClient.replyToRead(receipts, MicroOp.format(results));
   }
 
   private Reply readBatch(List<String> rows) {

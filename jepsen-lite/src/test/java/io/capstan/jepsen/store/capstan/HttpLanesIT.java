@@ -35,7 +35,7 @@ class HttpLanesIT {
   private record Client(Lane lane, StoreClient store) {
     static Client of(String name) {
       Lane lane =
-          CapstanLanes.lanes().stream()
+          CapstanLanes.lanes(false).stream()
               .filter(each -> each.name().equals(name))
               .findFirst()
               .orElseThrow();

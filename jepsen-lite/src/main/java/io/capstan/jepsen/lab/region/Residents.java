@@ -1,0 +1,95 @@
+package io.capstan.jepsen.lab.region;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import com.google.common.primitives.Longs;
+import io.capstan.client.CapstanClient;
+import io.capstan.client.Keyspace;
+import io.capstan.jepsen.cluster.NodePlan;
+import io.capstan.jepsen.lab.load.Ledger;
+import io.capstan.limits.Limits;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpRequest.BodyPublishers;
+import java.net.http.HttpResponse;
+import java.net.http.HttpResponse.BodyHandlers;
+import java.nio.ByteBuffer;
+import java.time.Duration;
+import java.util.Arrays;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.stream.Stream;
+
+/** The sessions that never leave the home region. Each exchange is a write and a read. */
+record Residents(RegionalCluster cluster) {
+  private static final int CALLERS_ON_ONE_KEY = 100;
+  private static final Duration LONG_PAUSE = Duration.ofSeconds(2);
+  private static final String TOKEN = "Capstan-Session";
+
+  /** Starts every kind of client, and returns the ledger of the small writes. */
+  Ledger start(Traffic traffic) {
+    Keyspace large = cluster.local(cluster.home());
+    traffic.start(
+        "outage_1_mib",
+        LONG_PAUSE,
+        number ->
+            Traffic.putAndGet(
+                large,
+                "large",
+                ByteBuffer.allocate(Limits.VALUE_BYTES_MAX).putLong(number).array()));
+    traffic.start("outage_one_key", LONG_PAUSE, this::contend);
+    traffic.start("outage_new_clients", LONG_PAUSE, this::connect);
+    HttpClient http = HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
+    AtomicReference<String> token = new AtomicReference<>("");
+    traffic.start(
+        "outage_http",
+        Traffic.PAUSE,
+        number -> {
+          var unused = send(http, token, request().PUT(BodyPublishers.ofString("" + number)));
+          Traffic.requireFresh(send(http, token, request()).equals("" + number));
+        });
+    return traffic.startWriter("outage_small", cluster.local(cluster.home()));
+  }
+
+  /** Lets many sessions write and read one key at once. None may see an earlier round. */
+  private void contend(long round) {
+    byte[] key = "hot".getBytes(UTF_8);
+    byte[] value = Longs.toByteArray(round);
+    Stream.generate(() -> cluster.local(cluster.home()).async())
+        .limit(CALLERS_ON_ONE_KEY)
+        .map(rows -> rows.put(key, value).thenCompose(done -> rows.get(key)).toCompletableFuture())
+        .toList()
+        .forEach(
+            read ->
+                Traffic.requireFresh(
+                    Arrays.equals(read.join().value().orElseThrow().bytes(), value)));
+  }
+
+  private void connect(long number) {
+    try (CapstanClient client = cluster.newClient(cluster.home())) {
+      Traffic.putAndGet(RegionalCluster.local(client), "newcomer", Longs.toByteArray(number));
+    }
+  }
+
+  /** Starts a request to n1, which is at home and stays up. */
+  private HttpRequest.Builder request() {
+    String url =
+        "http://%s:%d/v1/keyspaces/eventual/keys/http?quorum=local-majority&region=%s"
+            .formatted(
+                NodePlan.HOST,
+                cluster.lab.nodes().node("n1").plan().ports().admin(),
+                cluster.home());
+    return HttpRequest.newBuilder(URI.create(url)).timeout(Duration.ofSeconds(15));
+  }
+
+  private static String send(
+      HttpClient http, AtomicReference<String> token, HttpRequest.Builder request) {
+    HttpResponse<String> response =
+        http.sendAsync(request.header(TOKEN, token.get()).build(), BodyHandlers.ofString()).join();
+    if (response.statusCode() != 200) {
+      throw new IllegalStateException("HTTP " + response.statusCode() + ": " + response.body());
+    }
+    response.headers().firstValue(TOKEN).ifPresent(token::set);
+    return response.body();
+  }
+}

@@ -1,0 +1,5 @@
+/** The steps of the lab {@code regions}. */
+@NullMarked
+package io.capstan.jepsen.lab.region;
+
+import org.jspecify.annotations.NullMarked;
