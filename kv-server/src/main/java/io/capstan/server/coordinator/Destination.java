@@ -24,7 +24,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param replicas the nodes that hold the request's rows
  * @param shard the request's shard, or null in an EVENTUAL keyspace
- * @param needsLeader whether followers always reject the request
+ * @param needsLeader whether followers reject the request, unless it is a follower read
  * @param header the header with which they serve the request
  */
 public record Destination(

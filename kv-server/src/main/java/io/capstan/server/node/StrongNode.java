@@ -45,6 +45,7 @@ import io.capstan.server.strong.migration.MigrationMetadata;
 import io.capstan.server.strong.migration.Migrations;
 import io.capstan.server.strong.migration.ScanProgress;
 import io.capstan.server.strong.raft.host.GroupHost;
+import io.capstan.server.strong.request.PeerFreshness;
 import io.capstan.server.strong.request.PeerTerms;
 import io.capstan.server.strong.request.Reservations;
 import io.capstan.server.strong.request.SharedTermChecks;
@@ -102,7 +103,8 @@ public final class StrongNode {
       Metrics metrics) {}
 
   /** A node's simulated connections to the others. */
-  public interface Peers extends ReplicaPeers, Forwarder, PeerTerms, MigrationMetadata {}
+  public interface Peers
+      extends ReplicaPeers, Forwarder, PeerTerms, PeerFreshness, MigrationMetadata {}
 
   public StrongNode(ServerConfig config, MembershipView view, Machine machine, Peers peers) {
     this.id = config.node().id();
@@ -117,6 +119,7 @@ public final class StrongNode {
             machine.logs().apply(states),
             states,
             new SharedTermChecks(peers),
+            peers,
             ShardSettings.defaults(),
             runtime,
             seams.substitutes()::strongReplica);

@@ -15,6 +15,7 @@ import io.capstan.server.strong.log.ReplicaRuntime;
 import io.capstan.server.strong.raft.RaftGroup;
 import io.capstan.server.strong.raft.host.RaftHost;
 import io.capstan.server.strong.raft.inbound.FencedSenders;
+import io.capstan.server.strong.request.FreshnessHandler;
 import io.capstan.server.strong.request.FreshnessProbe;
 import io.capstan.server.strong.request.SharedTermChecks;
 import io.capstan.server.strong.request.TermCheckHandler;
@@ -32,6 +33,7 @@ import io.capstan.server.strong.shard.ShardHousekeeping;
 import io.capstan.server.strong.shard.ShardRestore;
 import io.capstan.server.strong.shard.SnapshotFetcher;
 import io.capstan.server.strong.shard.StagedSnapshots;
+import io.capstan.server.strong.shard.StreamedFreshness;
 import io.capstan.server.strong.shard.StreamedTermChecks;
 import io.capstan.server.strong.shard.StrongRows;
 import io.capstan.server.transport.PeerClient;
@@ -135,15 +137,18 @@ record StrongShards(
                 .map(RaftPeers::voter)
                 .toList());
     raft.serveTermChecks(new TermCheckHandler(raft, cluster)::answer);
+    var leaders = new StreamedFreshness(raft, view, peers::freshness);
     LocalShards local =
         new LocalShards(
             id,
             raft,
             states,
             new SharedTermChecks(new StreamedTermChecks(raft, view, peers::termCheck)),
+            leaders,
             settings.shard(),
             runtime,
             own -> seams.substitutes().strongReplica(membership.upgrade().guard(own)));
+    raft.serveFreshness(new FreshnessHandler(local::byLineage, cluster, runtime)::answer);
     ShardCommands commands = new ShardCommands(local, runtime);
     ShardRestore restore =
         new ShardRestore(
@@ -187,7 +192,7 @@ record StrongShards(
                 threads.hashing()),
             threads.hashing(),
             runtime),
-        new FreshnessProbe(id, cluster, local::logs, peers::freshness, runtime));
+        new FreshnessProbe(id, cluster, local::logs, leaders, runtime));
   }
 
   boolean leadsMetadata() {

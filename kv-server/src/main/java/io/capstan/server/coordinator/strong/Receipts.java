@@ -79,6 +79,7 @@ final class Receipts {
               .setTerm(point.term())
               .setVersion(version)
               .addAllReplicas(point.replicas())
+              .addAllRegions(regionsOf(point.replicas()))
               .setPath(path(point.path()))
               .setWaitedMicros(point.waitedMicros());
       point.stalenessBoundMillis().ifPresent(receipt::setStalenessBoundMillis);
@@ -143,9 +144,20 @@ final class Receipts {
     };
   }
 
+  /** Returns the sorted regions of those nodes that have one. */
+  List<String> regionsOf(List<String> nodes) {
+    return nodes.stream()
+        .map(state::regionOf)
+        .filter(region -> !region.isEmpty())
+        .distinct()
+        .sorted()
+        .toList();
+  }
+
   private Receipt.Builder common() {
     return Receipt.newBuilder()
         .setServedBy(self)
+        .setServedIn(state.regionOf(self))
         .setShard(replica.shard().getId())
         .setEpoch(state.epoch());
   }

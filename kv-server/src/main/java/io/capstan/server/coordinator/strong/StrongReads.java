@@ -8,6 +8,7 @@ import io.capstan.history.RecentChanges;
 import io.capstan.limits.Limits;
 import io.capstan.log.v1.OwnershipRecord;
 import io.capstan.protocol.Feature;
+import io.capstan.protocol.FollowerReads;
 import io.capstan.protocol.SnapshotRequests;
 import io.capstan.ring.KeyRanges;
 import io.capstan.ring.ShardLayout.Part;
@@ -229,6 +230,7 @@ public final class StrongReads {
     private final Level given;
     private final Receipts receipts;
     private final LockQueue locks;
+    private final ClusterState state;
     private boolean sawExpiredRow;
     private boolean mayHaveWaited;
 
@@ -245,6 +247,7 @@ public final class StrongReads {
         Keyspace keyspace,
         OperationRequest request) {
       this.served = new ServedSlices(state.layout(), keyspace, part, replica.rows());
+      this.state = state;
       this.replica = replica;
       this.incarnation = keyspace.getIncarnation();
       this.request = request;
@@ -281,11 +284,22 @@ public final class StrongReads {
     }
 
     private CompletionStage<ReadPoint> readPoint() {
+      if (given == Level.LEVEL_STRONG
+          && request.header().getFollowerRead()
+          && FollowerReads.allows(request.operation())
+          && state.supports(Feature.FOLLOWER_READS)) {
+        return replica.log().followerReadPoint(request.deadlineNanos());
+      }
       long boundMillis = request.header().getMaxStalenessMillis();
       return replica.log().readPoint(given, floor, boundMillis, request.deadlineNanos());
     }
 
     private CompletionStage<ReadPoint> readPointWithBound() {
+      if (receipts.regionsOf(served.routed().shard().getReplicasList()).size() > 1) {
+        // A bound that only the receipt needs is not worth a wide-area round trip.
+        replica.log().requestFreshness();
+        return readPoint();
+      }
       return replica
           .log()
           .refreshStalenessBound(request.deadlineNanos())
@@ -302,9 +316,25 @@ public final class StrongReads {
 
     CompletionStage<OperationResponse> at(ReadPoint point) {
       OperationResponse response = readIfNoIntents(point);
+      if (given == Level.LEVEL_STRONG && !point.byLeader()) {
+        return CompletableFuture.completedFuture(atFollower(point, response));
+      }
       return response != null
           ? afterExpiry(response)
           : readPastIntents(point).thenCompose(this::afterExpiry);
+    }
+
+    /** Leaves locked and due rows to the leader, which alone can queue a read fairly, or tick. */
+    private OperationResponse atFollower(ReadPoint point, @Nullable OperationResponse unlocked) {
+      OperationResponse response =
+          unlocked != null ? unlocked : readIfFree(point, pageClaim(point));
+      if (response == null) {
+        throw replica.log().redirect("a transaction has locked a row");
+      }
+      if (sawExpiredRow) {
+        throw replica.log().redirect("a row may have expired");
+      }
+      return response;
     }
 
     private CompletionStage<OperationResponse> afterExpiry(OperationResponse response) {
@@ -331,13 +361,7 @@ public final class StrongReads {
      * R23).
      */
     private CompletionStage<OperationResponse> readPastIntents(ReadPoint point) {
-      mayHaveWaited = true;
-      if (Scans.isScan(request.operation()) && locks.blocks(claim())) {
-        // A trial read finds the end of the page, so that locks beyond it do not matter.
-        Outcome page = read(point).outcome();
-        pageEnd = (page.hasScan() ? page.getScan() : page.getReverseScan()).getNext();
-      }
-      Claim claim = claim();
+      Claim claim = pageClaim(point);
       long deadline = request.deadlineNanos();
       if (awaitsWriters()) {
         return waits
@@ -369,14 +393,31 @@ public final class StrongReads {
     /** Reads the rows if no intent is in the way, and otherwise a snapshot (snapshots.md R25). */
     private CompletionStage<OperationResponse> readWithoutWaiting(
         ReadPoint point, Claim claim, Supplier<CompletionStage<SnapshotRunner.Result>> fallback) {
-      try (LockQueue.Turn turn = locks.enter(claim, false)) {
-        OperationResponse response = turn.obstacle() == null ? read(point) : null;
-        if (response != null && !turn.wasOvertaken()) {
-          return CompletableFuture.completedFuture(response);
-        }
+      OperationResponse response = readIfFree(point, claim);
+      if (response != null) {
+        return CompletableFuture.completedFuture(response);
       }
       sawExpiredRow = false; // a snapshot ticks by itself
       return fallback.get().thenApply(rows -> receipts.snapshot(point, rows));
+    }
+
+    /** Returns null if an intent conflicts with the claim at any time during the read. */
+    private @Nullable OperationResponse readIfFree(ReadPoint point, Claim claim) {
+      try (LockQueue.Turn turn = locks.enter(claim, false)) {
+        OperationResponse response = turn.obstacle() == null ? read(point) : null;
+        return turn.wasOvertaken() ? null : response;
+      }
+    }
+
+    /** Prepares a read among intents, and returns the rows that must be free of them. */
+    private Claim pageClaim(ReadPoint point) {
+      mayHaveWaited = true;
+      if (Scans.isScan(request.operation()) && locks.blocks(claim())) {
+        // A trial read finds the end of the page, so that locks beyond it do not matter.
+        Outcome page = read(point).outcome();
+        pageEnd = (page.hasScan() ? page.getScan() : page.getReverseScan()).getNext();
+      }
+      return claim();
     }
 
     private boolean awaitsWriters() {

@@ -482,7 +482,11 @@ public final class RaftGroup implements GroupReplica {
     RaftConfiguration voters = division.getRaftConf();
     Leadership leadership =
         new Leadership(
-            term, committed, ids(voters.getCurrentPeers()), ids(voters.getPreviousPeers()));
+            term,
+            committed,
+            ids(voters.getCurrentPeers()),
+            ids(voters.getPreviousPeers()),
+            voters.getLogEntryIndex());
     if (term() != term) {
       throw CapstanException.of(Failure.UNAVAILABLE, "group " + lineage + " is electing a leader");
     }

@@ -324,6 +324,10 @@ public final class RatisStateMachine extends BaseStateMachine {
 
   private void markApplied(LogPosition position) {
     updateLastAppliedTermIndex(position.term(), position.index());
+    GroupAppenders replication = appenders;
+    if (replication != null) {
+      replication.entryApplied();
+    }
     applied.advance(position);
   }
 

@@ -1,5 +1,6 @@
 package io.capstan.server.strong.request;
 
+import io.capstan.error.CapstanException;
 import io.capstan.log.v1.Command;
 import io.capstan.v1.Level;
 import java.util.concurrent.CompletionStage;
@@ -36,6 +37,16 @@ public abstract class ForwardingShardLog implements ShardLog {
   @Override
   public CompletionStage<Long> refreshStalenessBound(long deadlineNanos) {
     return own.refreshStalenessBound(deadlineNanos);
+  }
+
+  @Override
+  public CapstanException redirect(String reason) {
+    return own.redirect(reason);
+  }
+
+  @Override
+  public void requestFreshness() {
+    own.requestFreshness();
   }
 
   @Override

@@ -3,8 +3,11 @@ package io.capstan.server.strong.request;
 import io.capstan.peer.v1.FreshnessRequest;
 import io.capstan.peer.v1.FreshnessResponse;
 import io.capstan.peer.v1.FreshnessResponse.GroupIndex;
+import io.capstan.peer.v1.TermCheckResponse.GroupTerm;
 import io.capstan.runtime.Flushes;
 import io.capstan.server.strong.log.ReplicaRuntime;
+import io.capstan.server.strong.raft.GroupReplica;
+import io.capstan.server.strong.raft.Leadership;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -12,10 +15,12 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
+import java.util.stream.Stream;
 
 /**
  * The leader's handler for freshness probes. It responds with commit indexes that were read after
- * the probe arrived. Thread-safe; never blocks.
+ * the probe arrived, and needs no round if it forms a majority with the sender (reads.md R31).
+ * Thread-safe; never blocks.
  */
 public final class FreshnessHandler {
   private static final long TIMEOUT_NANOS = Duration.ofMillis(400).toNanos();
@@ -38,7 +43,8 @@ public final class FreshnessHandler {
           FreshnessResponse.newBuilder().setNonce(request.getNonce()).build());
     }
     List<CompletableFuture<GroupIndex>> indices = new ArrayList<>();
-    Flushes.after(() -> request.getGroupsList().forEach(group -> indices.add(index(group))));
+    Flushes.after(
+        () -> request.getGroupsList().forEach(group -> indices.add(index(group, request))));
     return CompletableFuture.allOf(indices.toArray(CompletableFuture[]::new))
         .thenApply(
             done ->
@@ -48,23 +54,37 @@ public final class FreshnessHandler {
                     .build());
   }
 
-  private CompletableFuture<GroupIndex> index(long lineage) {
-    GroupIndex unconfirmed = GroupIndex.newBuilder().setGroup(lineage).build();
-    return shards
-        .apply(lineage)
-        .map(shard -> shard.reads().confirmByTerm(runtime.ticker().nanos() + TIMEOUT_NANOS))
-        .map(
-            confirmed ->
-                confirmed
-                    .toCompletableFuture()
-                    .handle(
-                        (point, failure) ->
-                            failure != null
-                                ? unconfirmed
-                                : unconfirmed.toBuilder()
-                                    .setConfirmed(true)
-                                    .setIndex(point.index())
-                                    .build()))
-        .orElseGet(() -> CompletableFuture.completedFuture(unconfirmed));
+  private CompletableFuture<GroupIndex> index(long lineage, FreshnessRequest request) {
+    return CompletableFuture.completedFuture(shards.apply(lineage))
+        .thenCompose(shard -> confirm(shard.orElseThrow(), request))
+        .exceptionally(refusal -> GroupIndex.newBuilder())
+        .thenApply(index -> index.setGroup(lineage).build());
+  }
+
+  private CompletionStage<GroupIndex.Builder> confirm(StrongShard shard, FreshnessRequest request) {
+    GroupReplica group = shard.group();
+    Leadership leadership = group.leadership();
+    for (GroupTerm follower : request.getTermsList()) {
+      if (follower.getGroup() == group.lineage()
+          && follower.getTerm() == leadership.term()
+          && leadership.isStableMajority(group.peerId(), follower.getPeerId())) {
+        List<String> both = Stream.of(group.nodeId(), request.getFrom()).sorted().toList();
+        return CompletableFuture.completedFuture(
+            confirmed(leadership.committed(), leadership.term(), both));
+      }
+    }
+    long timeout = TIMEOUT_NANOS + 2 * runtime.roundTrips().longestNanos();
+    return shard
+        .reads()
+        .confirmByTerm(runtime.ticker().nanos() + timeout)
+        .thenApply(point -> confirmed(point.index(), point.term(), point.replicas()));
+  }
+
+  private static GroupIndex.Builder confirmed(long index, long term, List<String> replicas) {
+    return GroupIndex.newBuilder()
+        .setConfirmed(true)
+        .setIndex(index)
+        .setTerm(term)
+        .addAllReplicas(replicas);
   }
 }

@@ -112,38 +112,42 @@ public final class FreshnessProbe implements AutoCloseable {
           if (leader.equals(nodeId)) {
             led.forEach(this::confirmSelf);
           } else if (!leader.isEmpty()) {
+            // Probes of a distant leader overlap, or the bound would include a second round trip.
+            boolean overlaps = PipelinePolicy.isDistant(runtime.roundTrips().nanos(leader));
             sendProbe(
                 leader,
                 led.stream()
-                    .filter(shard -> probesInFlight.add(new Target(leader, shard)))
+                    .filter(shard -> overlaps || probesInFlight.add(new Target(leader, shard)))
                     .toList());
           }
         });
   }
 
+  private long deadlineNanos() {
+    return runtime.ticker().nanos() + TIMEOUT_NANOS + 2 * runtime.roundTrips().longestNanos();
+  }
+
   private void confirmSelf(StrongShard shard) {
     Staleness.Mark mark = shard.staleness().mark();
-    shard
-        .reads()
-        .confirmByTerm(runtime.ticker().nanos() + TIMEOUT_NANOS)
-        .thenAccept(point -> shard.proved(mark));
+    shard.reads().confirmByTerm(deadlineNanos()).thenAccept(point -> shard.proved(mark));
   }
 
   private void sendProbe(String leader, List<StrongShard> led) {
     if (led.isEmpty()) {
       return; // The previous probe is still in flight.
     }
+    // Mark first, so that the terms and the leader's commit index are at least as recent.
+    Map<Long, Probed> marks = new HashMap<>();
+    led.forEach(
+        shard -> marks.put(shard.group().lineage(), new Probed(shard, shard.staleness().mark())));
     FreshnessRequest request =
         FreshnessRequest.newBuilder()
             .setClusterId(clusterId)
             .setFrom(nodeId)
             .setNonce(runtime.random().nextLong())
             .addAllGroups(led.stream().map(shard -> shard.group().lineage()).toList())
+            .addAllTerms(led.stream().map(shard -> TermCheckHandler.term(shard.group())).toList())
             .build();
-    // Mark before sending, so that the leader's commit index is at least as recent as the marks.
-    Map<Long, Probed> marks = new HashMap<>();
-    led.forEach(
-        shard -> marks.put(shard.group().lineage(), new Probed(shard, shard.staleness().mark())));
     peers
         .freshness(leader, request)
         .whenComplete(
@@ -162,7 +166,7 @@ public final class FreshnessProbe implements AutoCloseable {
         probed
             .shard()
             .group()
-            .awaitApplied(index.getIndex(), runtime.ticker().nanos() + TIMEOUT_NANOS)
+            .awaitApplied(index.getIndex(), deadlineNanos())
             .thenAccept(applied -> probed.shard().proved(probed.mark()));
       }
     }

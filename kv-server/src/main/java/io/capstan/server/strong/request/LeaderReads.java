@@ -11,7 +11,6 @@ import io.capstan.server.strong.log.ReplicaRuntime;
 import io.capstan.server.strong.log.ShardSettings;
 import io.capstan.server.strong.raft.GroupReplica;
 import io.capstan.server.strong.raft.Leadership;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.OptionalLong;
 import java.util.Set;
@@ -25,12 +24,12 @@ import org.jspecify.annotations.Nullable;
  * Linearizable reads at the leader of a shard.
  *
  * <p>A read waits for a round of leadership confirmation (a "term check", a variant of ReadIndex;
- * reads.md R1) that began after the read arrived. One round is in flight at a time. It covers every
- * read queued before it began, and the next round starts once a majority has responded. If a round
- * times out while this replica still considers itself the leader, its reads are retried once
- * through the log (R2), within their deadlines.
+ * reads.md R1) that began after the read arrived. {@link RoundQueue} decides when rounds begin. If
+ * a round times out while this replica still considers itself the leader, its reads are retried
+ * once through the log (R2), within their deadlines.
  *
- * <p>A round first contacts only the majority that confirmed the previous round. Thread-safe; never
+ * <p>A round first contacts only the majority that confirmed the previous round. If every majority
+ * is distant, it contacts all voters, so that the nearest live ones decide it. Thread-safe; never
  * blocks.
  */
 public final class LeaderReads {
@@ -50,14 +49,10 @@ public final class LeaderReads {
   private final ShardSettings settings;
   private final ReplicaRuntime runtime;
 
-  private final Object lock = new Object();
-  // Guarded by lock: the reads for the next round, and whether a round is in flight.
-  private List<Read> waiting = new ArrayList<>();
-  private boolean roundInFlight;
+  private final RoundQueue<Read> rounds;
 
-  // Confined to the thread that starts or finishes the round in flight.
-  private Set<String> preferred = Set.of();
-  private long choicePeriod;
+  private volatile Set<String> preferred = Set.of();
+  private volatile long choicePeriod;
 
   public LeaderReads(
       GroupReplica group,
@@ -72,6 +67,7 @@ public final class LeaderReads {
     this.clusterId = clusterId;
     this.settings = settings;
     this.runtime = runtime;
+    this.rounds = new RoundQueue<>(settings, runtime, group::roundTripNanos, this::begin);
   }
 
   /**
@@ -104,71 +100,42 @@ public final class LeaderReads {
    */
   CompletionStage<ReadPoint> confirmByTerm(long deadlineNanos) {
     Read read = new Read(deadlineNanos, new CompletableFuture<>());
-    enqueue(read);
-    return read.promise();
+    return rounds.offer(read) ? read.promise() : CompletableFuture.failedFuture(rounds.full());
   }
 
-  private void enqueue(Read read) {
-    boolean first;
-    synchronized (lock) {
-      if (waiting.size() >= settings.readsMax()) {
-        read.promise().completeExceptionally(full());
-        return;
-      }
-      waiting.add(read);
-      first = !roundInFlight;
-      roundInFlight = true;
-    }
-    if (first) {
-      Flushes.soon(this::nextRound);
-    }
-  }
-
-  private void nextRound() {
-    for (List<Read> reads = takeWaiting(); !reads.isEmpty(); reads = takeWaiting()) {
-      TermRound round = begin(reads);
-      if (round != null) {
-        List<Read> roundReads = reads;
-        // Finish on the executor: a single-voter round completes immediately and would recurse.
-        round
-            .confirmed()
-            .thenAccept(
-                confirmed ->
-                    runtime
-                        .scheduler()
-                        .completions()
-                        .add(roundReads.size(), () -> finish(round, roundReads, confirmed)));
-        return;
-      }
-    }
-  }
-
-  private List<Read> takeWaiting() {
-    synchronized (lock) {
-      List<Read> taken = waiting;
-      roundInFlight = !taken.isEmpty();
-      waiting = new ArrayList<>();
-      return taken;
-    }
-  }
-
-  /** Starts a round, or fails the reads and returns null if this replica is not the leader. */
-  private @Nullable TermRound begin(List<Read> reads) {
+  private void begin(List<Read> reads) {
+    TermRound round;
     try {
-      TermRound round =
-          new TermRound(group.leadership(), newRequest(), peers, runtime.scheduler().alarms());
+      round = new TermRound(group.leadership(), newRequest(), peers, runtime.scheduler().alarms());
       long now = runtime.ticker().nanos();
-      if (now / CHOICE_PERIOD_NANOS != choicePeriod) {
-        choicePeriod = now / CHOICE_PERIOD_NANOS;
-        preferred = Set.of();
-      }
-      round.ask(group.peerId(), preferred, now, settings.termCheckTimeout().toNanos());
-      return round;
+      long timeout = settings.termCheckTimeout().toNanos() + runtime.roundTrips().longestNanos();
+      round.ask(group.peerId(), preferredAt(now), now, timeout);
     } catch (RuntimeException failure) {
-      CapstanException refusal = CapstanException.from(failure);
-      runtime.replies().execute(() -> reads.forEach(read -> read.fail(refusal)));
-      return null;
+      runtime.replies().execute(() -> refuse(reads, CapstanException.from(failure)));
+      return;
     }
+    // Finish on the executor: a single-voter round completes immediately and would recurse.
+    round
+        .confirmed()
+        .thenAccept(
+            confirmed ->
+                runtime
+                    .scheduler()
+                    .completions()
+                    .add(reads.size(), () -> finish(round, reads, confirmed)));
+  }
+
+  private Set<String> preferredAt(long now) {
+    if (now / CHOICE_PERIOD_NANOS != choicePeriod) {
+      choicePeriod = now / CHOICE_PERIOD_NANOS;
+      return Set.of();
+    }
+    return PipelinePolicy.isDistant(group.roundTripNanos()) ? Set.of() : preferred;
+  }
+
+  private void refuse(List<Read> reads, CapstanException refusal) {
+    rounds.finished();
+    reads.forEach(read -> read.fail(refusal));
   }
 
   private TermCheckRequest newRequest() {
@@ -187,7 +154,7 @@ public final class LeaderReads {
       runtime.events().readsNotConfirmed(reads.size());
     }
     preferred = round.agreeing();
-    nextRound();
+    rounds.finished();
     // Flushes run in order, so the next checks of this task's shards leave before the reads run.
     Flushes.soon(() -> releaseInParts(round, reads, confirmed));
   }
@@ -254,13 +221,6 @@ public final class LeaderReads {
         : CapstanException.of(
             Failure.UNAVAILABLE,
             "group " + group.lineage() + " changed its term while the read was confirmed");
-  }
-
-  private CapstanException full() {
-    return CapstanException.of(
-            Failure.OVERLOADED,
-            settings.readsMax() + " reads are already waiting for this shard (limit readsMax)")
-        .withRetryAfterMillis(settings.retryAfterMillis());
   }
 
   private record Read(long deadlineNanos, CompletableFuture<ReadPoint> promise) {

@@ -10,7 +10,7 @@ public interface PeerFreshness {
   /**
    * Sends a request without blocking.
    *
-   * @return the response; fails if the node is unreachable or does not respond within a second, so
+   * @return the response; fails if the node is unreachable or does not respond within seconds, so
    *     that the probe can be repeated
    */
   CompletionStage<FreshnessResponse> freshness(String nodeId, FreshnessRequest request);

@@ -1,5 +1,7 @@
 package io.capstan.server.strong.request;
 
+import io.capstan.error.CapstanException;
+import io.capstan.error.Failure;
 import io.capstan.log.v1.Command;
 import io.capstan.server.strong.raft.RaftGroup;
 import io.capstan.v1.Level;
@@ -42,6 +44,14 @@ public interface ShardLog {
   default CompletionStage<ReadPoint> followerReadPoint(long deadlineNanos) {
     return readPoint(Level.LEVEL_STRONG, 0, 0, deadlineNanos);
   }
+
+  /** Returns the refusal that sends a read from this follower on to the leader. */
+  default CapstanException redirect(String reason) {
+    return CapstanException.of(Failure.NOT_LEADER, reason);
+  }
+
+  /** Keeps this replica's staleness bound current for the next few seconds. */
+  default void requestFreshness() {}
 
   /**
    * Requests a current staleness bound for the receipt of a following read. Waits briefly for a

@@ -30,23 +30,23 @@ public final class StrongShard implements ShardLog, AutoCloseable {
   private final GroupReplica group;
   private final WriteBatcher batcher;
   private final LeaderReads reads;
+  private final FollowerChecks checks;
   private final Staleness staleness;
   private final FreshnessDemand demand;
-  private final ShardSettings settings;
   private final ReplicaRuntime runtime;
 
   private StrongShard(
       GroupReplica group,
       WriteBatcher batcher,
       LeaderReads reads,
-      ShardSettings settings,
+      FollowerChecks checks,
       ReplicaRuntime runtime) {
     this.group = group;
     this.batcher = batcher;
     this.reads = reads;
+    this.checks = checks;
     this.staleness = new Staleness(runtime.ticker(), runtime.clock());
     this.demand = new FreshnessDemand(runtime.ticker(), runtime.timers(), runtime.replies());
-    this.settings = settings;
     this.runtime = runtime;
   }
 
@@ -57,6 +57,7 @@ public final class StrongShard implements ShardLog, AutoCloseable {
   public static StrongShard start(
       GroupReplica group,
       PeerTerms peers,
+      PeerFreshness leaders,
       String clusterId,
       ShardSettings settings,
       ReplicaRuntime runtime) {
@@ -64,7 +65,8 @@ public final class StrongShard implements ShardLog, AutoCloseable {
     WriteBatcher batcher =
         WriteBatcher.start(Long.toUnsignedString(group.lineage()), group, settings, runtime);
     LeaderReads reads = new LeaderReads(group, batcher, peers, clusterId, settings, runtime);
-    return new StrongShard(group, batcher, reads, settings, runtime);
+    FollowerChecks checks = new FollowerChecks(group, leaders, clusterId, settings, runtime);
+    return new StrongShard(group, batcher, reads, checks, runtime);
   }
 
   @Override
@@ -92,9 +94,25 @@ public final class StrongShard implements ShardLog, AutoCloseable {
   public CompletionStage<ReadPoint> readPoint(
       Level level, long floorIndex, long boundMillis, long deadlineNanos) {
     long start = runtime.ticker().nanos();
-    return point(level, floorIndex, boundMillis, start, deadlineNanos)
-        .thenApply(
-            point -> point.withWaitedMicros((runtime.ticker().nanos() - start) / NANOS_PER_MICRO));
+    return timed(point(level, floorIndex, boundMillis, start, deadlineNanos), start);
+  }
+
+  @Override
+  public CompletionStage<ReadPoint> followerReadPoint(long deadlineNanos) {
+    long start = runtime.ticker().nanos();
+    String leader = group.leaderNodeId();
+    boolean follows = !leader.isEmpty() && !leader.equals(group.nodeId());
+    return timed(follows ? checks.confirm() : reads.confirm(deadlineNanos), start);
+  }
+
+  @Override
+  public CapstanException redirect(String reason) {
+    return checks.redirect(reason);
+  }
+
+  private CompletionStage<ReadPoint> timed(CompletionStage<ReadPoint> read, long start) {
+    return read.thenApply(
+        point -> point.withWaitedMicros((runtime.ticker().nanos() - start) / NANOS_PER_MICRO));
   }
 
   private CompletionStage<ReadPoint> point(
@@ -116,7 +134,10 @@ public final class StrongShard implements ShardLog, AutoCloseable {
     if (stalled != null) {
       return CompletableFuture.failedFuture(stalled);
     }
-    long timeout = Math.min(deadlineNanos - start, settings.sessionWaitMax().toNanos());
+    if (group.applied().index() >= floorIndex && group.catchUpError() == null) {
+      return local();
+    }
+    long timeout = Math.min(deadlineNanos - start, checks.catchUpNanos());
     return group.awaitApplied(floorIndex, start + timeout).thenCompose(applied -> local());
   }
 
@@ -126,7 +147,7 @@ public final class StrongShard implements ShardLog, AutoCloseable {
     if (isWithin(stalenessBoundMillis(), boundMillis) || group.leads()) {
       return boundedNow(boundMillis, deadlineNanos);
     }
-    return awaitFirstProof(settings.sessionWaitMax(), deadlineNanos)
+    return awaitFirstProof(Duration.ofNanos(checks.catchUpNanos()), deadlineNanos)
         .thenCompose(waited -> boundedNow(boundMillis, deadlineNanos));
   }
 
@@ -183,7 +204,7 @@ public final class StrongShard implements ShardLog, AutoCloseable {
         : demand.awaitFirstProof(limit, deadlineNanos);
   }
 
-  /** Keeps {@link #stalenessBoundMillis} current for the next few seconds. */
+  @Override
   public void requestFreshness() {
     demand.request();
   }

@@ -31,7 +31,7 @@ public final class TermCheckHandler {
         .orElseGet(() -> GroupTerm.newBuilder().setGroup(lineage).build());
   }
 
-  private static GroupTerm term(GroupReplica group) {
+  static GroupTerm term(GroupReplica group) {
     return GroupTerm.newBuilder()
         .setGroup(group.lineage())
         .setTerm(group.running() ? group.term() : 0)

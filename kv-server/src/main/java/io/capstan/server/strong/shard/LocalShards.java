@@ -9,6 +9,7 @@ import io.capstan.server.strong.raft.GroupReplica;
 import io.capstan.server.strong.raft.GroupStatus;
 import io.capstan.server.strong.raft.host.GroupHost;
 import io.capstan.server.strong.raft.host.GroupSpec;
+import io.capstan.server.strong.request.PeerFreshness;
 import io.capstan.server.strong.request.PeerTerms;
 import io.capstan.server.strong.request.StrongShard;
 import io.capstan.v1.Shard;
@@ -43,6 +44,7 @@ public final class LocalShards implements AutoCloseable {
   private final GroupHost host;
   private final ReplicaStates states;
   private final PeerTerms peers;
+  private final PeerFreshness leaders;
   private final ShardSettings settings;
   private final ReplicaRuntime runtime;
   private final UnaryOperator<ShardReplica> decorator;
@@ -62,6 +64,7 @@ public final class LocalShards implements AutoCloseable {
       GroupHost host,
       ReplicaStates states,
       PeerTerms peers,
+      PeerFreshness leaders,
       ShardSettings settings,
       ReplicaRuntime runtime,
       UnaryOperator<ShardReplica> decorator) {
@@ -69,6 +72,7 @@ public final class LocalShards implements AutoCloseable {
     this.host = host;
     this.states = states;
     this.peers = peers;
+    this.leaders = leaders;
     this.settings = settings;
     this.runtime = runtime;
     this.decorator = decorator;
@@ -174,7 +178,8 @@ public final class LocalShards implements AutoCloseable {
 
   private void serve(ClusterState state, Shard shard, GroupReplica group) {
     ReplicaStates.Parts parts = states.parts(shard.getId());
-    StrongShard log = StrongShard.start(group, peers, state.clusterId(), settings, runtime);
+    StrongShard log =
+        StrongShard.start(group, peers, leaders, state.clusterId(), settings, runtime);
     log.onFreshnessDemand(() -> freshnessListener.accept(log));
     byLineage.put(shard.getLineage(), log);
     LocalShard before =

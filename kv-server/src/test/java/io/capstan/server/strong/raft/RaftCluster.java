@@ -16,6 +16,7 @@ import io.capstan.server.strong.raft.host.GroupSpec;
 import io.capstan.server.strong.raft.host.RaftHost;
 import io.capstan.server.strong.raft.transport.RaftPeerSpec;
 import io.capstan.server.strong.raft.transport.RaftTransport;
+import io.capstan.server.strong.request.PeerFreshness;
 import io.capstan.server.strong.request.PeerTerms;
 import io.capstan.server.strong.request.TermCheckHandler;
 import io.capstan.server.testing.Await;
@@ -46,6 +47,10 @@ public final class RaftCluster implements AutoCloseable {
   public static final long FINGERPRINT = 0xCA95;
   public static final String CLUSTER_ID = "test";
   public static final long LINEAGE = 7;
+
+  /** A transport for shards that serve no follower reads. */
+  public static final PeerFreshness NO_PROBES =
+      (node, request) -> CompletableFuture.failedFuture(new AssertionError(node));
 
   private static final RaftSettings SETTINGS =
       RaftSettings.defaults()

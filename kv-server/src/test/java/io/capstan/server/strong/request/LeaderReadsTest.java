@@ -252,7 +252,8 @@ class LeaderReadsTest {
     String clusterId = RaftCluster.CLUSTER_ID;
     ReplicaRuntime runtime = cluster.runtime();
     try (StrongShard shard =
-        StrongShard.start(leader.group(), cluster.peers(), clusterId, settings, runtime)) {
+        StrongShard.start(
+            leader.group(), cluster.peers(), RaftCluster.NO_PROBES, clusterId, settings, runtime)) {
       FreshnessHandler handler =
           new FreshnessHandler(lineage -> Optional.of(shard), clusterId, runtime);
       FreshnessRequest followers =

@@ -80,6 +80,7 @@ class RestartedReplicaTest {
     return StrongShard.start(
         node.group(),
         cluster.peers(),
+        RaftCluster.NO_PROBES,
         RaftCluster.CLUSTER_ID,
         ShardSettings.defaults(),
         cluster.runtime());

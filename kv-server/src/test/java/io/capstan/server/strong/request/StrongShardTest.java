@@ -6,14 +6,17 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
+import io.capstan.log.v1.ShardEntry;
 import io.capstan.peer.v1.FreshnessRequest;
 import io.capstan.peer.v1.FreshnessResponse;
 import io.capstan.peer.v1.TermCheckRequest;
 import io.capstan.peer.v1.TermCheckResponse.GroupTerm;
+import io.capstan.server.core.EntryCodec;
 import io.capstan.server.strong.apply.ShardEntries;
 import io.capstan.server.strong.log.ShardSettings;
 import io.capstan.server.strong.raft.Disk;
 import io.capstan.server.strong.raft.RaftCluster;
+import io.capstan.server.strong.raft.RaftGroup;
 import io.capstan.server.strong.raft.SharedRaftCluster;
 import io.capstan.server.testing.Await;
 import io.capstan.v1.Level;
@@ -25,8 +28,11 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Consumer;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
@@ -43,6 +49,9 @@ class StrongShardTest {
   private final Map<String, StrongShard> shards = new HashMap<>();
   private StrongShard leader;
   private StrongShard follower;
+  private final AtomicInteger termChecks = new AtomicInteger();
+  private volatile PeerFreshness probes =
+      (node, request) -> freshnessHandler(leader).answer(request);
 
   @BeforeAll
   static void startSharedCluster(@TempDir Path root) {
@@ -112,6 +121,112 @@ class StrongShardTest {
     assertEquals(
         ReadPoint.Path.TERM_CHECK, Await.result(read(leader, Level.LEVEL_STRONG, 0, 0)).path());
     assertEquals(Failure.NOT_LEADER, Await.code(read(follower, Level.LEVEL_STRONG, 0, 0)));
+  }
+
+  @Test
+  void aFollowerAndItsLeaderConfirmAReadWithoutARound() {
+    long written = write();
+    ReadPoint point = Await.result(followerRead(follower));
+    assertTrue(point.index() >= written);
+    assertFalse(point.byLeader());
+    assertEquals(
+        Set.of(leader.group().nodeId(), follower.group().nodeId()), Set.copyOf(point.replicas()));
+    assertEquals(0, termChecks.get());
+    assertTrue(Await.result(followerRead(leader)).byLeader());
+  }
+
+  @Test
+  void aSenderOfAnotherDiskTermOrGroupDoesNotSpareTheRound() {
+    GroupTerm own = TermCheckHandler.term(follower.group());
+    for (GroupTerm.Builder other :
+        List.of(
+            own.toBuilder().setPeerId(follower.group().nodeId() + ".d2"),
+            own.toBuilder().setTerm(own.getTerm() + 1),
+            own.toBuilder().setTerm(own.getTerm() - 1),
+            own.toBuilder().setGroup(12345))) {
+      termChecks.set(0);
+      probes =
+          (node, request) ->
+              freshnessHandler(leader).answer(request.toBuilder().setTerms(0, other).build());
+      Await.result(followerRead(follower));
+      assertTrue(termChecks.get() > 0, other::toString);
+    }
+  }
+
+  @Test
+  void aFollowerRedirectsAReadUnlessTheAnswerConfirmsItsOwnCheck() {
+    List<Consumer<FreshnessResponse.Builder>> changes =
+        List.of(
+            answer -> answer.setNonce(answer.getNonce() + 1),
+            answer -> answer.getIndicesBuilder(0).setConfirmed(false),
+            answer -> answer.getIndicesBuilder(0).setTerm(leader.group().term() + 1),
+            answer -> {
+              throw new IllegalStateException("the connection was lost");
+            });
+    for (var change : changes) {
+      probes =
+          (node, request) ->
+              freshnessHandler(leader)
+                  .answer(request)
+                  .thenApply(
+                      answer -> {
+                        var changed = answer.toBuilder();
+                        change.accept(changed);
+                        return changed.build();
+                      });
+      CapstanException refusal = Await.failure(followerRead(follower));
+      assertEquals(Failure.NOT_LEADER, refusal.failure());
+      assertEquals(leader.group().nodeId(), refusal.error().getTryNode());
+    }
+  }
+
+  @Test
+  void aLaggingFollowerRedirectsReadsAtOnceUntilItHasCaughtUp() {
+    RaftCluster.Node node = cluster.awaitFollower();
+    try (StrongShard shard = shard(node, Duration.ZERO)) {
+      Await.result(followerRead(follower));
+      node.disk.hold();
+      write();
+      assertEquals(Failure.NOT_LEADER, Await.code(followerRead(shard)));
+      assertTrue(followerRead(shard).toCompletableFuture().isCompletedExceptionally());
+      node.disk.release();
+      Await.result(followerRead(follower));
+      Await.result(followerRead(shard));
+    } finally {
+      node.disk.release();
+    }
+  }
+
+  @Test
+  void aFollowerLearnsOfNoCommitBeforeItsLeaderHasAppliedIt() {
+    RaftCluster.Node slow = cluster.awaitLeader();
+    RaftGroup other = cluster.awaitFollower().group();
+    long applied = write();
+    byte[] entry = EntryCodec.encode(ShardEntry.getDefaultInstance());
+    slow.disk.hold();
+    try {
+      for (int i = 1; i <= 5; i++) {
+        long index = applied + i;
+        var unused = slow.group().submit(entry);
+        Await.until(
+            "the entry is committed and replicated",
+            () -> slow.group().status().committed() >= index && other.durableIndex() >= index);
+      }
+      assertTrue(other.status().committed() <= applied);
+    } finally {
+      slow.disk.release();
+    }
+    assertEquals(applied + 5, Await.result(followerRead(follower)).index());
+  }
+
+  private long write() {
+    return Await.result(leader.write(ShardEntries.put("k"), cluster.inSeconds(30)))
+        .position()
+        .index();
+  }
+
+  private CompletionStage<ReadPoint> followerRead(StrongShard shard) {
+    return shard.followerReadPoint(cluster.inSeconds(30));
   }
 
   @Test
@@ -341,6 +456,14 @@ class StrongShardTest {
             Await.LONGEST,
             sessionWaitMax);
     return StrongShard.start(
-        node.group(), cluster.peers(), RaftCluster.CLUSTER_ID, settings, cluster.runtime());
+        node.group(),
+        (peer, request) -> {
+          termChecks.incrementAndGet();
+          return cluster.peers().termCheck(peer, request);
+        },
+        (peer, request) -> probes.freshness(peer, request),
+        RaftCluster.CLUSTER_ID,
+        settings,
+        cluster.runtime());
   }
 }

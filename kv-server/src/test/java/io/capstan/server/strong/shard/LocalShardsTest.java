@@ -164,6 +164,7 @@ class LocalShardsTest {
             host,
             states,
             (node, request) -> CompletableFuture.failedFuture(new AssertionError(node)),
+            (node, request) -> CompletableFuture.failedFuture(new AssertionError(node)),
             ShardSettings.defaults(),
             runtime,
             UnaryOperator.identity());

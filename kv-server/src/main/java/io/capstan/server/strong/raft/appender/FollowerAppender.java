@@ -1,5 +1,6 @@
 package io.capstan.server.strong.raft.appender;
 
+import io.capstan.runtime.Futures;
 import io.capstan.server.strong.raft.transport.Priority;
 import io.capstan.server.strong.raft.transport.RaftLoop;
 import io.capstan.server.strong.raft.transport.RaftMethod;
@@ -39,6 +40,9 @@ final class FollowerAppender {
   /** The lag beyond which a follower would not catch up within a leadership transfer. */
   private static final long TAKEOVER_LAG_NANOS = TimeUnit.SECONDS.toNanos(1);
 
+  /** The round trip from which readers should not wait for their follower's acknowledgment. */
+  private static final long EARLY_NOTICE_NANOS = TimeUnit.MILLISECONDS.toNanos(5);
+
   private final FollowerLog log;
   private final FollowerInfo follower;
   private final GroupAppenders group;
@@ -63,6 +67,10 @@ final class FollowerAppender {
   private long appendedNanos;
   private long snapshotNoticeDueNanos;
   private long notifiedCommit = RaftLog.INVALID_LOG_INDEX;
+
+  /** The index of the last early notice. Such a notice may be lost, so the usual one follows. */
+  private long earlyCommit = RaftLog.INVALID_LOG_INDEX;
+
   private volatile boolean abandoned;
   private final ReplicationLag lag = new ReplicationLag();
   private boolean unfitToLead;
@@ -130,6 +138,7 @@ final class FollowerAppender {
                 < TAKEOVER_LAG_NANOS + group.spareDelayNanos()
             && !unfitToLead;
     long due = replicate(now, logEnd, spareUntil);
+    notifyDistantReaders(now);
     if (now >= heartbeats.periodicDueNanos()) {
       sendHeartbeat(Priority.BACKGROUND);
     }
@@ -204,6 +213,29 @@ final class FollowerAppender {
     send(request, append, append.bulk() ? Priority.BULK : Priority.NORMAL);
   }
 
+  /** Announces a commit at once, even if the follower has not acknowledged the entry yet. */
+  private void notifyDistantReaders(long now) {
+    long known = Math.max(notifiedCommit, earlyCommit);
+    long lastSent = follower.getNextIndex() - 1;
+    if (known >= lastSent
+        || window.isProbing()
+        || !heartbeats.hasReaders(now)
+        || group.links().roundTripNanos(follower.getId()) < EARLY_NOTICE_NANOS) {
+      return;
+    }
+    long index = Math.min(group.watchCommitIndex(), lastSent);
+    if (index > known) {
+      earlyCommit = index;
+      AppendEntriesRequestProto notice = log.commitNotice(index);
+      if (log.isRunning()) { // checked after building the request, as in call()
+        Futures.ignoreFailure(
+            group
+                .links()
+                .call(follower.getId(), RaftMethod.COMMIT_NOTICE, notice, Priority.NORMAL));
+      }
+    }
+  }
+
   private long notifyOfCommit(long now) {
     if (!window.isEmpty() || unanswered > 0 || notifiedCommit >= follower.getMatchIndex()) {
       return NEVER;
@@ -221,7 +253,7 @@ final class FollowerAppender {
   /** Sends a heartbeat. It can overtake entries in flight, and then names no previous entry. */
   private void sendHeartbeat(Priority priority) {
     if (window.isEmpty()) {
-      notifiedCommit = log.getRaftLog().getLastCommittedIndex();
+      notifiedCommit = group.announcedCommit();
     }
     heartbeats.heartbeatSent(loop.nanos());
     send(log.heartbeat(window.isEmpty()), null, priority);

@@ -94,6 +94,11 @@ final class FollowerLog extends LogAppenderBase {
     return request(namesPrevious ? getPrevious(getFollower().getNextIndex()) : null, List.of());
   }
 
+  /** Builds an empty append that commits the entries up to an index. */
+  AppendEntriesRequestProto commitNotice(long index) {
+    return request(getPrevious(index + 1), List.of());
+  }
+
   /**
    * Builds an append of at least one entry, and of more within {@code bytesMax}. May read the disk.
    *
@@ -130,7 +135,10 @@ final class FollowerLog extends LogAppenderBase {
     return entries;
   }
 
-  /** Caps the commit index at the last entry that the request verifies; Ratis may be one over. */
+  /**
+   * Caps the commit index at the last entry that the request verifies, where Ratis may be one over,
+   * and at {@link GroupAppenders#announcedCommit}.
+   */
   private AppendEntriesRequestProto request(
       @Nullable TermIndex previous, List<LogEntryProto> entries) {
     AppendEntriesRequestProto request =
@@ -139,9 +147,10 @@ final class FollowerLog extends LogAppenderBase {
                 getFollower(), entries, previous, CallId.getAndIncrement());
     long verified =
         (previous == null ? RaftLog.INVALID_LOG_INDEX : previous.getIndex()) + entries.size();
-    return request.getLeaderCommit() <= verified
+    long commit = Math.min(verified, group.announcedCommit());
+    return request.getLeaderCommit() <= commit
         ? request
-        : request.toBuilder().setLeaderCommit(verified).build();
+        : request.toBuilder().setLeaderCommit(commit).build();
   }
 
   /** Returns the leader's first entry if the follower may need a snapshot, and otherwise null. */

@@ -153,18 +153,35 @@ public final class GroupAppenders {
             });
   }
 
-  /** Wakes the loop after an append or a commit, if that can make a request due. Never blocks. */
+  /** Wakes the loop after an append. Never blocks. */
   void logChanged() {
     RaftLog log = division.getRaftLog();
-    if (!queued.get() && log.isOpened() && (commitWatched || log.getNextIndex() != logEnd)) {
+    if (!queued.get() && log.isOpened() && log.getNextIndex() != logEnd) {
       advanceSoon();
     }
   }
 
-  /** Returns the commit index, and advances the appenders again when it changes. */
+  /** Wakes the loop if a follower is waiting to learn of the entry's commit. Never blocks. */
+  public void entryApplied() {
+    if (commitWatched) {
+      advanceSoon();
+    }
+  }
+
+  /**
+   * Returns the commit index that followers may learn, which covers only applied entries. A STRONG
+   * read at a follower could otherwise see an entry before it takes effect (reads.md R31).
+   */
+  long announcedCommit() {
+    return Math.min(
+        division.getRaftLog().getLastCommittedIndex(),
+        division.getStateMachine().getLastAppliedTermIndex().getIndex());
+  }
+
+  /** Returns {@link #announcedCommit}, and advances the appenders again when it changes. */
   long watchCommitIndex() {
     commitWatched = true;
-    return division.getRaftLog().getLastCommittedIndex();
+    return announcedCommit();
   }
 
   /** Passes a result to an appender on the loop, unless the appender has stopped by then. */

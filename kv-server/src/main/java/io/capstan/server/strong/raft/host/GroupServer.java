@@ -1,6 +1,8 @@
 package io.capstan.server.strong.raft.host;
 
 import io.capstan.peer.v1.DiskCheckResponse;
+import io.capstan.peer.v1.FreshnessRequest;
+import io.capstan.peer.v1.FreshnessResponse;
 import io.capstan.peer.v1.TermCheckRequest;
 import io.capstan.peer.v1.TermCheckResponse;
 import io.capstan.runtime.Ticker;
@@ -36,6 +38,8 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.StringJoiner;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Function;
 import java.util.function.Supplier;
@@ -72,6 +76,8 @@ final class GroupServer {
   private volatile @Nullable RatisRpc rpc;
   private volatile Function<TermCheckRequest, TermCheckResponse> terms =
       request -> TermCheckResponse.getDefaultInstance();
+  private volatile Function<FreshnessRequest, CompletionStage<FreshnessResponse>> freshness =
+      request -> CompletableFuture.completedFuture(FreshnessResponse.getDefaultInstance());
   private @Nullable RaftServer server;
   private boolean serving;
 
@@ -316,6 +322,10 @@ final class GroupServer {
     disk = handler;
   }
 
+  void serveFreshness(Function<FreshnessRequest, CompletionStage<FreshnessResponse>> handler) {
+    freshness = handler;
+  }
+
   void serveTermChecks(Function<TermCheckRequest, TermCheckResponse> handler) {
     terms = handler;
   }
@@ -348,6 +358,7 @@ final class GroupServer {
                 group(id.getUuid().getLeastSignificantBits())
                     .filter(group -> group.division().getMemberId().getGroupId().equals(id)),
             request -> terms.apply(request),
+            request -> freshness.apply(request),
             () -> disk.get(),
             new EarlyElections(this::groups, transport.addresses(), runtime.roundTrips()),
             transport.interceptor(),

@@ -1,5 +1,7 @@
 package io.capstan.server.strong.raft.host;
 
+import io.capstan.peer.v1.FreshnessRequest;
+import io.capstan.peer.v1.FreshnessResponse;
 import io.capstan.peer.v1.TermCheckRequest;
 import io.capstan.peer.v1.TermCheckResponse;
 import io.capstan.server.node.scheduling.DiskStalls;
@@ -253,9 +255,24 @@ public final class RaftHost implements GroupHost, AutoCloseable {
 
   /** Sends a term check to a node's Raft address. See {@link RaftLinks#callAddress}. */
   public CompletionStage<TermCheckResponse> termCheck(String address, TermCheckRequest request) {
+    return call(address, RaftMethod.TERM_CHECK, request);
+  }
+
+  /** Sets the handler of the freshness probes that arrive on the Raft port. It must not block. */
+  public synchronized void serveFreshness(
+      Function<FreshnessRequest, CompletionStage<FreshnessResponse>> handler) {
+    server.serveFreshness(handler);
+  }
+
+  /** Sends a freshness probe to a node's Raft address. */
+  public CompletionStage<FreshnessResponse> freshness(String address, FreshnessRequest request) {
+    return call(address, RaftMethod.FRESHNESS, request);
+  }
+
+  private <Q, R> CompletionStage<R> call(String address, RaftMethod<Q, R> method, Q request) {
     return server
         .links()
-        .map(links -> links.callAddress(address, RaftMethod.TERM_CHECK, request, Priority.NORMAL))
+        .map(links -> links.callAddress(address, method, request, Priority.NORMAL))
         .orElseGet(() -> CompletableFuture.failedFuture(new IOException("not started")))
         .thenApply(RaftReply::body);
   }

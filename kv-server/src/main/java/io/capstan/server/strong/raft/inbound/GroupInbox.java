@@ -18,7 +18,8 @@ import java.util.function.Supplier;
  *     for another leader, and that leader's requests, must wait until the entries are in the log
  * @param slots bounds the requests, and so the threads and memory, that a blocked replica holds
  */
-record GroupInbox(Executor entries, Executor heartbeats, TermTurn turn, Semaphore slots) {
+record GroupInbox(
+    Executor entries, Executor heartbeats, TermTurn turn, Semaphore slots, HeldNotice notice) {
   private static final int REQUESTS_MAX = 256;
 
   static GroupInbox on(Executor pool) {
@@ -26,7 +27,8 @@ record GroupInbox(Executor entries, Executor heartbeats, TermTurn turn, Semaphor
         MoreExecutors.newSequentialExecutor(pool),
         MoreExecutors.newSequentialExecutor(pool),
         new TermTurn(),
-        new Semaphore(REQUESTS_MAX));
+        new Semaphore(REQUESTS_MAX),
+        new HeldNotice());
   }
 
   /** Starts a request on the executor, or fails it if too many are waiting. */

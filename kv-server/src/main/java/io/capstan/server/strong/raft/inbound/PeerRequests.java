@@ -2,8 +2,11 @@ package io.capstan.server.strong.raft.inbound;
 
 import io.capstan.peer.v1.DiskCheckRequest;
 import io.capstan.peer.v1.DiskCheckResponse;
+import io.capstan.peer.v1.FreshnessRequest;
+import io.capstan.peer.v1.FreshnessResponse;
 import io.capstan.peer.v1.TermCheckRequest;
 import io.capstan.peer.v1.TermCheckResponse;
+import io.capstan.runtime.Futures;
 import io.capstan.server.strong.raft.RaftGroup;
 import io.capstan.server.strong.raft.RatisInternals;
 import io.capstan.server.strong.raft.election.EarlyElections;
@@ -17,6 +20,7 @@ import java.io.IOException;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.function.Function;
@@ -48,6 +52,7 @@ public final class PeerRequests implements RaftHandler {
   private final RaftPeerId self;
   private final Function<RaftGroupId, Optional<RaftGroup>> groups;
   private final Function<TermCheckRequest, TermCheckResponse> terms;
+  private final Function<FreshnessRequest, CompletionStage<FreshnessResponse>> freshness;
   private final Supplier<DiskCheckResponse> disk;
   private final EarlyElections elections;
   private final RaftTransport.Interceptor interceptor;
@@ -66,12 +71,14 @@ public final class PeerRequests implements RaftHandler {
    *
    * @param groups looks up an open group without blocking
    * @param terms answers a term check without blocking
+   * @param freshness answers a freshness probe without blocking
    * @param disk answers a disk check without blocking
    */
   public PeerRequests(
       RaftPeerId self,
       Function<RaftGroupId, Optional<RaftGroup>> groups,
       Function<TermCheckRequest, TermCheckResponse> terms,
+      Function<FreshnessRequest, CompletionStage<FreshnessResponse>> freshness,
       Supplier<DiskCheckResponse> disk,
       EarlyElections elections,
       RaftTransport.Interceptor interceptor,
@@ -79,6 +86,7 @@ public final class PeerRequests implements RaftHandler {
     this.self = self;
     this.groups = groups;
     this.terms = terms;
+    this.freshness = freshness;
     this.disk = disk;
     this.elections = elections;
     this.interceptor = interceptor;
@@ -101,8 +109,32 @@ public final class PeerRequests implements RaftHandler {
           RequestGuard.requireFiles(group, request);
           return ((RaftServerAsynchronousProtocol) group.division())
               .appendEntriesAsync(RequestGuard.withPreviousEntry(group, request))
-              .thenApply(reply -> DurableAckGuard.check(reply, group.durableIndex()));
+              .thenApply(
+                  reply -> {
+                    releaseNotice(group);
+                    return DurableAckGuard.check(reply, group.durableIndex());
+                  });
         });
+  }
+
+  @Override
+  public CompletableFuture<RaftRpcReplyProto> commitNotice(AppendEntriesRequestProto notice) {
+    RaftGroup group = addressee(notice.getServerRequest());
+    inbox(group).notice().hold(notice);
+    releaseNotice(group);
+    return CompletableFuture.completedFuture(RaftRpcReplyProto.getDefaultInstance());
+  }
+
+  private void releaseNotice(RaftGroup group) {
+    AppendEntriesRequestProto notice = inbox(group).notice().release(group.durableIndex());
+    if (notice != null) {
+      Futures.ignoreFailure(appendEntries(notice));
+    }
+  }
+
+  @Override
+  public CompletableFuture<FreshnessResponse> freshness(FreshnessRequest request) {
+    return freshness.apply(request).toCompletableFuture();
   }
 
   @Override
@@ -230,13 +262,17 @@ public final class PeerRequests implements RaftHandler {
   private <R> CompletableFuture<R> deliver(
       Object request, RaftRpcRequestProto header, long term, Delivery<R> delivery) {
     RaftGroup group = addressee(header);
-    GroupInbox inbox = inboxes.computeIfAbsent(group.lineage(), lineage -> GroupInbox.on(pool));
+    GroupInbox inbox = inbox(group);
     Supplier<CompletableFuture<R>> step = () -> run(delivery, group);
     return inbox.submit(
         executor(inbox, request),
         () ->
             interceptor.intercept(
                 request, term == NO_TERM ? step : () -> inbox.turn().run(term, step)));
+  }
+
+  private GroupInbox inbox(RaftGroup group) {
+    return inboxes.computeIfAbsent(group.lineage(), lineage -> GroupInbox.on(pool));
   }
 
   private Executor executor(GroupInbox inbox, Object request) {

@@ -2,6 +2,8 @@ package io.capstan.server.strong.raft.transport;
 
 import io.capstan.peer.v1.DiskCheckRequest;
 import io.capstan.peer.v1.DiskCheckResponse;
+import io.capstan.peer.v1.FreshnessRequest;
+import io.capstan.peer.v1.FreshnessResponse;
 import io.capstan.peer.v1.TermCheckRequest;
 import io.capstan.peer.v1.TermCheckResponse;
 import java.util.concurrent.CompletableFuture;
@@ -35,6 +37,11 @@ public interface RaftHandler {
   CompletableFuture<TermCheckResponse> termCheck(TermCheckRequest request);
 
   CompletableFuture<DiskCheckResponse> diskCheck(DiskCheckRequest request);
+
+  CompletableFuture<FreshnessResponse> freshness(FreshnessRequest request);
+
+  /** Accepts an empty append that may have overtaken the entry that it commits. */
+  CompletableFuture<RaftRpcReplyProto> commitNotice(AppendEntriesRequestProto notice);
 
   /** Notifies a leader that the requesting follower has begun to serve reads. */
   CompletableFuture<RaftRpcReplyProto> announceReaders(RaftRpcRequestProto request);

@@ -4,6 +4,8 @@ import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
 import io.capstan.peer.v1.DiskCheckRequest;
 import io.capstan.peer.v1.DiskCheckResponse;
+import io.capstan.peer.v1.FreshnessRequest;
+import io.capstan.peer.v1.FreshnessResponse;
 import io.capstan.peer.v1.RaftMessage.Kind;
 import io.capstan.peer.v1.TermCheckRequest;
 import io.capstan.peer.v1.TermCheckResponse;
@@ -83,6 +85,20 @@ public record RaftMethod<Q, R>(
           new Codec<>(DiskCheckResponse::toByteArray, DiskCheckResponse::parseFrom),
           RaftHandler::diskCheck);
 
+  public static final RaftMethod<FreshnessRequest, FreshnessResponse> FRESHNESS =
+      new RaftMethod<>(
+          Kind.KIND_FRESHNESS,
+          new Codec<>(FreshnessRequest::toByteArray, FreshnessRequest::parseFrom),
+          new Codec<>(FreshnessResponse::toByteArray, FreshnessResponse::parseFrom),
+          RaftHandler::freshness);
+
+  public static final RaftMethod<AppendEntriesRequestProto, RaftRpcReplyProto> COMMIT_NOTICE =
+      ofRatis(
+          Kind.KIND_COMMIT_NOTICE,
+          AppendEntriesRequestProto.parser(),
+          RaftRpcReplyProto.parser(),
+          RaftHandler::commitNotice);
+
   /** The encoding of a message. Ratis's messages use a relocated copy of Protocol Buffers. */
   record Codec<T>(Function<T, byte[]> encoder, Decoder<T> decoder) {
     ByteString encode(T message) {
@@ -120,6 +136,8 @@ public record RaftMethod<Q, R>(
       case KIND_ANNOUNCE_READERS -> ANNOUNCE_READERS;
       case KIND_TERM_CHECK -> TERM_CHECK;
       case KIND_DISK_CHECK -> DISK_CHECK;
+      case KIND_FRESHNESS -> FRESHNESS;
+      case KIND_COMMIT_NOTICE -> COMMIT_NOTICE;
       case KIND_UNSPECIFIED, UNRECOGNIZED -> throw new IOException("unknown kind of request");
     };
   }

@@ -156,7 +156,7 @@ final class LogReplica implements GroupReplica {
     }
     countIfDeposed();
     return new Leadership(
-        term(), voter.committed, Set.copyOf(log.shard.getReplicasList()), Set.of());
+        term(), voter.committed, Set.copyOf(log.shard.getReplicasList()), Set.of(), 0);
   }
 
   private void countIfDeposed() {

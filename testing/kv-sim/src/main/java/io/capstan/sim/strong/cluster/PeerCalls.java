@@ -3,6 +3,8 @@ package io.capstan.sim.strong.cluster;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.log.v1.MetadataCommand;
+import io.capstan.peer.v1.FreshnessRequest;
+import io.capstan.peer.v1.FreshnessResponse;
 import io.capstan.peer.v1.ReplicaAnswer;
 import io.capstan.peer.v1.ReplicaRequest;
 import io.capstan.peer.v1.TermCheckRequest;
@@ -10,6 +12,7 @@ import io.capstan.peer.v1.TermCheckResponse;
 import io.capstan.runtime.Futures;
 import io.capstan.server.cluster.metadata.ClusterState;
 import io.capstan.server.node.StrongNode;
+import io.capstan.server.strong.request.FreshnessHandler;
 import io.capstan.server.strong.request.TermCheckHandler;
 import io.capstan.sim.strong.model.Count;
 import io.capstan.v1.Node;
@@ -79,6 +82,17 @@ final class PeerCalls implements StrongNode.Peers {
         peer ->
             CompletableFuture.completedFuture(
                 new TermCheckHandler(peer.logs, request.getClusterId()).answer(request)));
+  }
+
+  @Override
+  public CompletionStage<FreshnessResponse> freshness(String nodeId, FreshnessRequest request) {
+    return call(
+        nodeId,
+        Failure.UNAVAILABLE,
+        peer ->
+            new FreshnessHandler(
+                    peer.node.shards()::byLineage, request.getClusterId(), peer.runtime)
+                .answer(request));
   }
 
   @Override
