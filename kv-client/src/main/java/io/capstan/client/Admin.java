@@ -9,6 +9,7 @@ import io.capstan.error.Failure;
 import io.capstan.protocol.Feature;
 import io.capstan.protocol.FeedOptions;
 import io.capstan.protocol.KeyspaceDefinition;
+import io.capstan.protocol.RegionalQuorums;
 import io.capstan.ring.ShardLayout;
 import io.capstan.runtime.Futures;
 import io.capstan.runtime.Ticker;
@@ -151,8 +152,23 @@ public final class Admin {
   }
 
   private CompletionStage<Keyspace> create(CreateKeyspaceRequest request) {
-    return retries.change(
-        (address, limit) -> calls.createKeyspace(address, request, limit), Admin::shows);
+    return requireRegionsIf(RegionalQuorums.areIn(request.getOptions()))
+        .thenCompose(
+            supported ->
+                retries.change(
+                    (address, limit) -> calls.createKeyspace(address, request, limit),
+                    Admin::shows));
+  }
+
+  /** Keeps a regional quorum from the nodes of earlier releases. */
+  private CompletionStage<Void> requireRegionsIf(boolean needed) {
+    return needed ? latestCluster().thenAccept(Admin::requireRegions) : CompletableFuture.allOf();
+  }
+
+  static void requireRegions(ClusterView view) {
+    if (!view.hasRegionalQuorums()) {
+      throw RegionalQuorums.unsupportedBy(view.toProto());
+    }
   }
 
   /**
@@ -245,10 +261,12 @@ public final class Admin {
    * VERSION_UNSUPPORTED until an upgrade from release 2 is finished.
    */
   public CompletionStage<Keyspace> alterKeyspace(AlterKeyspaceRequest request) {
-    return retries
-        .change(
-            (address, limit) -> calls.alterKeyspace(address, request, limit),
-            (view, changed) -> view.epoch() >= changed.getFeed().getVersion())
+    return requireRegionsIf(RegionalQuorums.areIn(request))
+        .thenCompose(
+            supported ->
+                retries.change(
+                    (address, limit) -> calls.alterKeyspace(address, request, limit),
+                    (view, changed) -> view.epoch() >= changed.getFeed().getVersion()))
         .thenApply(changed -> request.getPin() ? requirePinned(changed) : changed)
         .thenApply(changed -> requireFeed(request, changed));
   }

@@ -148,9 +148,11 @@ final class AdminRetries {
                 : CompletableFuture.failedFuture(failure));
   }
 
-  /** Returns all node addresses, starting with the node that supplied the view. */
-  private static List<String> addresses(ClusterView view) {
-    return view.nodes().stream()
+  /**
+   * Returns all node addresses, starting with the node that supplied the view, then the nearest.
+   */
+  private List<String> addresses(ClusterView view) {
+    return views.locality().byDistance(view.nodes()).stream()
         .sorted(Comparator.comparing(node -> !node.getId().equals(view.answeredBy())))
         .map(Node::getAddress)
         .toList();

@@ -1,5 +1,6 @@
 package io.capstan.client;
 
+import io.capstan.client.routing.Locality;
 import io.capstan.runtime.Ticker;
 import java.util.concurrent.TimeUnit;
 
@@ -11,6 +12,7 @@ import java.util.concurrent.TimeUnit;
 final class CachePollWait {
   static final int MILLIS_MAX = 1_000;
   private static final int MILLIS_MIN = 10;
+  private static final int TRAVEL_STEP_MILLIS = 100;
   private static final int POLLS_PER_BOUND = 4;
   private static final long MEMORY_NANOS = TimeUnit.SECONDS.toNanos(30);
 
@@ -22,6 +24,16 @@ final class CachePollWait {
   CachePollWait(Ticker ticker) {
     this.ticker = ticker;
     this.tightest = new Demand(MILLIS_MAX, ticker.nanos());
+  }
+
+  /**
+   * Returns the age that distance adds to a proof: two polls, each to the leader and on to a
+   * majority. It is rounded, because each new wait restarts the subscription.
+   */
+  static long travelMillis(Locality locality) {
+    return TimeUnit.NANOSECONDS.toMillis(4 * locality.longestNanos())
+        / TRAVEL_STEP_MILLIS
+        * TRAVEL_STEP_MILLIS;
   }
 
   /** Records a read's bound, unless it is too tight for polling to meet. */

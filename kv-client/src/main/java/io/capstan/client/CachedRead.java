@@ -61,7 +61,9 @@ final class CachedRead {
     for (ByteString key : keys) {
       CompletableFuture<Entry> entry = rows.get(key);
       if (entry == null || !entry.isDone() || entry.isCompletedExceptionally()) {
-        return staleness > FILL_STALENESS_MAX_MILLIS ? bypass() : load();
+        return staleness > FILL_STALENESS_MAX_MILLIS + CachePollWait.travelMillis(wiring.locality())
+            ? bypass()
+            : load();
       }
       found.add(entry);
     }
@@ -113,6 +115,11 @@ final class CachedRead {
 
   /** Returns a fill's result, or empty if it fails or is slow. */
   private <T> CompletionStage<Optional<T>> inTime(CompletionStage<T> fill) {
+    if (wiring.locality().hasDistantRegion()) {
+      // The fill needs another region, so it continues in the background while a local replica
+      // answers.
+      return CompletableFuture.completedFuture(Optional.empty());
+    }
     Duration wait = Duration.ofNanos(Math.min(FILL_WAIT_NANOS, caller.deadline().toNanos() / 4));
     CompletableFuture<Optional<T>> result =
         fill.handle((value, failure) -> Optional.ofNullable(value)).toCompletableFuture();

@@ -65,7 +65,7 @@ public final class CapstanClient implements AutoCloseable {
     this.deadline = builder.deadline;
     this.session = new Session(wiring.token());
     this.fresh = new FreshViews(wiring.views(), wiring.later(), wiring.ticker(), wiring.timeouts());
-    this.watchCalls = new WatchCalls(wiring.adminCalls(), fresh, wiring.token());
+    this.watchCalls = new WatchCalls(wiring.adminCalls(), fresh, wiring.token(), wiring.locality());
     this.expiries =
         new ExpiryCalls(
             fresh,

@@ -7,6 +7,7 @@ import io.capstan.error.Failure;
 import io.capstan.error.GrpcErrors;
 import io.capstan.protocol.KeyspaceComparison;
 import io.capstan.protocol.KeyspaceDefinition;
+import io.capstan.protocol.RegionalQuorums;
 import io.capstan.v1.DropKeyspaceRequest;
 import io.capstan.v1.Keyspace;
 import java.time.Duration;
@@ -65,6 +66,9 @@ final class KeyspaceRun {
     requireMatches(required, view);
     if (isComplete(required, view)) {
       return finish(required, found);
+    }
+    if (required.stream().map(KeyspaceDefinition::options).anyMatch(RegionalQuorums::areIn)) {
+      Admin.requireRegions(view);
     }
     CompletableFuture<?> changes = CompletableFuture.allOf();
     for (KeyspaceDefinition definition : required) {

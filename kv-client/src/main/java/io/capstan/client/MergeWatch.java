@@ -14,6 +14,8 @@ import io.capstan.v1.ReadMergesRequest;
 import io.capstan.v1.ReadMergesResponse;
 import io.capstan.v1.WatchPosition;
 import io.capstan.watch.MergeCursor;
+import io.capstan.watch.WatchedReplicas;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -26,9 +28,9 @@ import java.util.concurrent.atomic.AtomicReference;
 
 /**
  * One subscriber's watch of an EVENTUAL keyspace (conflicts.md Q12). It reads the merge feed of
- * every replica and delivers a change unless the same or a later version of the key was already
- * delivered. No change is permanently missed as long as each slice has a replica whose feed was
- * read without a gap.
+ * every {@linkplain WatchedReplicas watched replica} and delivers a change unless the same or a
+ * later version of the key was already delivered. No change is permanently missed as long as each
+ * slice has a replica whose feed was read without a gap.
  *
  * <p>Pages are built one at a time. Only the concurrent set of failed nodes is used outside that.
  */
@@ -40,6 +42,7 @@ final class MergeWatch {
   private final MergeCursor cursor;
   private final Set<String> failedNodes = ConcurrentHashMap.newKeySet();
   private Set<String> checkedFailedNodes = Set.of();
+  private WatchedReplicas watched = WatchedReplicas.ALL;
   private long checkedEpoch = -1;
 
   MergeWatch(AsyncKeyspace keyspace, KeyRange keys, WatchPosition from) {
@@ -58,20 +61,42 @@ final class MergeWatch {
         .build();
   }
 
-  /** Returns the current end of every replica's feed. Fails if all replicas of a slice fail. */
+  /** Returns the current end of every watched feed. Fails if all replicas of a slice fail. */
   static CompletionStage<WatchPosition> now(
       AsyncKeyspace keyspace, ClusterView view, KeyRange keys, WatchPosition.Builder position) {
+    WatchedReplicas watched = watched(keyspace, view, position.build());
+    CompletionStage<WatchPosition> found = ends(keyspace, view, keys, watched, position);
+    return watched.equals(WatchedReplicas.ALL)
+        ? found
+        : found.exceptionallyCompose(
+            regionIsDown -> ends(keyspace, view, keys, WatchedReplicas.ALL, position));
+  }
+
+  private static WatchedReplicas watched(
+      AsyncKeyspace keyspace, ClusterView view, WatchPosition from) {
+    return WatchedReplicas.of(
+        keyspace.watchCalls().locality().region(), view.toProto().getRegionsList(), from);
+  }
+
+  private static CompletionStage<WatchPosition> ends(
+      AsyncKeyspace keyspace,
+      ClusterView view,
+      KeyRange keys,
+      WatchedReplicas watched,
+      WatchPosition.Builder position) {
+    // A region that is cut off must not use up the deadline.
+    Duration limit = keyspace.deadline().dividedBy(view.regions().size() > 1 ? 2 : 1);
     ReadMergesRequest request = request(keyspace, keys, position.getKeyspaceIncarnation());
     Map<String, FeedPosition> ends = new ConcurrentHashMap<>();
     AtomicReference<CapstanException> reason =
         new AtomicReference<>(CapstanException.of(Failure.UNAVAILABLE, "no replica responded"));
     List<CompletableFuture<Boolean>> asked = new ArrayList<>();
-    for (String id : replicas(keyspace, view, keys)) {
+    for (String id : replicas(keyspace, view, keys, watched)) {
       Node node = view.node(id).orElseThrow();
       asked.add(
           keyspace
               .watchCalls()
-              .merges(node, request, keyspace.deadline())
+              .merges(node, request, limit)
               .handle(
                   (page, failure) -> {
                     if (failure == null) {
@@ -92,9 +117,10 @@ final class MergeWatch {
             });
   }
 
-  private static List<String> replicas(AsyncKeyspace keyspace, ClusterView view, KeyRange keys) {
+  private static List<String> replicas(
+      AsyncKeyspace keyspace, ClusterView view, KeyRange keys, WatchedReplicas watched) {
     return view.targetsOf(keyspace.name(), keys).stream()
-        .flatMap(target -> view.replicasOf(target).stream())
+        .flatMap(target -> watched.among(view.replicasOf(target), view::regionOf).stream())
         .distinct()
         .toList();
   }
@@ -105,10 +131,13 @@ final class MergeWatch {
         .allMatch(target -> view.replicasOf(target).stream().anyMatch(nodes::contains));
   }
 
-  /** Returns one source per replica. */
+  /** Returns one source per watched replica. */
   List<Watch.Source<Page>> sources(ClusterView view) {
+    watched = watched(keyspace, view, cursor.position());
     requireCovered(view);
-    return replicas(keyspace, view, keys).stream().map(id -> source(id, cursor.start(id))).toList();
+    return replicas(keyspace, view, keys, watched).stream()
+        .map(id -> source(id, cursor.start(id)))
+        .toList();
   }
 
   private Watch.Source<Page> source(String node, FeedPosition from) {
@@ -179,7 +208,8 @@ final class MergeWatch {
     checkedEpoch = view.epoch();
     checkedFailedNodes = Set.copyOf(failedNodes);
     for (Target target : view.targetsOf(keyspace.name(), keys)) {
-      cursor.requireCovered(view.replicasOf(target), checkedFailedNodes);
+      cursor.requireCovered(
+          watched.among(view.replicasOf(target), view::regionOf), checkedFailedNodes);
     }
   }
 }

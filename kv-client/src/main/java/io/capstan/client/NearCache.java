@@ -91,7 +91,8 @@ public final class NearCache {
     if (boundMillis == 0 || keys.isEmpty() || closed) {
       return null;
     }
-    pollWait.require(boundMillis);
+    pollWait.require(
+        Math.max(boundMillis / 4, boundMillis - CachePollWait.travelMillis(wiring.locality())));
     CachedRows current = rows;
     if (current != null
         && described != null

@@ -23,7 +23,8 @@ public final class Reservation {
    * The terms of a request for a reservation.
    *
    * @param age the time since the caller's first attempt; older callers go first
-   * @param lease the time needed until the write; a node grants between 250 ms and 2 s
+   * @param lease the time needed until the write, excluding round trips between regions; a node
+   *     grants between 250 ms and 2 s
    * @param blocksWrites whether writes without a reservation wait too, for up to a second
    */
   public record Terms(Duration age, Duration lease, boolean blocksWrites) {}
@@ -62,7 +63,7 @@ public final class Reservation {
       next.getReserveBuilder()
           .setId(random.nextLong() | 1)
           .setAgeMillis(millis(terms.age.plus(calls.limit()).minusNanos(calls.leftNanos())))
-          .setLeaseMillis(millis(terms.lease))
+          .setLeaseMillis(millis(terms.lease.plusNanos(2 * calls.roundTripNanos())))
           .setBlocksWrites(terms.blocksWrites);
       Transact sent = next.build();
       return calls

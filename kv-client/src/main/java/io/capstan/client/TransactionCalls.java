@@ -77,6 +77,10 @@ final class TransactionCalls {
     return limit;
   }
 
+  long roundTripNanos() {
+    return requests.roundTripNanos();
+  }
+
   long leftNanos() {
     return requests.leftUntil(endNanos);
   }

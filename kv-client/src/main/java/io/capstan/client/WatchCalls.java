@@ -1,6 +1,7 @@
 package io.capstan.client;
 
 import io.capstan.client.routing.ClusterView;
+import io.capstan.client.routing.Locality;
 import io.capstan.client.session.HeldToken;
 import io.capstan.client.transport.AdminCalls;
 import io.capstan.error.CapstanException;
@@ -19,9 +20,11 @@ final class WatchCalls {
   private final AdminCalls nodes;
   private final FreshViews fresh;
   private final WatchPolls polls;
+  private final Locality locality;
   private volatile boolean closed;
 
-  WatchCalls(AdminCalls nodes, FreshViews fresh, HeldToken defaultSession) {
+  WatchCalls(AdminCalls nodes, FreshViews fresh, HeldToken defaultSession, Locality locality) {
+    this.locality = locality;
     this.nodes = nodes;
     this.fresh = fresh;
     this.polls = new WatchPolls(defaultSession, fresh.ticker(), fresh.timeouts());
@@ -35,6 +38,10 @@ final class WatchCalls {
           CapstanException.of(Failure.CLIENT_CLOSED, "the client is closed"));
     }
     return nodes.merges(node.getAddress(), request, limit.plusMillis(request.getWaitMillis()));
+  }
+
+  Locality locality() {
+    return locality;
   }
 
   void close() {

@@ -9,6 +9,7 @@ import io.capstan.client.routing.Leaders;
 import io.capstan.client.routing.Locality;
 import io.capstan.client.routing.NodeHealth;
 import io.capstan.client.routing.NodeHealths;
+import io.capstan.client.routing.RegionProbes;
 import io.capstan.client.routing.Router;
 import io.capstan.client.session.HeldToken;
 import io.capstan.client.session.Stamps;
@@ -86,6 +87,8 @@ final class Wiring implements AutoCloseable {
 
   private final Leaders leaders = new Leaders();
   private final ClusterViews views;
+  private final TimeCalls timeCalls;
+  private final RegionProbes probes;
   private final ClusterTime time;
   private final Requests requests;
   private final CrdtWriter crdts;
@@ -140,6 +143,8 @@ final class Wiring implements AutoCloseable {
                 this::refreshView,
                 ticker,
                 timeouts));
+    this.timeCalls = new TimeCalls(nodes);
+    this.probes = new RegionProbes(locality, this::ping, ticker, timers, random);
     this.adminCalls = new AdminCalls(nodes, random);
     Router router =
         new Router(leaders, healths, new StreamLoad(nodes), settings.preference(), locality);
@@ -148,6 +153,7 @@ final class Wiring implements AutoCloseable {
             settings.preference().node().isPresent()
                 ? settings.seeds()
                 : shuffled(settings.seeds(), random),
+            locality,
             this::fetchView,
             this::viewArrived);
     this.time = newClusterTime();
@@ -208,19 +214,36 @@ final class Wiring implements AutoCloseable {
 
   /** Creates an estimate of the cluster's time, which may be used once there is a view. */
   private ClusterTime newClusterTime() {
-    TimeCalls calls = new TimeCalls(nodes);
     return new ClusterTime(
         () -> {
           ClusterView view = Objects.requireNonNull(views.current());
-          return view.nodes().stream()
+          return timeSources(view).stream()
               .<ClockSurvey.NodeClock>map(
-                  node -> () -> calls.millis(view.clusterId(), node.getAddress()))
+                  node -> () -> timeCalls.millis(view.clusterId(), node.getAddress()))
               .toList();
         },
         clock,
         ticker,
         timeouts,
         later());
+  }
+
+  /** Returns the nodes of the client's region if they can outvote a wrong clock, or else all. */
+  private List<Node> timeSources(ClusterView view) {
+    List<Node> local =
+        view.nodes().stream()
+            .filter(node -> locality.isLocal(node) && !locality.isSilent(node))
+            .toList();
+    return local.size() >= 3 ? local : view.nodes();
+  }
+
+  private CompletableFuture<?> ping(String address) {
+    nodes.reconnectNow(address);
+    return timeCalls.ping(address);
+  }
+
+  Locality locality() {
+    return locality;
   }
 
   BackupCalls backupCalls() {
@@ -289,6 +312,7 @@ final class Wiring implements AutoCloseable {
     }
     token.bindTo(view.newSession());
     nodes.viewArrived(view.toProto());
+    probes.viewArrived(view);
     leaders.viewChanged();
     leaders.retain(view.layout());
   }

@@ -180,6 +180,7 @@ public final class KeyspaceComparison {
   }
 
   private static String quorum(Quorum quorum) {
-    return text(quorum == Quorum.QUORUM_UNSPECIFIED ? Quorum.QUORUM_MAJORITY : quorum);
+    return text(quorum == Quorum.QUORUM_UNSPECIFIED ? Quorum.QUORUM_MAJORITY : quorum)
+        .replace('_', '-');
   }
 }

@@ -2,10 +2,13 @@ package io.capstan.protocol;
 
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
-import io.capstan.util.Spelling;
+import io.capstan.v1.AlterKeyspaceRequest;
 import io.capstan.v1.GetClusterResponse;
+import io.capstan.v1.KeyspaceOptions;
+import io.capstan.v1.Node;
 import io.capstan.v1.Quorum;
-import java.util.Collection;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /** The checks that a caller makes before it names a region, or a quorum that counts by region. */
 public final class RegionalQuorums {
@@ -27,16 +30,25 @@ public final class RegionalQuorums {
         : Feature.REGIONS.refusal();
   }
 
-  /** Returns the error for a region in which the cluster has no node. */
-  public static CapstanException unknownRegion(String name, Collection<String> known) {
+  /** Returns true if a keyspace's default for reads or writes is regional. */
+  public static boolean areIn(KeyspaceOptions options) {
+    return isRegional(options.getReadQuorum()) || isRegional(options.getWriteQuorum());
+  }
+
+  public static boolean areIn(AlterKeyspaceRequest change) {
+    return isRegional(change.getReadQuorum()) || isRegional(change.getWriteQuorum());
+  }
+
+  /** Returns an error if every node has a region, but none has this one, and otherwise null. */
+  public static @Nullable CapstanException misspelling(String name, List<Node> nodes) {
+    if (nodes.stream()
+        .map(Node::getRegion)
+        .anyMatch(region -> region.isEmpty() || region.equals(name))) {
+      return null;
+    }
+    List<String> known = nodes.stream().map(Node::getRegion).distinct().sorted().toList();
     return CapstanException.of(
         Failure.INVALID_ARGUMENT,
-        "the cluster has no region '%s', only %s; %s"
-            .formatted(
-                name,
-                String.join(", ", known),
-                Spelling.nearest(name, known)
-                    .map(nearest -> "did you mean '" + nearest + "'?")
-                    .orElse("name one of them, or none")));
+        "the cluster has no region '%.64s'; name one of %s, or none".formatted(name, known));
   }
 }

@@ -179,6 +179,7 @@ final class BackupRun {
       copyStrong(cluster);
     }
     if (has(new ClusterView(manifest.getCluster()), Mode.MODE_EVENTUAL)) {
+      OmittedRegions.warnings(cluster, without).forEach(watcher::warn);
       copyEventual();
     }
     BackupManifest done =
@@ -370,7 +371,7 @@ final class BackupRun {
     try {
       return copySlices(cluster, node, slices);
     } catch (CapstanException e) {
-      throw unreadable(node, e);
+      throw unreadable(cluster, node, e);
     }
   }
 
@@ -385,7 +386,7 @@ final class BackupRun {
         var unused = await(client.admin().nodeStatus(node));
       } catch (CapstanException e) {
         if (isUnreachable(e)) {
-          throw unreadable(node, e);
+          throw unreadable(cluster, node, e);
         }
       }
     }
@@ -395,9 +396,11 @@ final class BackupRun {
     return e.failure() == Failure.UNAVAILABLE || e.failure() == Failure.DEADLINE_EXCEEDED;
   }
 
-  private static CommandFailed unreadable(String node, CapstanException e) {
+  private static CommandFailed unreadable(ClusterView cluster, String node, CapstanException e) {
+    String region = cluster.regionOf(node);
     return CommandFailed.unavailable(
-        "cannot read the EVENTUAL keyspaces from node %s: %s".formatted(node, e.getMessage()),
+        "cannot read the EVENTUAL keyspaces from node %s: %s"
+            .formatted(region.isEmpty() ? node : node + " in region " + region, e.getMessage()),
         isUnreachable(e)
             ? "start it, or wait until it is ready; or add --without %s, which omits rows that only that node has"
                 .formatted(node)

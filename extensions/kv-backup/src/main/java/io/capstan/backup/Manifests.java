@@ -23,10 +23,10 @@ final class Manifests {
   private static final int FORMAT_WITH_SPLITS = 2;
 
   /**
-   * Format 2 with EVENTUAL hash tags or change feeds. Earlier releases can neither restore such a
-   * backup nor expire it.
+   * Format 2 with EVENTUAL hash tags, change feeds or regions. Earlier releases can neither restore
+   * such a backup nor expire it.
    */
-  private static final int FORMAT_WITH_TAGS_OR_FEEDS = 3;
+  private static final int LATEST_FORMAT = 3;
 
   private static final String HASH = "# sha256 ";
   private static final Pattern PLAIN_NAME = Pattern.compile("\\w[\\w.-]*");
@@ -35,12 +35,13 @@ final class Manifests {
   private Manifests() {}
 
   static int formatOf(ClusterView cluster) {
-    if (cluster.keyspaces().stream()
-        .anyMatch(
-            each ->
-                KeyspaceIncarnations.hasEventualTags(each.getIncarnation())
-                    || FeedOptions.isOn(each))) {
-      return FORMAT_WITH_TAGS_OR_FEEDS;
+    if (!cluster.regions().isEmpty()
+        || cluster.keyspaces().stream()
+            .anyMatch(
+                each ->
+                    KeyspaceIncarnations.hasEventualTags(each.getIncarnation())
+                        || FeedOptions.isOn(each))) {
+      return LATEST_FORMAT;
     }
     return cluster.layout().hasChanged() ? FORMAT_WITH_SPLITS : FORMAT;
   }
@@ -80,10 +81,10 @@ final class Manifests {
         .setAllowUnknownFields(true)
         .build()
         .merge(withFieldNames(text), manifest);
-    if (manifest.getFormat() < FORMAT || manifest.getFormat() > FORMAT_WITH_TAGS_OR_FEEDS) {
+    if (manifest.getFormat() < FORMAT || manifest.getFormat() > LATEST_FORMAT) {
       throw new IOException(
           "it has format %d, but this kv supports formats up to %d: use a later release"
-              .formatted(manifest.getFormat(), FORMAT_WITH_TAGS_OR_FEEDS));
+              .formatted(manifest.getFormat(), LATEST_FORMAT));
     }
     requirePlainNames(manifest);
     if (manifest.hasCluster()) {

@@ -335,6 +335,8 @@ final class RestoreCommand implements Callable<Integer> {
       terminal.warn(
           "this backup was made without %s: rows of EVENTUAL keyspaces that only it had are missing"
               .formatted(String.join(", ", backup.getWithoutList())));
+      OmittedRegions.warnings(new ClusterView(backup.getCluster()), backup.getWithoutList())
+          .forEach(terminal::warn);
     }
   }
 

@@ -7,6 +7,7 @@ import io.capstan.client.routing.ClusterView;
 import io.capstan.client.shell.Terminal;
 import io.capstan.error.CapstanException;
 import io.capstan.protocol.Feature;
+import io.capstan.protocol.RegionalQuorums;
 import io.capstan.ring.ShardLayout;
 import io.capstan.v1.AlterKeyspaceRequest;
 import io.capstan.v1.ChangeShardsRequest;
@@ -131,6 +132,13 @@ final class SettingsRestore {
         SettingsRestore::replication,
         target,
         "see: kv admin replication --help");
+    for (Keyspace keyspace : keyspaces) {
+      if (target.getRegionsCount() == 0 && RegionalQuorums.areIn(keyspace.getOptions())) {
+        terminal.warn(
+            "this cluster has no replica counts by region, so keyspace \"%s\" gets majority in place of its regional quorums"
+                .formatted(keyspace.getName()));
+      }
+    }
   }
 
   /** Never turns the policy on, because a split has consequences that an operator must accept. */

@@ -3,7 +3,7 @@ package io.capstan.backup;
 import io.capstan.client.routing.ClusterView;
 import io.capstan.ring.Token;
 import io.capstan.server.cluster.metadata.SliceHolders;
-import io.capstan.server.core.quorum.Quorums;
+import io.capstan.server.core.quorum.QuorumRule;
 import io.capstan.v1.LoadFile;
 import io.capstan.v1.LoadPosition;
 import io.capstan.v1.LoadRequest;
@@ -75,7 +75,7 @@ final class SliceUpload {
     missed.values().forEach(behind::addAll);
     if (!behind.isEmpty()) {
       progress.warn(
-          "some rows of keyspace \"%s\" have not reached %s; reads at quorum one can miss them until anti-entropy has copied them"
+          "some rows of keyspace \"%s\" have not reached %s; reads at quorum one or local-majority can miss them until anti-entropy has copied them"
               .formatted(load.target().getName(), String.join(", ", behind)));
     }
   }
@@ -173,11 +173,14 @@ final class SliceUpload {
     private void requireQuorum() {
       Quorum quorum = load.target().getOptions().getWriteQuorum();
       for (List<String> replicas : holders.written()) {
-        int needed =
-            Math.max(
-                Quorums.majority(replicas.size()),
-                Quorums.needed(Quorum.QUORUM_UNSPECIFIED, quorum, replicas.size()));
-        if (replicas.stream().filter(this::isCurrent).count() < needed) {
+        // A restore has no region, and with a local default it must survive the loss of one.
+        QuorumRule needed =
+            switch (quorum) {
+              case QUORUM_ALL -> QuorumRule.all(replicas);
+              case QUORUM_EACH_MAJORITY -> QuorumRule.eachMajority(replicas, view::regionOf);
+              default -> QuorumRule.majority(replicas);
+            };
+        if (!needed.isMetBy(this::isCurrent)) {
           throw calls.unavailable();
         }
       }

@@ -13,17 +13,20 @@ import io.capstan.client.shell.Terminal;
 import io.capstan.error.CapstanException;
 import io.capstan.protocol.FeedOptions;
 import io.capstan.protocol.KeyspaceDefinition;
+import io.capstan.protocol.RegionalQuorums;
 import io.capstan.runtime.Randoms;
 import io.capstan.util.Sha256;
 import io.capstan.v1.AlterKeyspaceRequest;
 import io.capstan.v1.Keyspace;
 import io.capstan.v1.KeyspaceOptions;
 import io.capstan.v1.Mode;
+import io.capstan.v1.Quorum;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Predicate;
+import java.util.function.UnaryOperator;
 
 /** Administrative operations on the keyspaces that a restore writes to. All methods block. */
 final class TargetKeyspaces {
@@ -57,11 +60,30 @@ final class TargetKeyspaces {
   static void make(CapstanClient client, Keyspace keyspace, String name) {
     KeyspaceOptions unlimited =
         keyspace.getOptions().toBuilder().clearMaxValueBytes().clearConflictJournal().build();
-    if (client.cluster().toCompletableFuture().join().keyspace(name).isPresent()) {
+    ClusterView cluster = client.cluster().toCompletableFuture().join();
+    if (cluster.keyspace(name).isPresent()) {
       alter(client, name, unlimited);
       return;
     }
-    var unused = create(client.admin(), keyspace, name, unlimited).toCompletableFuture().join();
+    var unused =
+        create(client.admin(), keyspace, name, supportedBy(cluster, unlimited))
+            .toCompletableFuture()
+            .join();
+  }
+
+  /**
+   * Replaces regional quorums with MAJORITY, their meaning in a single region, if there is none.
+   */
+  private static KeyspaceOptions supportedBy(ClusterView cluster, KeyspaceOptions options) {
+    UnaryOperator<Quorum> adapt =
+        quorum ->
+            RegionalQuorums.isRegional(quorum) && !cluster.hasRegionalQuorums()
+                ? Quorum.QUORUM_MAJORITY
+                : quorum;
+    return options.toBuilder()
+        .setReadQuorum(adapt.apply(options.getReadQuorum()))
+        .setWriteQuorum(adapt.apply(options.getWriteQuorum()))
+        .build();
   }
 
   /**
@@ -162,9 +184,10 @@ final class TargetKeyspaces {
   }
 
   /** Changes the keyspace options that differ from the wanted ones. */
-  static void alter(CapstanClient client, String name, KeyspaceOptions wanted) {
-    KeyspaceOptions now =
-        client.cluster().toCompletableFuture().join().keyspace(name).orElseThrow().getOptions();
+  static void alter(CapstanClient client, String name, KeyspaceOptions options) {
+    ClusterView cluster = client.cluster().toCompletableFuture().join();
+    KeyspaceOptions wanted = supportedBy(cluster, options);
+    KeyspaceOptions now = cluster.keyspace(name).orElseThrow().getOptions();
     AlterKeyspaceRequest.Builder request = AlterKeyspaceRequest.newBuilder().setName(name);
     if (now.getDefaultLevel() != wanted.getDefaultLevel()) {
       request.setDefaultLevel(wanted.getDefaultLevel());

@@ -33,6 +33,12 @@ public @interface CapstanCluster {
   int nodes() default 3;
 
   /**
+   * The regions, such as {@code eu,us,ap} with one node each, or {@code eu=3,us=3}. This replaces
+   * {@link #nodes}, and delays the traffic between regions like {@code kv up --regions}.
+   */
+  String regions() default "";
+
+  /**
    * The number of STRONG shards, from 1 to 64. The cluster is split before the first test, so that
    * the application meets the behavior of a cluster that has grown. One node can run several
    * shards.

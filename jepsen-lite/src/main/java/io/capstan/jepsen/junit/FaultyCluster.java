@@ -3,6 +3,7 @@ package io.capstan.jepsen.junit;
 import io.capstan.client.CapstanClient;
 import io.capstan.client.routing.ClusterView;
 import io.capstan.client.shell.CommandFailed;
+import io.capstan.client.shell.local.RegionLayout;
 import io.capstan.jepsen.cluster.ClusterProbe;
 import io.capstan.jepsen.cluster.Keyspaces;
 import io.capstan.jepsen.cluster.ProcessCluster;
@@ -26,6 +27,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A cluster of local server processes whose nodes can be partitioned, paused and killed. JUnit
@@ -46,12 +48,21 @@ public final class FaultyCluster implements AutoCloseable {
   private static final Duration REQUEST_MAX = Duration.ofSeconds(5);
   private static final Duration CHANGE_MAX = Duration.ofMinutes(1);
 
-  private final ProxyNetwork network = ProxyNetwork.forAnyClient(Randoms.system(), Ticker.system());
+  private final ProxyNetwork network;
+  private final @Nullable RegionLayout regions;
   private final ProcessCluster cluster;
   private final CapstanTarget target;
   private final CapstanClient client;
 
-  private FaultyCluster(Path directory, int nodes, ServerJvm jvm, Map<String, String> settings) {
+  private FaultyCluster(
+      Path directory,
+      int nodes,
+      @Nullable RegionLayout regions,
+      ServerJvm jvm,
+      Map<String, String> settings) {
+    ProxyNetwork proxies = ProxyNetwork.forAnyClient(Randoms.system(), Ticker.system());
+    this.network = regions == null ? proxies : proxies.inRegions(regions);
+    this.regions = regions;
     this.cluster = new ProcessCluster(directory, ID, nodes, jvm, settings, network);
     this.target = new CapstanTarget(cluster, network, REQUEST_MAX, false);
     this.client = CapstanClient.builder().seeds(seeds()).build();
@@ -65,7 +76,7 @@ public final class FaultyCluster implements AutoCloseable {
    * @throws IllegalStateException if the cluster does not become ready; the message gives the cause
    */
   public static FaultyCluster start(Path directory, int nodes, Map<String, String> settings) {
-    return start(directory, nodes, ServerJvm.ofThisProcess(), settings);
+    return start(directory, nodes, null, ServerJvm.ofThisProcess(), settings);
   }
 
   /**
@@ -77,12 +88,16 @@ public final class FaultyCluster implements AutoCloseable {
   public static FaultyCluster startWithDiskFaults(
       Path directory, int nodes, Map<String, String> settings) {
     ServerJvm jvm = SyncDelay.install(ServerJvm.ofThisProcess(), directory);
-    return start(directory, nodes, jvm, settings);
+    return start(directory, nodes, null, jvm, settings);
   }
 
   static FaultyCluster start(
-      Path directory, int nodes, ServerJvm jvm, Map<String, String> settings) {
-    FaultyCluster started = new FaultyCluster(directory, nodes, jvm, settings);
+      Path directory,
+      int nodes,
+      @Nullable RegionLayout regions,
+      ServerJvm jvm,
+      Map<String, String> settings) {
+    FaultyCluster started = new FaultyCluster(directory, nodes, regions, jvm, settings);
     try {
       started.restore();
       return started;
@@ -108,6 +123,20 @@ public final class FaultyCluster implements AutoCloseable {
   /** Returns the ids of all nodes: {@code n1}, {@code n2} and so on. */
   public List<String> nodes() {
     return cluster.nodes().stream().map(ServerProcess::id).toList();
+  }
+
+  /**
+   * Returns the ids of a region's nodes.
+   *
+   * @throws IllegalArgumentException if the cluster has no such region
+   */
+  public List<String> nodesIn(String region) {
+    if (regions == null || !regions.regions().contains(region)) {
+      throw new IllegalArgumentException(
+          "the cluster has no region '%s'; it has %s"
+              .formatted(region, regions == null ? "none" : regions.regions()));
+    }
+    return regions.nodesIn(region);
   }
 
   /**

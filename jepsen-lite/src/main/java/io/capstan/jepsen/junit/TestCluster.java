@@ -1,5 +1,6 @@
 package io.capstan.jepsen.junit;
 
+import io.capstan.client.shell.local.RegionLayout;
 import io.capstan.jepsen.cluster.Directories;
 import io.capstan.jepsen.cluster.Resharder;
 import io.capstan.jepsen.cluster.ServerJvm;
@@ -29,6 +30,7 @@ final class TestCluster {
     return start(
         test,
         annotation.nodes(),
+        annotation.regions(),
         annotation.shards(),
         annotation.settings(),
         annotation.diskFaults(),
@@ -37,23 +39,38 @@ final class TestCluster {
 
   /** Starts nodes with their own class path. This is the entry point of capstan-test. */
   static TestCluster start(
-      String test, int nodes, int shards, String[] settings, boolean diskFaults, String classPath)
+      String test,
+      int nodes,
+      String regions,
+      int shards,
+      String[] settings,
+      boolean diskFaults,
+      String classPath)
       throws IOException {
-    return start(test, nodes, shards, settings, diskFaults, ServerJvm.of(classPath));
+    return start(test, nodes, regions, shards, settings, diskFaults, ServerJvm.of(classPath));
   }
 
   private static TestCluster start(
-      String test, int nodes, int shards, String[] settings, boolean diskFaults, ServerJvm jvm)
+      String test,
+      int nodes,
+      String regions,
+      int shards,
+      String[] settings,
+      boolean diskFaults,
+      ServerJvm jvm)
       throws IOException {
     if (nodes < 1) {
       throw new IllegalArgumentException("a cluster needs at least one node, not " + nodes);
     }
     Resharder.requireShardCount(shards);
     Map<String, String> parsed = Settings.of(settings);
+    RegionLayout layout = regions.isEmpty() ? null : RegionLayout.parse(regions);
     Path all = Files.createDirectories(output().resolve("capstan-clusters"));
     Path directory = Files.createTempDirectory(all, test + "-");
     ServerJvm chosen = diskFaults ? SyncDelay.install(jvm, directory) : jvm;
-    FaultyCluster cluster = FaultyCluster.start(directory, nodes, chosen, parsed);
+    FaultyCluster cluster =
+        FaultyCluster.start(
+            directory, layout == null ? nodes : layout.nodeCount(), layout, chosen, parsed);
     try {
       // The default must not merge the shards that the setting strong-shards has created.
       return new TestCluster(shards == 1 ? cluster : cluster.reshard(shards), directory);

@@ -353,7 +353,8 @@ final class Call implements Exchange.Listener {
       trackGet(get, view, target, to);
     }
     int pollMillis = request.operation().getReadChanges().getWaitMillis();
-    ownership.awaitResponse(exchange, sentNanos + deadline.hedgeNanos(sentNanos, pollMillis));
+    long wait = deadline.hedgeNanos(sentNanos, pollMillis, callRoute.travelNanos());
+    ownership.awaitResponse(exchange, sentNanos + wait);
     stream.send(exchange);
   }
 
@@ -361,8 +362,8 @@ final class Call implements Exchange.Listener {
     if (hedge) {
       get.hedgeSent(to);
     } else if (overdue.isEmpty() && context.envelope.servedByAny(view, target, request)) {
-      get.originalSent(
-          new HedgedGet.Pending(to.getId(), attempts, sentNanos + context.hedges.delayNanos()));
+      long delay = context.hedges.delayNanos() + callRoute.travelNanos();
+      get.originalSent(new HedgedGet.Pending(to.getId(), attempts, sentNanos + delay));
     } else {
       get.originalSent(null);
     }
@@ -523,7 +524,7 @@ final class Call implements Exchange.Listener {
   private void succeed(ResponseFrame.Item answer) {
     long now = context.ticker.nanos();
     if (request.isGet() && attempts == 1) {
-      context.hedges.answered(now - sentNanos);
+      context.hedges.answered(Math.max(1, now - sentNanos - callRoute.travelNanos()));
     }
     if (future.isDone()) { // the response is discarded
       end();

@@ -34,7 +34,8 @@ record CallResult(
             attempts,
             route.address(),
             elapsed,
-            SeenRows.areSettled(answer));
+            SeenRows.areSettled(answer)
+                && !context.envelope.mayUseLocalQuorum(context.views.current(), request));
     if (!request.isWatch() && !request.operation().getTransact().hasReserve()) {
       context.limit.succeeded(elapsed, deadline.endNanos() - deadline.startNanos());
     }

@@ -7,6 +7,7 @@ import io.capstan.client.session.WriteId;
 import io.capstan.error.CapstanException;
 import io.capstan.protocol.RegionalQuorums;
 import io.capstan.v1.Node;
+import io.capstan.v1.Quorum;
 import io.capstan.v1.Shard;
 import java.util.ArrayList;
 import java.util.List;
@@ -36,6 +37,7 @@ final class CallRoute {
   private @Nullable Node node;
   private @Nullable String excludedNodeId;
   private int leaderChanges;
+  private long travelNanos;
   private Affinity affinity = Affinity.ANY;
 
   CallRoute(CallContext context, Request request, WriteState write) {
@@ -135,7 +137,24 @@ final class CallRoute {
     Optional<Node> next =
         context.router.route(view, Objects.requireNonNull(destination), affinity, tried);
     next.ifPresent(this::select);
+    long longest = context.locality.longestNanos();
+    if (longest != 0 && next.isPresent()) {
+      travelNanos =
+          context.locality.roundTripNanos(next.get())
+              + (mayCrossRegions(view, resolved) ? longest : 0);
+    }
     return next;
+  }
+
+  private boolean mayCrossRegions(ClusterView view, Target resolved) {
+    return resolved.eventual()
+        ? affinity != Affinity.OWN_REGION && request.quorum(view) != Quorum.QUORUM_ONE
+        : affinity == Affinity.LEADER || affinity == Affinity.LOCAL_VOTER;
+  }
+
+  /** Returns the time that the current attempt may spend between regions, or 0 without regions. */
+  long travelNanos() {
+    return travelNanos;
   }
 
   private void select(Node next) {

@@ -11,7 +11,8 @@ import io.capstan.v1.Receipt;
  * @param attempts the number of attempts, which is 1 if there was no retry
  * @param address the {@code host:port} that responded
  * @param elapsedNanos the time from the call to the response
- * @param settled false if fewer than a majority of the replicas may have a row in the response
+ * @param settled false if fewer than a majority of all replicas may have a row in the response. One
+ *     region's majority does not count, because the region can be lost
  */
 public record Completion(
     Outcome outcome,

@@ -40,7 +40,8 @@ record Deadline(Ticker ticker, long startNanos, long retryEndNanos, long endNano
    * deadline is extended to it, because an attempt with no time for a response would turn a
    * definite failure into an unknown outcome.
    *
-   * @param lateMillis how late the sweep may notice the end of the backoff
+   * @param lateMillis how late the sweep may notice the end of the backoff, plus the attempt's
+   *     round trips between regions
    */
   long endOfPause(long nanos, long lateMillis) {
     long responseNanos =
@@ -55,13 +56,14 @@ record Deadline(Ticker ticker, long startNanos, long retryEndNanos, long endNano
    *
    * @param pollMillis the wait that a long poll asks for, or 0. A node grants at most half of the
    *     time left
+   * @param travelNanos the round trips between regions, which no healthy node can beat
    */
-  long hedgeNanos(long nowNanos, int pollMillis) {
+  long hedgeNanos(long nowNanos, int pollMillis, long travelNanos) {
     long left = endNanos - nowNanos;
     long usual = Math.min((retryEndNanos - startNanos) / 3, HEDGE_NANOS_MAX);
     long poll =
         Math.min(TimeUnit.MILLISECONDS.toNanos(Integer.toUnsignedLong(pollMillis)), left / 2);
-    return Math.min(left, Math.max(usual, poll + usual / 3));
+    return Math.min(left, Math.max(usual, poll + travelNanos + usual / 3));
   }
 
   /**

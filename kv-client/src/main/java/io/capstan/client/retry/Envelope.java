@@ -8,6 +8,7 @@ import io.capstan.client.session.HeldToken;
 import io.capstan.client.session.InDoubtRows;
 import io.capstan.client.session.Stamps;
 import io.capstan.protocol.Feature;
+import io.capstan.protocol.FollowerReads;
 import io.capstan.runtime.Ticker;
 import io.capstan.v1.Keyspace;
 import io.capstan.v1.Level;
@@ -129,17 +130,23 @@ final class Envelope {
     };
   }
 
+  /** Includes the default quorum, because the cached one may be stale. */
+  boolean mayUseLocalQuorum(@Nullable ClusterView view, Request request) {
+    Quorum quorum = request.header().getQuorum();
+    return view != null
+        && namesRegion(view)
+        && (quorum == Quorum.QUORUM_UNSPECIFIED || quorum == Quorum.QUORUM_LOCAL_MAJORITY);
+  }
+
   private boolean namesRegion(ClusterView view) {
     return !region.isEmpty() && view.hasRegionalQuorums();
   }
 
   private boolean mayReadAtFollower(ClusterView view, Request request) {
-    Operation read = request.operation();
     return !region.isEmpty()
         && view.regions().size() > 1
         && Feature.FOLLOWER_READS.isIn(view.toProto())
-        && !read.hasHistoryRead()
-        && !read.hasReadChanges();
+        && FollowerReads.allows(request.operation());
   }
 
   /** Returns whether the request can be served without the leader. */

@@ -33,7 +33,7 @@ final class Hedges {
   private volatile long deviationNanos = DELAY_NANOS_FIRST / DEVIATIONS;
   private final AtomicInteger credit = new AtomicInteger(HEDGES_MAX * GETS_PER_HEDGE);
 
-  /** Records the latency of a get that succeeded on its first attempt. */
+  /** Records the latency of a get that succeeded on its first attempt, less its travel time. */
   void answered(long nanos) {
     long smoothed = smoothedNanos;
     long deviation = deviationNanos;

@@ -82,7 +82,8 @@ final class IdentityAssignment implements IdWaiter {
 
   /** Runs a register write's first phase. */
   private void readLatestStamp(ClusterView view) {
-    long retryNanos = deadline.hedgeNanos(context.ticker.nanos(), 0);
+    long retryNanos =
+        deadline.hedgeNanos(context.ticker.nanos(), 0, context.locality.longestNanos());
     call.resumeAfter(
         Call.prerequisite(context, FirstPhase.of(request, deadline.leftNanos()), retryNanos)
             .start(),

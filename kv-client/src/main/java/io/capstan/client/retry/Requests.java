@@ -106,6 +106,11 @@ public final class Requests implements AutoCloseable {
     return new Call(context, write, deadlineNanos).start();
   }
 
+  /** Returns the round trip to the most distant region, or 0 without several regions. */
+  public long roundTripNanos() {
+    return context.locality.longestNanos();
+  }
+
   /** Returns the cached cluster view, or null before the first one has arrived. */
   public @Nullable ClusterView cachedView() {
     return context.views.current();

@@ -2,6 +2,7 @@ package io.capstan.client.retry;
 
 import io.capstan.error.CapstanException;
 import java.util.OptionalInt;
+import java.util.concurrent.TimeUnit;
 
 /**
  * The history of a call's failed attempts, which decides its next step, its backoff and the cause
@@ -60,7 +61,8 @@ final class RetryState {
     }
     boolean refusedWrite = atLeastMillis > 0 && request.isWrite() && !write.mayHaveHappened();
     return refusedWrite
-        ? deadline.endOfPause(wait, context.live.pauseMillis())
+        ? deadline.endOfPause(
+            wait, context.live.pauseMillis() + TimeUnit.NANOSECONDS.toMillis(route.travelNanos()))
         : deadline.endOf(wait);
   }
 

@@ -107,6 +107,11 @@ public final class ClusterView {
     return regions;
   }
 
+  /** Returns a node's region, or an empty string. */
+  public String regionOf(String nodeId) {
+    return node(nodeId).map(Node::getRegion).orElse("");
+  }
+
   /** Returns true if the cluster has replica counts by region, which regional quorums need. */
   public boolean hasRegionalQuorums() {
     return response.getRegionsCount() > 0;

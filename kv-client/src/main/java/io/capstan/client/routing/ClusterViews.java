@@ -8,19 +8,26 @@ import io.capstan.session.ClusterIncarnation;
 import io.capstan.util.TlsFailures;
 import io.capstan.v1.GetClusterResponse;
 import io.capstan.v1.Node;
-import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
  * A cache of the latest cluster view. At most one refresh runs at a time. It tries the node that
  * responded last, then the seeds, then the other members, until one responds. Thread-safe.
+ *
+ * <p>A partition between regions silences many nodes at once. A client with a region therefore asks
+ * all seeds at once for its first view, and later prefers the nodes of its region.
  */
 public final class ClusterViews {
   /** gRPC error texts that indicate a server other than a node's client port. */
@@ -31,6 +38,7 @@ public final class ClusterViews {
   private static final String CLOSED = "Network closed for unknown reason";
 
   private final List<String> seeds;
+  private final Locality locality;
   private final Function<String, CompletableFuture<GetClusterResponse>> fetch;
   private final Consumer<ClusterView> beforeUse;
   private final AtomicReference<@Nullable CompletableFuture<ClusterView>> refreshInFlight =
@@ -48,11 +56,17 @@ public final class ClusterViews {
    */
   public ClusterViews(
       List<String> seeds,
+      Locality locality,
       Function<String, CompletableFuture<GetClusterResponse>> fetch,
       Consumer<ClusterView> beforeUse) {
     this.seeds = List.copyOf(seeds);
+    this.locality = locality;
     this.fetch = fetch;
     this.beforeUse = beforeUse;
+  }
+
+  public Locality locality() {
+    return locality;
   }
 
   /** Returns the latest view, or null before the first response. */
@@ -62,7 +76,16 @@ public final class ClusterViews {
 
   /** Fetches the current view, or joins the refresh in progress. */
   public CompletableFuture<ClusterView> refresh() {
-    return refresh(answeredLast);
+    String last = answeredLast;
+    boolean isDistant =
+        !locality.region().isEmpty()
+            && members()
+                .anyMatch(
+                    node ->
+                        node.getAddress().equals(last)
+                            && !node.getRegion().isEmpty()
+                            && !locality.isLocal(node));
+    return refresh(isDistant ? null : last);
   }
 
   private CompletableFuture<ClusterView> refresh(@Nullable String first) {
@@ -71,8 +94,10 @@ public final class ClusterViews {
     if (running != null) {
       return running.copy();
     }
+    boolean races = current == null && !locality.region().isEmpty();
     Futures.onCompletion(
-        fetchFrom(candidates(first), 0), (view, failure) -> finishRefresh(started, view, failure));
+        races ? raceSeeds() : fetchFrom(candidates(first), 0, fetch),
+        (view, failure) -> finishRefresh(started, view, failure));
     return started.copy();
   }
 
@@ -100,20 +125,50 @@ public final class ClusterViews {
     }
   }
 
-  private CompletableFuture<ClusterView> fetchFrom(List<String> addresses, int next) {
+  /** Asks all seeds, and then goes through their responses, starting with the first success. */
+  private CompletableFuture<ClusterView> raceSeeds() {
+    Map<String, CompletableFuture<GetClusterResponse>> responses = new HashMap<>();
+    CompletableFuture<String> fastest = new CompletableFuture<>();
+    for (String seed : candidates(null)) {
+      responses.put(
+          seed,
+          CompletableFuture.completedFuture(seed)
+              .thenCompose(fetch)
+              .thenApply(
+                  response -> {
+                    fastest.complete(seed);
+                    return response;
+                  }));
+    }
+    Futures.onCompletion(
+        CompletableFuture.allOf(responses.values().toArray(CompletableFuture<?>[]::new)),
+        (all, failure) -> fastest.complete(seeds.get(0)));
+    return fastest.thenCompose(
+        seed ->
+            fetchFrom(candidates(seed), 0, each -> Objects.requireNonNull(responses.get(each))));
+  }
+
+  private CompletableFuture<ClusterView> fetchFrom(
+      List<String> addresses,
+      int next,
+      Function<String, CompletableFuture<GetClusterResponse>> source) {
     return CompletableFuture.completedFuture(addresses.get(next))
-        .thenCompose(fetch)
+        .thenCompose(source)
         .thenApply(response -> install(addresses.get(next), new ClusterView(response)))
-        .exceptionallyCompose(failure -> tryNext(addresses, next, GrpcErrors.fromStatus(failure)));
+        .exceptionallyCompose(
+            failure -> tryNext(addresses, next, GrpcErrors.fromStatus(failure), source));
   }
 
   private CompletableFuture<ClusterView> tryNext(
-      List<String> addresses, int failed, CapstanException failure) {
+      List<String> addresses,
+      int failed,
+      CapstanException failure,
+      Function<String, CompletableFuture<GetClusterResponse>> source) {
     if (isFinal(failure)) {
       return CompletableFuture.failedFuture(failure);
     }
     return failed + 1 < addresses.size()
-        ? fetchFrom(addresses, failed + 1)
+        ? fetchFrom(addresses, failed + 1, source)
             .exceptionallyCompose(
                 later ->
                     CompletableFuture.failedFuture(
@@ -167,12 +222,16 @@ public final class ClusterViews {
     if (first != null) {
       addresses.add(first);
     }
+    members().filter(locality::isLocal).map(Node::getAddress).forEach(addresses::add);
     addresses.addAll(seeds);
+    members().map(Node::getAddress).forEach(addresses::add);
+    List<String> silent = members().filter(locality::isSilent).map(Node::getAddress).toList();
+    return addresses.stream().sorted(Comparator.comparing(silent::contains)).toList();
+  }
+
+  private Stream<Node> members() {
     ClusterView view = current;
-    if (view != null) {
-      view.nodes().stream().map(Node::getAddress).forEach(addresses::add);
-    }
-    return new ArrayList<>(addresses);
+    return view == null ? Stream.empty() : view.nodes().stream();
   }
 
   private static boolean isFinal(CapstanException failure) {

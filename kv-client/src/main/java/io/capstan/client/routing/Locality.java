@@ -52,11 +52,21 @@ public final class Locality {
     if (verified) {
       return null;
     }
-    if (view.nodes().stream().noneMatch(node -> isLocal(node) || node.getRegion().isEmpty())) {
-      return RegionalQuorums.unknownRegion(region, view.regions());
+    CapstanException error = RegionalQuorums.misspelling(region, view.nodes());
+    if (error == null) {
+      verified = true;
     }
-    verified = true;
-    return null;
+    return error;
+  }
+
+  /** Returns true if the node's region has stopped answering probes. */
+  public boolean isSilent(Node node) {
+    return !node.getRegion().isEmpty() && silent.contains(node.getRegion());
+  }
+
+  /** Returns true if some region is known to be farther away than a LAN. */
+  public boolean hasDistantRegion() {
+    return longestNanos > TOLERANCE_NANOS;
   }
 
   /** Returns the round trip to a node's region, or 0 if it is unknown. */
@@ -119,7 +129,7 @@ public final class Locality {
     if (isLocal(node)) {
       return OWN;
     }
-    if (silent.contains(node.getRegion())) {
+    if (isSilent(node)) {
       return SILENT;
     }
     long nanos = roundTripNanos(node);

@@ -166,7 +166,8 @@ public final class Router {
   }
 
   private boolean isHealthy(Node node) {
-    return !healths.of(node.getAddress()).isAvoided();
+    return !healths.of(node.getAddress()).isAvoided()
+        && (locality.isLocal(node) || !locality.isSilent(node));
   }
 
   private static Optional<Node> named(List<Node> nodes, @Nullable String id) {

@@ -19,6 +19,9 @@ final class Seeds {
   private final Map<String, ManagedChannel> channels = new ConcurrentHashMap<>();
   private final Map<String, Responder> responders = new ConcurrentHashMap<>();
 
+  /** The seed that responded first, which is the nearest if all were asked at once. */
+  private volatile @Nullable String fastest;
+
   Seeds(List<String> addresses, Function<String, ManagedChannel> opener) {
     this.addresses = addresses.stream().distinct().toList();
     this.opener = opener;
@@ -38,6 +41,9 @@ final class Seeds {
 
   void responded(String seed, Responder node) {
     responders.put(seed, node);
+    if (fastest == null) {
+      fastest = seed;
+    }
   }
 
   /** Returns the node that last responded at a seed's address. */
@@ -61,7 +67,9 @@ final class Seeds {
    */
   List<String> after(@Nullable String previous) {
     List<String> turns = new ArrayList<>(addresses);
-    Collections.rotate(turns, -1 - turns.indexOf(previous));
+    Collections.rotate(
+        turns,
+        previous == null ? -Math.max(0, turns.indexOf(fastest)) : -1 - turns.indexOf(previous));
     List<String> first =
         turns.stream()
             .filter(

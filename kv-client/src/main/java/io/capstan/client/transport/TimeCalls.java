@@ -8,6 +8,7 @@ import io.capstan.peer.v1.ClockRequest;
 import io.capstan.peer.v1.PeerGrpc;
 import io.capstan.v1.AdminGrpc;
 import io.capstan.v1.GetTimeRequest;
+import io.capstan.v1.GetTimeResponse;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -29,12 +30,17 @@ public final class TimeCalls {
     this.nodes = nodes;
   }
 
-  /** Returns a node's time in milliseconds since the epoch, or empty if it does not report it. */
-  public CompletableFuture<OptionalLong> millis(String clusterId, String address) {
+  /** Sends the cheapest request that a node of the current release answers. */
+  public CompletableFuture<GetTimeResponse> ping(String address) {
     var stub =
         AdminGrpc.newStub(nodes.channel(address))
             .withDeadlineAfter(LIMIT_SECONDS, TimeUnit.SECONDS);
-    return call(stub, AdminGrpc.AdminStub::getTime, GetTimeRequest.getDefaultInstance())
+    return call(stub, AdminGrpc.AdminStub::getTime, GetTimeRequest.getDefaultInstance());
+  }
+
+  /** Returns a node's time in milliseconds since the epoch, or empty if it does not report it. */
+  public CompletableFuture<OptionalLong> millis(String clusterId, String address) {
+    return ping(address)
         .thenApply(time -> OptionalLong.of(time.getMillis()))
         .exceptionallyCompose(
             thrown ->

@@ -36,8 +36,9 @@ class DeadlineTest {
   @Test
   void aLongPollIsNotHedgedWhileTheNodeMayWaitForChanges() {
     Deadline deadline = Deadline.in(900 * MILLIS, () -> now);
-    assertEquals(300 * MILLIS, deadline.hedgeNanos(0, 0));
-    assertEquals(550 * MILLIS, deadline.hedgeNanos(0, 1_000));
+    assertEquals(300 * MILLIS, deadline.hedgeNanos(0, 0, 0));
+    assertEquals(550 * MILLIS, deadline.hedgeNanos(0, 1_000, 0));
+    assertEquals(700 * MILLIS, deadline.hedgeNanos(0, 0, 600 * MILLIS));
   }
 
   @Test

@@ -19,6 +19,7 @@ import org.springframework.util.unit.DataSize;
  * @param seedsOnly Whether to connect only to the seeds, which relay requests to the other nodes.
  * @param deadline Time limit of each request, including its retries.
  * @param prefer ID of the node that reads try first.
+ * @param region Region of this application, whose nodes are tried first and form local quorums.
  * @param zone Zone of this application, whose nodes are tried first.
  * @param token Token that authenticates the user. Requires TLS.
  * @param tokenFile File that contains the token.
@@ -32,6 +33,7 @@ record CapstanProperties(
     boolean seedsOnly,
     @DefaultValue("5s") Duration deadline,
     @Nullable String prefer,
+    @Nullable String region,
     @Nullable String zone,
     @Nullable String token,
     @Nullable String tokenFile,
@@ -99,6 +101,7 @@ record CapstanProperties(
       builder.seedsOnly();
     }
     text(prefer).ifPresent(builder::prefer);
+    text(region).ifPresent(builder::region);
     text(zone).ifPresent(builder::zone);
     text(token).ifPresent(builder::token);
     file(tokenFile).ifPresent(builder::tokenFile);

@@ -81,6 +81,7 @@ final class ClusterExtension
           TestCluster.launch(
               context.getRequiredTestClass().getSimpleName(),
               wanted.nodes(),
+              wanted.regions(),
               wanted.shards(),
               wanted.settings(),
               wanted.diskFaults());

@@ -14,7 +14,13 @@ final class Jepsen {
 
   interface TestClusters {
     TestCluster start(
-        String name, int nodes, int shards, String[] settings, boolean diskFaults, String classPath)
+        String name,
+        int nodes,
+        String regions,
+        int shards,
+        String[] settings,
+        boolean diskFaults,
+        String classPath)
         throws IOException;
   }
 
@@ -30,6 +36,8 @@ final class Jepsen {
     List<String> seeds();
 
     List<String> nodes();
+
+    List<String> nodesIn(String region);
 
     String address(String node);
 

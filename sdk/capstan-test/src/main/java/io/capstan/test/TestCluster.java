@@ -58,7 +58,7 @@ public final class TestCluster implements AutoCloseable, BeforeEachCallback, Aft
    * @throws IllegalStateException if the cluster does not become ready; the message gives the cause
    */
   public static TestCluster start(int nodes, String... settings) {
-    return launch("cluster", nodes, 1, settings, false);
+    return launch("cluster", nodes, "", 1, settings, false);
   }
 
   /**
@@ -67,17 +67,30 @@ public final class TestCluster implements AutoCloseable, BeforeEachCallback, Aft
    * @throws IllegalStateException if this is not Linux, or there is no C compiler named {@code cc}
    */
   public static TestCluster startWithDiskFaults(int nodes, String... settings) {
-    return launch("cluster", nodes, 1, settings, true);
+    return launch("cluster", nodes, "", 1, settings, true);
+  }
+
+  /**
+   * Like {@link #start}, but with {@linkplain CapstanCluster#regions regions}.
+   *
+   * @throws IllegalArgumentException unless the text is like {@code eu,us,ap} or {@code eu=3,us=3}
+   */
+  public static TestCluster startInRegions(String regions, String... settings) {
+    if (regions.isEmpty()) {
+      throw new IllegalArgumentException("name at least one region, as in eu,us,ap");
+    }
+    return launch("cluster", 1, regions, 1, settings, false);
   }
 
   static TestCluster launch(
-      String name, int nodes, int shards, String[] settings, boolean diskFaults) {
+      String name, int nodes, String regions, int shards, String[] settings, boolean diskFaults) {
     Isolation isolation = Isolation.get();
     var clusters = isolation.statics(Jepsen.TestClusters.class, "TestCluster");
     try {
       var cluster =
           new TestCluster(
-              clusters.start(name, nodes, shards, settings, diskFaults, isolation.nodeClassPath()));
+              clusters.start(
+                  name, nodes, regions, shards, settings, diskFaults, isolation.nodeClassPath()));
       OPEN.add(cluster);
       return cluster;
     } catch (IOException e) {
@@ -91,6 +104,17 @@ public final class TestCluster implements AutoCloseable, BeforeEachCallback, Aft
       client = Capstan.builder().seeds(seeds()).deadline(DEADLINE).build();
     }
     return client;
+  }
+
+  /**
+   * Returns the builder of a client in a region. It reaches other regions through this one's nodes,
+   * and so shares their delays and partitions. The caller closes the client.
+   *
+   * @throws IllegalArgumentException if the cluster has no such region
+   */
+  public Capstan.Builder clientIn(String region) {
+    List<String> local = running().nodesIn(region).stream().map(this::address).toList();
+    return Capstan.builder().seeds(local).seedsOnly().region(region).deadline(DEADLINE);
   }
 
   /** Returns the operations that ensure, list and drop keyspaces. */
@@ -163,6 +187,15 @@ public final class TestCluster implements AutoCloseable, BeforeEachCallback, Aft
    */
   public void cutOff(String... nodes) {
     running().cutOff(nodes);
+  }
+
+  /**
+   * Like {@link #cutOff}, with all nodes of a region.
+   *
+   * @throws IllegalArgumentException if the cluster has no such region
+   */
+  public void cutOffRegion(String region) {
+    cutOff(running().nodesIn(region).toArray(String[]::new));
   }
 
   /**

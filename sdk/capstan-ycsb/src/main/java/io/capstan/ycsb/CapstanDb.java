@@ -59,7 +59,10 @@ public final class CapstanDb extends DB {
           RequestOptions.DEFAULT
               .withLevel(level(getProperties().getProperty("capstan.level", "strong")))
               .withQuorum(quorum(getProperties().getProperty("capstan.quorum")));
-      client = share(getProperties().getProperty("capstan.seeds", "127.0.0.1:7400"));
+      client =
+          share(
+              getProperties().getProperty("capstan.seeds", "127.0.0.1:7400"),
+              getProperties().getProperty("capstan.region", ""));
     } catch (IllegalArgumentException | CapstanException e) {
       throw new DBException(e);
     }
@@ -80,17 +83,19 @@ public final class CapstanDb extends DB {
     if (name == null) {
       return RequestOptions.DEFAULT.quorum();
     }
-    if (!List.of("one", "majority", "all").contains(name)) {
+    if (!List.of("one", "majority", "all", "local-majority", "each-majority").contains(name)) {
       throw new IllegalArgumentException(
-          "capstan.quorum must be one, majority or all, not " + name);
+          "capstan.quorum must be one, majority, all, local-majority or each-majority, not "
+              + name);
     }
-    return Quorum.valueOf(name.toUpperCase(Locale.ROOT));
+    return Quorum.valueOf(name.replace('-', '_').toUpperCase(Locale.ROOT));
   }
 
-  private static CapstanClient share(String seeds) {
+  private static CapstanClient share(String seeds, String region) {
     synchronized (LOCK) {
       if (shared == null) {
-        shared = CapstanClient.builder().seeds(seeds.split(",", -1)).build();
+        var builder = CapstanClient.builder().seeds(seeds.split(",", -1));
+        shared = (region.isEmpty() ? builder : builder.region(region)).build();
       }
       users++;
       return shared;

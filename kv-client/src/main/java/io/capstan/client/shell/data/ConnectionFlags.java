@@ -50,6 +50,12 @@ public final class ConnectionFlags {
   private @Nullable String node;
 
   @Option(
+      names = "--region",
+      paramLabel = "REGION",
+      description = "Your region, for routing and local-majority: $$KV_REGION.")
+  private @Nullable String region;
+
+  @Option(
       names = "--tls-ca",
       paramLabel = "FILE",
       description =
@@ -95,6 +101,11 @@ public final class ConnectionFlags {
     return Optional.ofNullable(node);
   }
 
+  /** Returns the region of the option or the environment, or an empty string. */
+  public String region(Terminal terminal) {
+    return (region == null ? terminal.environment().getOrDefault("KV_REGION", "") : region).strip();
+  }
+
   public Optional<Duration> timeout() {
     return Optional.ofNullable(timeout);
   }
@@ -112,10 +123,10 @@ public final class ConnectionFlags {
     }
   }
 
-  /** Returns true if an option selects a cluster, a node or credentials. */
+  /** Returns true if an option selects a cluster, a node, a region or credentials. */
   boolean namesNode() {
     return namesCluster()
-        || Stream.of(node, authority, certificate, key, password, revocations, tokenFile)
+        || Stream.of(node, region, authority, certificate, key, password, revocations, tokenFile)
             .anyMatch(Objects::nonNull);
   }
 
@@ -152,6 +163,7 @@ public final class ConnectionFlags {
     merged.dir = namesCluster() ? dir : shell.dir;
     merged.timeout = timeout == null ? shell.timeout : timeout;
     merged.node = node == null ? shell.node : node;
+    merged.region = region == null ? shell.region : region;
     merged.authority = namesCluster() || authority != null ? authority : shell.authority;
     boolean ownCredentials = namesCluster() || namesUser(); // if so, ignore the shell's credentials
     merged.certificate = ownCredentials ? certificate : shell.certificate;
@@ -164,6 +176,9 @@ public final class ConnectionFlags {
 
   private CapstanClient connect(Terminal terminal) {
     var builder = CapstanClient.builder().deadline(timeout().orElse(TIMEOUT));
+    if (!region(terminal).isEmpty()) {
+      builder.region(region(terminal));
+    }
     // Terminal.warn would flush standard output, which may block the network thread.
     builder.onSeedFallback(notice -> terminal.err().println("kv: warning: " + notice));
     try {
@@ -173,7 +188,10 @@ public final class ConnectionFlags {
     }
     try {
       secure(terminal, builder);
-      return (node == null ? builder : builder.prefer(node)).build();
+      node().ifPresent(builder::prefer);
+      return server == null && !region(terminal).isEmpty()
+          ? ClusterDirectory.choose(dir, terminal).buildIn(region(terminal), builder)
+          : builder.build();
     } catch (CertificateFileException | IllegalArgumentException e) {
       throw CommandFailed.usage(
           String.valueOf(e.getMessage()), "see --tls-ca, --tls-cert, --tls-key and --token-file");

@@ -10,7 +10,7 @@ public final class QuorumFlag {
       names = "--quorum",
       paramLabel = "QUORUM",
       description =
-          "Quorum in an EVENTUAL keyspace: one, majority or all; default: the keyspace's.")
+          "Quorum in an EVENTUAL keyspace: ${COMPLETION-CANDIDATES}; default: the keyspace's.")
   private @Nullable QuorumName name;
 
   public Quorum quorum() {

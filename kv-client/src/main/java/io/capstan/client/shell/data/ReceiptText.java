@@ -21,13 +21,17 @@ public final class ReceiptText {
             + "; served by "
             + served.getServedBy()
             + role(served)
+            + (served.getServedIn().isEmpty() ? "" : " in " + served.getServedIn())
             + " at "
             + receipt.nodeAddress(),
         "         "
-            + path(served.getPath())
+            + path(served)
             + (served.getReplicasCount() == 0
                 ? ""
                 : "; based on " + String.join(", ", served.getReplicasList()))
+            + (served.getRegionsCount() == 0
+                ? ""
+                : " in " + String.join(", ", served.getRegionsList()))
             + place(served),
         "         "
             + staleness(served)
@@ -90,6 +94,9 @@ public final class ReceiptText {
       json.field("replicas_needed", served.getReplicasNeeded())
           .array("hinted", served.getHintedList());
     }
+    if (!served.getServedIn().isEmpty()) {
+      json.field("served_in", served.getServedIn()).array("regions", served.getRegionsList());
+    }
     json.field("shard", served.getShard())
         .field("epoch", served.getEpoch())
         .field("log_index", served.getLogIndex())
@@ -103,10 +110,13 @@ public final class ReceiptText {
         .field("elapsed_micros", receipt.elapsed().toNanos() / 1000);
   }
 
-  private static String path(io.capstan.v1.Receipt.Path path) {
-    return switch (path) {
+  private static String path(io.capstan.v1.Receipt served) {
+    return switch (served.getPath()) {
       case PATH_LOG -> "an entry of the log";
-      case PATH_TERM_CHECK -> "the leader's rows, its term confirmed by a majority";
+      case PATH_TERM_CHECK ->
+          served.getByLeader()
+              ? "the leader's rows, its term confirmed by a majority"
+              : "the replica's rows, as recent as the confirmed leader's";
       case PATH_LOCAL -> "the replica's own rows";
       case PATH_QUORUM -> "a quorum of replicas";
       default -> "unknown path";

@@ -127,6 +127,9 @@ record Completions(CommandLine root, Supplier<Optional<ClusterView>> view) {
     if (isKeyspace(command, argument)) {
       return names(cluster -> cluster.keyspaces().stream().map(Keyspace::getName).toList());
     }
+    if (argument.paramLabel().equals("REGION")) {
+      return names(ClusterView::regions);
+    }
     if (argument.paramLabel().equals("ID") || argument.paramLabel().equals("NODE")) {
       return names(cluster -> cluster.nodes().stream().map(Node::getId).toList());
     }

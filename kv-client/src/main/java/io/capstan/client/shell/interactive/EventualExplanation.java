@@ -2,6 +2,7 @@ package io.capstan.client.shell.interactive;
 
 import com.google.protobuf.ByteString;
 import io.capstan.client.shell.CommandFailed;
+import io.capstan.protocol.RegionalQuorums;
 import io.capstan.ring.KeySlices;
 import io.capstan.ring.ShardLayout;
 import io.capstan.ring.SliceRanges;
@@ -13,8 +14,10 @@ import io.capstan.v1.KeyspaceOptions;
 import io.capstan.v1.Level;
 import io.capstan.v1.Quorum;
 import io.capstan.v1.SliceRange;
+import java.util.EnumSet;
 import java.util.List;
 import java.util.Locale;
+import java.util.Optional;
 import java.util.stream.IntStream;
 
 /** The {@code explain} output for an EVENTUAL keyspace, which uses R and W quorums. */
@@ -47,9 +50,9 @@ record EventualExplanation(
     }
     explainCoordinator(replicas);
     if (request.isWrite()) {
-      explainWrite(replicas.size());
+      explainWrite(replicas);
     } else {
-      explainRead(key, replicas.size());
+      explainRead(key, replicas);
     }
   }
 
@@ -59,7 +62,7 @@ record EventualExplanation(
       to.line("asks", "%s, the only replica", to.node(replicas.get(0)));
     } else if (replicas.contains(wanted)) {
       to.line("asks", "%s, as requested, which forwards to the other replicas", to.node(wanted));
-    } else {
+    } else if (!to.explainNearest(request.region(), replicas)) {
       to.line(
           "asks",
           "%s, the less busy of two, which forwards to the other replicas",
@@ -67,14 +70,21 @@ record EventualExplanation(
     }
   }
 
-  private void explainWrite(int replicas) {
+  private void explainWrite(List<String> holders) {
+    int replicas = holders.size();
     KeyspaceOptions options = keyspace.getOptions();
-    int needed = needed(options.getWriteQuorum(), replicas);
+    Optional<RegionalExplanation> regional = regional(options.getWriteQuorum(), holders);
+    if (regional.isPresent() && regional.get().explainRefusal()) {
+      return;
+    }
+    int needed =
+        regional.map(RegionalExplanation::size).orElse(needed(options.getWriteQuorum(), replicas));
     if (keyspace.getLinearizableRegister()) {
       to.line(
           "level",
           "strong: reads the highest stamp from a majority, then writes with a higher one");
-      if (request.quorum().filter("one"::equalsIgnoreCase).isPresent()) {
+      if (EnumSet.of(Quorum.QUORUM_ONE, Quorum.QUORUM_LOCAL_MAJORITY)
+          .contains(effective(options.getWriteQuorum()))) {
         to.line("refused", "linearizable registers are written to a majority at least");
         return;
       }
@@ -90,6 +100,10 @@ record EventualExplanation(
           "refused", "W = %d is below the keyspace's min_write %d", needed, options.getMinWrite());
       return;
     }
+    if (regional.isPresent()) {
+      to.line("quorum", "W = %s have it before the answer", regional.get().text());
+      return;
+    }
     to.line(
         "quorum",
         "W = %d of %d replicas have it before the answer%s; %d may be down",
@@ -101,7 +115,8 @@ record EventualExplanation(
         replicas - needed);
   }
 
-  private void explainRead(byte[] key, int replicas) {
+  private void explainRead(byte[] key, List<String> holders) {
+    int replicas = holders.size();
     Level level = Explanation.level(request, keyspace);
     if (level == Level.LEVEL_STRONG && !keyspace.getLinearizableRegister()) {
       to.line("refused", "an EVENTUAL keyspace has no reads at level strong");
@@ -110,6 +125,9 @@ record EventualExplanation(
     boolean seenMaybe = level == Level.LEVEL_SESSION && mayHaveSeen(key);
     int needed = seenMaybe ? replicas : readQuorum(level, replicas);
     to.line("level", "%s", seenMaybe ? SEEN_MAYBE : guarantee(level));
+    if (!seenMaybe && explainRegionalRead(level, holders)) {
+      return;
+    }
     to.line(
         "quorum",
         "R = %d of %d replicas answer, %s; %d may be down",
@@ -151,14 +169,58 @@ record EventualExplanation(
         : needed;
   }
 
+  /** Explains what regions add to a read, and returns true if that includes its quorum. */
+  private boolean explainRegionalRead(Level level, List<String> replicas) {
+    if (level == Level.LEVEL_SESSION && to.view().hasRegionalQuorums()) {
+      to.line(
+          "regions",
+          "also reads the local or global majorities that this session has recently used");
+      if (effective(keyspace.getOptions().getReadQuorum()) == Quorum.QUORUM_ONE
+          && session.latestMark(keyspace.getIncarnation()).isPresent()) {
+        to.line(
+            "quorum",
+            "R = a majority, which is local if the keyspace or the session writes locally");
+        return true;
+      }
+    }
+    Optional<RegionalExplanation> regional =
+        regional(keyspace.getOptions().getReadQuorum(), replicas);
+    if (regional.isEmpty()) {
+      return false;
+    }
+    if (!regional.get().explainRefusal()) {
+      boolean overlapsAll = level == Level.LEVEL_STRONG || level == Level.LEVEL_BOUNDED;
+      to.line(
+          "quorum",
+          "R = %s%s",
+          regional.get().text(),
+          overlapsAll ? ", and " + readQuorum(level, replicas.size()) + " in all" : "");
+    }
+    return true;
+  }
+
+  private Optional<RegionalExplanation> regional(Quorum configured, List<String> replicas) {
+    return Optional.of(effective(configured))
+        .filter(RegionalQuorums::isRegional)
+        .map(quorum -> new RegionalExplanation(to, quorum, request.region(), replicas));
+  }
+
+  private Quorum effective(Quorum configured) {
+    boolean lacksRegion = configured == Quorum.QUORUM_LOCAL_MAJORITY && request.region().isEmpty();
+    return request
+        .quorum()
+        .map(
+            name ->
+                io.capstan.client.Quorum.valueOf(name.toUpperCase(Locale.ROOT).replace('-', '_'))
+                    .proto())
+        .filter(requested -> requested != Quorum.QUORUM_UNSPECIFIED)
+        .orElse(lacksRegion ? Quorum.QUORUM_EACH_MAJORITY : configured);
+  }
+
   private int needed(Quorum configured, int replicas) {
-    String requested = request.quorum().orElse("").toUpperCase(Locale.ROOT);
-    boolean keyspaceDecides = requested.isEmpty() || requested.equals("KEYSPACE_DEFAULT");
-    String effective =
-        keyspaceDecides ? configured.name().substring("QUORUM_".length()) : requested;
-    return switch (effective) {
-      case "ONE" -> 1;
-      case "ALL" -> replicas;
+    return switch (effective(configured)) {
+      case QUORUM_ONE -> 1;
+      case QUORUM_ALL -> replicas;
       default -> replicas / 2 + 1;
     };
   }
@@ -196,6 +258,11 @@ record EventualExplanation(
           "quorum",
           "all replicas, as the session has seen rows that fewer than a majority had; 0 may be"
               + " down");
+      return;
+    }
+    if (slices > 0
+        && explainRegionalRead(
+            level, cluster.getSliceReplicas(scanned.getFirst()).getReplicasList())) {
       return;
     }
     int replicas = slices == 0 ? 0 : cluster.getSliceReplicas(0).getReplicasCount();

@@ -48,7 +48,9 @@ final class ExplainCommand implements Callable<Integer> {
       parsed.commandSpec().commandLine().usage(terminal.out());
       return Exit.OK.code();
     }
-    RequestDescription request = RequestDescription.of(parsed, connection.connection().node());
+    RequestDescription request =
+        RequestDescription.of(
+            parsed, connection.connection().node(), connection.connection().region(terminal));
     Session seen = connection.use(CapstanClient::session);
     ClusterView view = connection.now();
     SessionToken session = floors(request, view, seen);

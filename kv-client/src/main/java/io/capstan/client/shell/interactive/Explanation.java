@@ -1,7 +1,9 @@
 package io.capstan.client.shell.interactive;
 
 import io.capstan.client.routing.ClusterView;
+import io.capstan.client.routing.Locality;
 import io.capstan.client.shell.CommandFailed;
+import io.capstan.error.CapstanException;
 import io.capstan.session.SessionToken;
 import io.capstan.v1.Keyspace;
 import io.capstan.v1.Level;
@@ -27,6 +29,10 @@ final class Explanation {
   static List<String> of(RequestDescription request, ClusterView view, SessionToken session) {
     Keyspace keyspace =
         view.keyspace(request.keyspace()).orElseThrow(() -> unknown(request.keyspace()));
+    CapstanException misspelling = new Locality(request.region()).misspelling(view);
+    if (misspelling != null) {
+      throw misspelling;
+    }
     boolean eventual = keyspace.getMode() == Mode.MODE_EVENTUAL;
     Explanation explanation = new Explanation(view);
     explanation.line(
@@ -60,6 +66,29 @@ final class Explanation {
   /** Formats a node's ID and address. */
   String node(String id) {
     return id + view.node(id).map(Node::getAddress).map(at -> " (" + at + ")").orElse("");
+  }
+
+  /** Returns the nodes in a region, or none if its name is empty. */
+  List<String> inRegion(String region, List<String> ids) {
+    return ids.stream()
+        .filter(id -> !region.isEmpty() && view.regionOf(id).equals(region))
+        .toList();
+  }
+
+  /**
+   * Explains the choice of a replica by distance, or returns false if there is at most one region.
+   */
+  boolean explainNearest(String region, List<String> replicas) {
+    if (view.regions().size() < 2) {
+      return false;
+    }
+    List<String> local = inRegion(region, replicas);
+    if (local.isEmpty()) {
+      line("asks", "a replica in the region that responds fastest");
+    } else {
+      line("asks", "%s, in region %s", anyOf(local.stream().map(this::node).toList()), region);
+    }
+    return true;
   }
 
   /** Joins the IDs as in {@code n1, n2 or n3}. */

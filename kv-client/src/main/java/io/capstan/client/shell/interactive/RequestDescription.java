@@ -20,6 +20,7 @@ import picocli.CommandLine.ParseResult;
  * @param scanned the keys with the prefix of a scan
  * @param quorum the quorum as typed, or empty for the keyspace's default
  * @param node the preferred node, if any
+ * @param region the caller's region, or an empty string
  */
 record RequestDescription(
     String verb,
@@ -29,7 +30,8 @@ record RequestDescription(
     KeyRange scanned,
     Level level,
     Optional<String> quorum,
-    Optional<String> node) {
+    Optional<String> node,
+    String region) {
 
   private static final List<String> STRONG_ONLY =
       List.of("cas", "incr", "getset", "getdel", "touch");
@@ -44,7 +46,8 @@ record RequestDescription(
    * @param shellNode the shell's preferred node
    * @throws CommandFailed if the command is neither a single-key request nor a scan
    */
-  static RequestDescription of(ParseResult command, Optional<String> shellNode) {
+  static RequestDescription of(
+      ParseResult command, Optional<String> shellNode, String shellRegion) {
     String verb = command.commandSpec().name();
     boolean keyed = WITH_A_KEY.contains(verb);
     if (!keyed && !verb.equals(SCAN)) {
@@ -74,7 +77,8 @@ record RequestDescription(
         Optional.ofNullable(command.matchedOptionValue("--quorum", (Object) null))
             .map(Object::toString),
         Optional.ofNullable(command.matchedOptionValue("--node", (String) null))
-            .or(() -> shellNode));
+            .or(() -> shellNode),
+        command.matchedOptionValue("--region", shellRegion));
   }
 
   /** Returns true if EVENTUAL keyspaces do not support the request. */

@@ -62,7 +62,16 @@ record StrongExplanation(
     Level level = Explanation.level(request, keyspace);
     if (level == Level.LEVEL_STRONG) {
       int replicas = shard.getReplicasCount();
-      explainLeaderContact(shard);
+      List<String> local = to.inRegion(request.region(), shard.getReplicasList());
+      if (local.isEmpty() || local.contains(shard.getLeader())) {
+        explainLeaderContact(shard);
+      } else {
+        to.line(
+            "asks",
+            "%s, in region %s, which checks with the leader",
+            to.node(local.get(0)),
+            request.region());
+      }
       to.line("level", "strong: as of now");
       to.line(
           "quorum",
@@ -93,6 +102,9 @@ record StrongExplanation(
     String wanted = request.node().orElse("");
     if (replicas.contains(wanted)) {
       to.line("asks", "%s, as requested, then the others", to.node(wanted));
+      return;
+    }
+    if (to.explainNearest(request.region(), replicas)) {
       return;
     }
     List<String> first =

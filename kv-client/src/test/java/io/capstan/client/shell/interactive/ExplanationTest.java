@@ -220,7 +220,8 @@ final class ExplanationTest {
             tag,
             Level.EVENTUAL,
             Optional.empty(),
-            Optional.empty());
+            Optional.empty(),
+            "");
     assertHasLine("key       one tag: only slice 133 of 256 takes part", explain(scan, EMPTY));
   }
 
@@ -251,7 +252,7 @@ final class ExplanationTest {
     Optional<byte[]> key =
         verb.equals("scan") ? Optional.empty() : Optional.of("a".getBytes(UTF_8));
     return new RequestDescription(
-        verb, keyspace, "a", key, KeyRanges.ALL, level, quorum, Optional.empty());
+        verb, keyspace, "a", key, KeyRanges.ALL, level, quorum, Optional.empty(), "");
   }
 
   private static void assertHasLine(String line, List<String> lines) {

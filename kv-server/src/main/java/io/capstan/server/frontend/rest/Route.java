@@ -61,16 +61,18 @@ enum Route {
       case SCAN ->
           ofRead("prefix", "start", "end", "limit", "reverse", "keys_only", "cursor", "snapshot");
       case GET, HEAD, GET_COUNTER, DELETE_COUNTER -> ofRead("key");
-      case PUT -> List.of("key", "ttl", "keep_expiry", "quorum", "timeout");
-      case DELETE -> List.of("key", "quorum", "timeout");
-      case DELETE_RANGE -> List.of("prefix", "start", "end", "cursor", "quorum", "timeout");
+      case PUT -> List.of("key", "ttl", "keep_expiry", "quorum", "region", "timeout");
+      case DELETE -> List.of("key", "quorum", "region", "timeout");
+      case DELETE_RANGE ->
+          List.of("prefix", "start", "end", "cursor", "quorum", "region", "timeout");
       case INCREMENT -> List.of("key", "by", "ttl", "timeout");
       case TOUCH -> List.of("key", "ttl", "forever", "timeout");
       case BATCH -> ofRead();
       case TRANSACT, ENSURE_KEYSPACE -> List.of("timeout");
       case WATCH ->
-          List.of("key", "prefix", "start", "end", "after", "from", "revision", "timeout");
-      case ADD_TO_COUNTER -> List.of("key", "by", "quorum", "timeout");
+          List.of(
+              "key", "prefix", "start", "end", "after", "from", "revision", "region", "timeout");
+      case ADD_TO_COUNTER -> List.of("key", "by", "quorum", "region", "timeout");
       case GET_SET, ADD_ELEMENT, REMOVE_ELEMENT -> ofRead("key", "element");
       case GET_MAP, REMOVE_FIELD -> ofRead("key", "field");
       case PUT_FIELD -> ofRead("key", "field", "ttl");
@@ -78,7 +80,8 @@ enum Route {
   }
 
   private static List<String> ofRead(String... own) {
-    return Stream.concat(Stream.of(own), Stream.of("level", "max_staleness", "quorum", "timeout"))
+    return Stream.concat(
+            Stream.of(own), Stream.of("level", "max_staleness", "quorum", "region", "timeout"))
         .toList();
   }
 

@@ -166,7 +166,7 @@ final class KeyspaceText {
   private static String quorum(Quorum quorum) {
     return quorum == Quorum.QUORUM_UNSPECIFIED
         ? "majority"
-        : quorum.name().replace("QUORUM_", "").toLowerCase(Locale.ROOT);
+        : quorum.name().replace("QUORUM_", "").replace('_', '-').toLowerCase(Locale.ROOT);
   }
 
   private static String mode(Mode mode) {

@@ -3,6 +3,7 @@ package io.capstan.client.shell.bulk.export;
 import io.capstan.client.AsyncKeyspace;
 import io.capstan.client.CapstanClient;
 import io.capstan.client.Level;
+import io.capstan.client.Quorum;
 import io.capstan.client.RequestOptions;
 import io.capstan.client.ScanRange;
 import io.capstan.client.routing.ClusterView;
@@ -25,12 +26,14 @@ import io.capstan.client.shell.data.SnapshotFlags;
 import io.capstan.client.shell.output.Durations;
 import io.capstan.runtime.Ticker;
 import io.capstan.v1.Mode;
+import io.capstan.v1.Region;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.InstantSource;
+import java.util.List;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -61,7 +64,8 @@ import picocli.CommandLine.Parameters;
       "An export does not use the session of other kv runs. By default, a STRONG keyspace",
       "is read at level strong, so each page includes all acknowledged writes; an EVENTUAL one at",
       "its own level, from R replicas of each slice: it has every write that W replicas have",
-      "acknowledged, where R + W is more than N, as it is by default."
+      "acknowledged, where R + W is more than N, as it is by default. With regions, it reads",
+      "a majority in each, unless --quorum says otherwise."
     })
 public final class ExportCommand implements Callable<Integer> {
   @Mixin private ConnectionFlags connection = new ConnectionFlags();
@@ -188,10 +192,15 @@ public final class ExportCommand implements Callable<Integer> {
             "an export does not include revisions or leases: once loaded, rows that had a lease are"
                 + " permanent");
       }
+      Quorum chosen = quorum(cluster);
+      String hint =
+          chosen == quorum.quorum()
+              ? ""
+              : "; to export without a region that is down, add --quorum majority or local-majority";
       AsyncKeyspace rows =
           client
               .keyspaceAsync(keyspace.keyspace())
-              .with(RequestOptions.DEFAULT.withLevel(level(cluster)).withQuorum(quorum.quorum()));
+              .with(RequestOptions.DEFAULT.withLevel(level(cluster)).withQuorum(chosen));
       try (var open =
           snapshot.open(rows, ScanRange.prefix(prefix.getBytes(StandardCharsets.UTF_8)))) {
         String retrying = "kv: retrying for up to " + retryTimeout.toSeconds() + " s: ";
@@ -201,10 +210,33 @@ public final class ExportCommand implements Callable<Integer> {
                 retryTimeout,
                 ticker,
                 stop::asked,
-                why -> meter.say(retrying + why.getMessage()));
+                why -> meter.say(retrying + why.getMessage() + hint));
         return job.run(rows, pages, meter);
       }
     }
+  }
+
+  /** Returns the read quorum, which by default overlaps the local majorities of all regions. */
+  private Quorum quorum(ClusterView cluster) {
+    Quorum asked = quorum.quorum();
+    List<Region> regions = cluster.toProto().getRegionsList();
+    var source =
+        cluster
+            .keyspace(keyspace.keyspace())
+            .filter(
+                found -> found.getMode() == Mode.MODE_EVENTUAL && !found.getLinearizableRegister());
+    if (source.isEmpty() || regions.size() < 2 || regions.stream().allMatch(Region::getFilling)) {
+      return asked;
+    }
+    if (asked == Quorum.KEYSPACE_DEFAULT) {
+      return source.get().getOptions().getReadQuorum() == Quorum.ALL.proto()
+          ? asked
+          : Quorum.EACH_MAJORITY;
+    }
+    if (asked != Quorum.ALL && asked != Quorum.EACH_MAJORITY) {
+      terminal.warn("this quorum skips regions, so writes that only one region has may be missing");
+    }
+    return asked;
   }
 
   /**

@@ -1,6 +1,8 @@
 package io.capstan.client.shell.bulk.load;
 
+import io.capstan.client.AsyncKeyspace;
 import io.capstan.client.CapstanClient;
+import io.capstan.client.RequestOptions;
 import io.capstan.client.routing.ClusterView;
 import io.capstan.client.shell.CommandFailed;
 import io.capstan.client.shell.Exit;
@@ -21,6 +23,7 @@ import io.capstan.client.shell.bulk.preview.Preflight;
 import io.capstan.client.shell.bulk.preview.Preview;
 import io.capstan.client.shell.data.ConnectionFlags;
 import io.capstan.client.shell.data.KeyspaceFlag;
+import io.capstan.client.shell.data.QuorumFlag;
 import io.capstan.client.shell.output.Bytes;
 import io.capstan.client.shell.output.Durations;
 import io.capstan.error.CapstanException;
@@ -82,6 +85,7 @@ public final class LoadCommand implements Callable<Integer> {
 
   @Mixin private ConnectionFlags connection = new ConnectionFlags();
   @Mixin private KeyspaceFlag keyspace = new KeyspaceFlag();
+  @Mixin private QuorumFlag quorum = new QuorumFlag();
   @Mixin private FormatFlags formats = new FormatFlags();
   @Mixin private MappingFlags mapping = new MappingFlags();
   @Spec private @Nullable CommandSpec spec;
@@ -227,9 +231,11 @@ public final class LoadCommand implements Callable<Integer> {
       throws IOException, InterruptedException {
     try (CapstanClient client = connection.open(terminal)) {
       long bytes = file.toFile().length();
-      Exit exit =
-          job(plan, target(client, plan))
-              .run(client.keyspaceAsync(keyspace.keyspace()), source.channel(), preamble.rows());
+      AsyncKeyspace rows =
+          client
+              .keyspaceAsync(keyspace.keyspace())
+              .with(RequestOptions.DEFAULT.withQuorum(quorum.quorum()));
+      Exit exit = job(plan, target(client, plan)).run(rows, source.channel(), preamble.rows());
       if (file.toFile().length() != bytes) {
         terminal.warn(
             "the file has changed since the load began: load it again when it is complete");

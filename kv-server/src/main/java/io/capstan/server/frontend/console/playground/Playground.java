@@ -21,6 +21,7 @@ import io.capstan.server.security.Authenticator;
 import io.capstan.server.security.Caller;
 import io.capstan.util.JsonWriter;
 import io.capstan.v1.Keyspace;
+import io.capstan.v1.Region;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -224,6 +225,10 @@ public final class Playground {
       return;
     }
     json.field("links", config.links().isPresent()).array("nodes", config.nodes().keySet());
+    List<Region> regions = backend.cluster().get().metadata().getRegionsList();
+    if (!regions.isEmpty()) {
+      json.array("regions", regions.stream().map(Region::getName).toList());
+    }
     List<Keyspace> keyspaces = backend.cluster().get().metadata().getKeyspacesList();
     json.objects(
         "keyspaces",

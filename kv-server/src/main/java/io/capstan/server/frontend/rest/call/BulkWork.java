@@ -37,7 +37,7 @@ public final class BulkWork implements AutoCloseable {
   private enum Dependency {
     LEADER,
     QUORUM,
-    ONE_REPLICA
+    NEARBY_REPLICAS
   }
 
   /** The result of a read, which is encoded off the event loop. */
@@ -84,11 +84,11 @@ public final class BulkWork implements AutoCloseable {
   private static Dependency dependency(Call call) {
     Level level = call.level();
     if (call.keyspace().getMode() == Mode.MODE_EVENTUAL) {
-      return Dependency.QUORUM;
+      return call.readsLocally() ? Dependency.NEARBY_REPLICAS : Dependency.QUORUM;
     }
     return level == Level.LEVEL_STRONG || level == Level.LEVEL_BOUNDED
         ? Dependency.LEADER
-        : Dependency.ONE_REPLICA;
+        : Dependency.NEARBY_REPLICAS;
   }
 
   /**

@@ -86,7 +86,9 @@ public final class Call {
             .setSession(session(request))
             .setNoForwarding(forbidsForwarding(request))
             .setTraceparent(request.header("traceparent"))
+            .setRegion(Regions.of(backend, request, query))
             .setWantReceipt(true);
+    Regions.requireSupport(backend, header.getQuorum());
   }
 
   private Call(Call parent) {
@@ -123,7 +125,7 @@ public final class Call {
 
   private static OperationHeader.Builder consistency(Query query) {
     var levels = EnumSet.range(Level.LEVEL_STRONG, Level.LEVEL_EVENTUAL);
-    var quorums = EnumSet.range(Quorum.QUORUM_ONE, Quorum.QUORUM_ALL);
+    var quorums = EnumSet.range(Quorum.QUORUM_ONE, Quorum.QUORUM_EACH_MAJORITY);
     Level level = query.choice("level", levels, Level.LEVEL_UNSPECIFIED);
     Errors.require(
         (level == Level.LEVEL_BOUNDED) == query.has("max_staleness"),
@@ -246,6 +248,20 @@ public final class Call {
     OperationHeader built = header.build();
     request.counted().describe(operation, built);
     return built;
+  }
+
+  /** Returns the caller's region, or an empty string. */
+  public String region() {
+    return header.getRegion();
+  }
+
+  /** Returns true if reads of an EVENTUAL keyspace ask for a majority of the caller's region. */
+  boolean readsLocally() {
+    Quorum quorum =
+        header.getQuorum() == Quorum.QUORUM_UNSPECIFIED
+            ? keyspace().getOptions().getReadQuorum()
+            : header.getQuorum();
+    return quorum == Quorum.QUORUM_LOCAL_MAJORITY && !region().isEmpty();
   }
 
   /** Returns the requested level, or else the keyspace's default. */

@@ -5,6 +5,7 @@ import io.capstan.server.frontend.http.BodyBuffer;
 import io.capstan.server.frontend.http.WebResponse;
 import io.capstan.util.JsonWriter;
 import io.capstan.v1.GetResult;
+import io.capstan.v1.Quorum;
 import io.capstan.v1.Receipt;
 import java.time.Instant;
 import java.util.Locale;
@@ -79,6 +80,9 @@ public final class Json {
         .array("replicas", receipt.getReplicasList())
         .field("replicas_needed", receipt.getReplicasNeeded())
         .array("hinted", receipt.getHintedList());
+    if (!receipt.getServedIn().isEmpty()) {
+      json.field("served_in", receipt.getServedIn()).array("regions", receipt.getRegionsList());
+    }
     if (receipt.hasStalenessBoundMillis()) {
       json.field("staleness_bound_millis", receipt.getStalenessBoundMillis());
     }
@@ -91,6 +95,7 @@ public final class Json {
   /** Returns a protocol constant's name in lower case without its prefix; empty for UNSPECIFIED. */
   public static String word(Enum<?> constant) {
     String name = constant.name().toLowerCase(Locale.ROOT);
-    return name.endsWith("_unspecified") ? "" : name.substring(name.indexOf('_') + 1);
+    String word = name.endsWith("_unspecified") ? "" : name.substring(name.indexOf('_') + 1);
+    return constant instanceof Quorum ? word.replace('_', '-') : word;
   }
 }

@@ -47,7 +47,8 @@ public final class Scalars {
   /** Returns the protocol constant that the text names, ignoring case. */
   public static <E extends Enum<E>> E choice(String name, String text, Set<E> choices) {
     return choices.stream()
-        .filter(choice -> Json.word(choice).equalsIgnoreCase(text))
+        .filter(
+            choice -> Json.word(choice).replace('_', '-').equalsIgnoreCase(text.replace('_', '-')))
         .findFirst()
         .orElseThrow(
             () ->

@@ -47,7 +47,8 @@ public final class KeyspaceParser {
   private static final String SHAPE =
       "a specification is a JSON object with a mode, such as {\"mode\":\"strong\"}";
   private static final Set<Mode> MODES = EnumSet.of(Mode.MODE_STRONG, Mode.MODE_EVENTUAL);
-  private static final Set<Quorum> QUORUMS = EnumSet.range(Quorum.QUORUM_ONE, Quorum.QUORUM_ALL);
+  private static final Set<Quorum> QUORUMS =
+      EnumSet.range(Quorum.QUORUM_ONE, Quorum.QUORUM_EACH_MAJORITY);
   private static final Set<Level> LEVELS =
       EnumSet.of(Level.LEVEL_STRONG, Level.LEVEL_SESSION, Level.LEVEL_EVENTUAL);
 

@@ -18,6 +18,7 @@ import io.capstan.v1.ReadMergesResponse;
 import io.capstan.v1.SliceRange;
 import io.capstan.v1.WatchPosition;
 import io.capstan.watch.MergeCursor;
+import io.capstan.watch.WatchedReplicas;
 import java.time.Duration;
 import java.util.HashSet;
 import java.util.List;
@@ -32,8 +33,8 @@ import java.util.function.LongSupplier;
 import java.util.stream.IntStream;
 
 /**
- * The changes of an EVENTUAL keyspace, read from the merge feed of every replica (conflicts.md
- * Q12). The state changes only while the feed opens and while a page is consumed.
+ * The changes of an EVENTUAL keyspace, read from the merge feed of every watched replica
+ * (conflicts.md Q12). The state changes only while the feed opens and while a page is consumed.
  */
 final class EventualFeed implements ChangeFeed {
   private static final int WAIT_MILLIS = 1000;
@@ -44,6 +45,7 @@ final class EventualFeed implements ChangeFeed {
   private final Map<String, FeedPosition> next = new ConcurrentHashMap<>();
   private final Set<String> failedNodes = new HashSet<>();
   private MergeCursor cursor;
+  private WatchedReplicas watched = WatchedReplicas.ALL;
   private List<List<String>> replicaSets = List.of();
   private long epoch = -1;
   private int idBytes;
@@ -68,7 +70,10 @@ final class EventualFeed implements ChangeFeed {
   }
 
   /** Starts at {@code resume} or at the present. Fails if changes may have been missed. */
-  CompletionStage<ChangeFeed> open(Optional<WatchPosition> resume) {
+  CompletionStage<ChangeFeed> open(Optional<WatchPosition> resume, String region) {
+    watched =
+        WatchedReplicas.of(
+            region, backend.state().metadata().getRegionsList(), resume.orElse(position()));
     List<String> nodes = replicaSets().stream().flatMap(List::stream).distinct().toList();
     resume.ifPresent(position -> cursor = new MergeCursor(position));
     Map<String, ReadMergesResponse> probes = new ConcurrentHashMap<>();
@@ -197,7 +202,11 @@ final class EventualFeed implements ChangeFeed {
       epoch = state.epoch();
       SliceRange range = ShardLayout.slicesOf(keyspace, request.getKeys());
       IntStream slices = IntStream.range(range.getFirst(), SliceRanges.end(range));
-      replicaSets = slices.mapToObj(state::replicasOfSlice).distinct().toList();
+      replicaSets =
+          slices
+              .mapToObj(slice -> watched.among(state.replicasOfSlice(slice), state::regionOf))
+              .distinct()
+              .toList();
     }
     return replicaSets;
   }

@@ -93,7 +93,7 @@ public final class WatchRoute {
         "an EVENTUAL keyspace has no change feed, so its watch cannot scan or start at the oldest change");
     Errors.require(revision == 0, "an EVENTUAL keyspace has no revisions; omit revision");
     return new EventualFeed(call.backend, keyspace, keys, origin, this::rememberedBytesMax)
-        .open(resume);
+        .open(resume, call.region());
   }
 
   /** Returns one watch's share of the memory for suppressing duplicates. */

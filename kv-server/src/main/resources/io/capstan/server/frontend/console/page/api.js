@@ -43,10 +43,10 @@ export class Api {
   }
 
   /** Gets, puts or deletes a row, at this node or at the node `proxyTo`. */
-  async execute({verb, keyspace, key, value, level, quorum}, {session, forward, proxyTo}) {
+  async execute({verb, keyspace, key, value, level, quorum, region}, {session, forward, proxyTo}) {
     const base = proxyTo ? `${PLAYGROUND}/nodes/${encodeURIComponent(proxyTo)}/v1` : this.path;
     // The key is a parameter because browsers remove "." and ".." from paths.
-    const parameters = query({key, level, quorum, max_staleness: level === 'bounded' ? '1s' : ''});
+    const parameters = query({key, level, quorum, region, max_staleness: level === 'bounded' ? '1s' : ''});
     const response = await this.#send(`${keysPath(base, keyspace)}/?${parameters}`, {
       method: verb.toUpperCase(),
       headers: {'Capstan-Session': session, ...(forward ? {} : {'Capstan-Forward': 'never'})},

@@ -13,6 +13,7 @@ const LEVELS = {
   '': 'default', strong: 'strong', session: 'session', bounded: 'bounded, 1 s', eventual: 'eventual',
 };
 const QUORUMS = {'': 'default', one: 'one', majority: 'majority', all: 'all'};
+const REGIONAL_QUORUMS = {'local-majority': 'local majority', 'each-majority': 'each majority'};
 
 export class Playground {
   #section;
@@ -71,7 +72,7 @@ export class Playground {
   }
 
   #showChoices() {
-    const {keyspace, node, level, quorum} = this.#form.elements;
+    const {keyspace, node, level, quorum, region} = this.#form.elements;
     showOptions(keyspace, this.#features.keyspaces.map(({name}) => [name, name]));
     const targets = this.#features.nodes.length === 0 ? [this.#features.asked] : this.#features.nodes;
     showOptions(node, [
@@ -81,7 +82,12 @@ export class Playground {
     const eventual = this.#mode() === 'eventual';
     const {strong, ...weaker} = LEVELS;
     showOptions(level, Object.entries(eventual ? weaker : LEVELS));
-    showOptions(quorum, Object.entries(eventual ? QUORUMS : {'': 'EVENTUAL only'}));
+    const {regions} = this.#features;
+    showOptions(region, (regions ?? []).map(name => [name, name]));
+    region.parentElement.hidden = !regions;
+    region.disabled = !eventual;
+    const quorums = regions ? {...QUORUMS, ...REGIONAL_QUORUMS} : QUORUMS;
+    showOptions(quorum, Object.entries(eventual ? quorums : {'': 'EVENTUAL only'}));
     quorum.disabled = !eventual;
   }
 
@@ -91,8 +97,9 @@ export class Playground {
   }
 
   async #send(verb) {
-    const {keyspace, key, value, level, quorum, node} = this.#form.elements;
+    const {keyspace, key, value, level, quorum, region, node} = this.#form.elements;
     const request = {keyspace: keyspace.value, verb, key: key.value, quorum: quorum.value};
+    request.region = region.disabled ? '' : region.value;
     if (verb === 'put') {
       request.value = value.value;
     } else if (verb === 'get') {

@@ -9,8 +9,8 @@ const verb = (names, one, more) => `${list(names)} ${names.length === 1 ? one : 
 const count = number => number.toLocaleString('en');
 
 /** Describes a request. */
-export function describeRequest({verb: what, keyspace, key, value, level, quorum}) {
-  const terms = [level && `level ${level}`, quorum && `quorum ${quorum}`].filter(Boolean);
+export function describeRequest({verb: what, keyspace, key, value, level, quorum, region}) {
+  const terms = [level && `level ${level}`, quorum && `quorum ${quorum}`, region && `from ${region}`].filter(Boolean);
   const sent = what === 'put' ? ` = ${truncate(value, VALUE_LENGTH_MAX)}` : '';
   return `${what} ${key}${sent}\nin ${keyspace}${terms.length > 0 ? `, ${terms.join(', ')}` : ''}`;
 }
@@ -61,7 +61,7 @@ export function basis({error, receipt}) {
   }
   switch (receipt.path) {
     case 'log': return 'the Raft log on a majority';
-    case 'term_check': return `the leader, confirmed by ${list(receipt.replicas)}`;
+    case 'term_check': return `${receipt.by_leader ? 'the leader' : 'a follower'}, confirmed by ${list(receipt.replicas)}`;
     case 'local': return `a local read on ${receipt.served_by}, ${age(receipt)}`;
     default: return `${list(receipt.replicas)}; ${receipt.replicas_needed} required`;
   }
@@ -78,6 +78,7 @@ export function explain(answer, nodes) {
   return [
     receivedBy !== node && `${receivedBy} forwarded the request to ${node}.`,
     error ? explainError(answer) : receipt && explainReceipt(answer),
+    receipt?.regions?.length > 0 && `The response relies on replicas in ${list(receipt.regions)}.`,
     receipt && others.length > 0 && `${verb(others, 'has', 'have')} no replica of this row.`,
     `The round trip took ${count(Math.max(1, Math.round(millis)))} ms.`,
   ].filter(Boolean).join(' ');
@@ -89,7 +90,7 @@ function explainReceipt({request, receipt, holders}) {
     case 'log':
       return `${node} is the leader. The write is in the on-disk log of a majority, so it survives the loss of any minority.`;
     case 'term_check':
-      return `A majority confirmed that ${node} is the leader, so the read reflects every write acknowledged before it began.`;
+      return `A majority confirmed that ${node} ${receipt.by_leader ? 'is' : 'has caught up with'} the leader, so the read reflects every write acknowledged before it began.`;
     case 'local': {
       const waited = receipt.waited_micros >= 1000
         ? `, after waiting ${count(Math.round(receipt.waited_micros / 1000))} ms to catch up` : '';
