@@ -312,6 +312,7 @@ final class Wiring implements AutoCloseable {
     }
     token.bindTo(view.newSession());
     nodes.viewArrived(view.toProto());
+    locality.viewArrived(view);
     probes.viewArrived(view);
     leaders.viewChanged();
     leaders.retain(view.layout());

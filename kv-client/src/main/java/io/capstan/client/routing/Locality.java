@@ -49,14 +49,13 @@ public final class Locality {
 
   /** Returns an error if every node has a region, and none has ever been seen in the client's. */
   public @Nullable CapstanException misspelling(ClusterView view) {
-    if (verified) {
-      return null;
-    }
-    CapstanException error = RegionalQuorums.misspelling(region, view.nodes());
-    if (error == null) {
+    return verified ? null : RegionalQuorums.misspelling(region, view.nodes());
+  }
+
+  public void viewArrived(ClusterView view) {
+    if (misspelling(view) == null) {
       verified = true;
     }
-    return error;
   }
 
   /** Returns true if the node's region has stopped answering probes. */

@@ -2,6 +2,7 @@ package io.capstan.client.fake;
 
 import com.google.protobuf.ByteString;
 import io.capstan.client.CapstanClient;
+import io.capstan.protocol.Feature;
 import io.capstan.ring.SliceRanges;
 import io.capstan.ring.Token;
 import io.capstan.runtime.Randoms;
@@ -22,8 +23,10 @@ import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
+import java.util.TreeSet;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.IntStream;
@@ -39,6 +42,7 @@ public final class FakeCluster implements AutoCloseable {
 
   private final FakePeerClock clock = new FakePeerClock();
   private final Map<String, String> zones = new ConcurrentHashMap<>();
+  private final Map<String, String> regions = new ConcurrentHashMap<>();
   private final int shards;
   private final FakeStore store;
   private final FakeKeyspaces keyspaces = new FakeKeyspaces();
@@ -111,6 +115,14 @@ public final class FakeCluster implements AutoCloseable {
 
   public void zoneIs(String nodeId, String zone) {
     zones.put(nodeId, zone);
+  }
+
+  /** Sets the regions of n1, n2 and n3, and the format that regions need. */
+  public void regionsAre(String... names) {
+    format = Feature.REGIONS.format();
+    for (int i = 0; i < names.length; i++) {
+      regions.put("n" + (i + 1), names[i]);
+    }
   }
 
   public void timeIs(Instant now) {
@@ -241,6 +253,7 @@ public final class FakeCluster implements AutoCloseable {
           Node.newBuilder()
               .setId(node.id())
               .setAddress(address(node.id()))
+              .setRegion(regions.getOrDefault(node.id(), ""))
               .setZone(zones.getOrDefault(node.id(), "")));
     }
     for (int shard = 0; shard < shards; shard++) {
@@ -250,6 +263,11 @@ public final class FakeCluster implements AutoCloseable {
               .setLineage(LINEAGE)
               .addAllReplicas(List.of("n1", "n2", "n3"))
               .setLeader("n1"));
+    }
+    for (String name : new TreeSet<>(regions.values())) {
+      view.addRegionsBuilder()
+          .setName(name)
+          .setReplicas(Collections.frequency(regions.values(), name));
     }
     // Only a cluster with EVENTUAL keyspaces has slices to compare.
     int slices = keyspaces.hasEventual() ? Token.SLICES : 0;

@@ -226,6 +226,35 @@ final class ExplanationTest {
   }
 
   @Test
+  void aLocalDefaultCountsTheCallersRegionOrElseEachRegion() {
+    eventual(KeyspaceOptions.newBuilder().setWriteQuorum(Quorum.QUORUM_LOCAL_MAJORITY));
+    cluster
+        .getNodesBuilderList()
+        .forEach(node -> node.setRegion(node.getId().equals("n1") ? "us" : "eu"));
+    cluster.addRegionsBuilder().setName("eu").setReplicas(2);
+    var fromEu =
+        new RequestDescription(
+            "put",
+            "e",
+            "a",
+            Optional.of(new byte[1]),
+            KeyRanges.ALL,
+            Level.EVENTUAL,
+            Optional.empty(),
+            Optional.empty(),
+            "eu");
+
+    assertHasLine(
+        "quorum    W = 2 of 2 replicas in eu have it before the answer", explain(fromEu, EMPTY));
+    assertHasLine(
+        "quorum    W = 2 of 2 replicas in eu and 1 of 1 replicas in us have it before the answer",
+        explain("put", "e", Level.EVENTUAL, EMPTY));
+    assertHasLine(
+        "refused   local-majority needs --region",
+        explain(request("get", "e", Level.EVENTUAL, Optional.of("local-majority")), EMPTY));
+  }
+
+  @Test
   void anUnknownKeyspaceIsRefused() {
     assertThrows(CommandFailed.class, () -> explain("get", "gone", Level.STRONG, EMPTY));
   }
