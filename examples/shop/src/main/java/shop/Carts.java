@@ -4,11 +4,15 @@ import static org.springframework.http.HttpStatus.BAD_REQUEST;
 
 import io.capstan.Capstan;
 import io.capstan.Codec;
+import io.capstan.Level;
 import io.capstan.Maps;
+import io.capstan.Quorum;
+import io.capstan.Session;
 import java.time.Duration;
 import java.util.Map;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
+import org.springframework.beans.factory.annotation.Value;
 import org.springframework.web.bind.annotation.DeleteMapping;
 import org.springframework.web.bind.annotation.GetMapping;
 import org.springframework.web.bind.annotation.PathVariable;
@@ -27,25 +31,39 @@ class Carts {
 
   private final Maps<UUID, String, Long> carts;
   private final Catalog catalog;
+  private final boolean regional;
 
-  Carts(Capstan capstan, Catalog catalog) {
+  Carts(Capstan capstan, Catalog catalog, @Value("${capstan.region:}") String region) {
     this.carts = capstan.keyspace("shop-carts", Codec.uuid(), Codec.number()).maps(Codec.utf8());
     this.catalog = catalog;
+    this.regional = !region.isEmpty();
   }
 
   @GetMapping("/api/carts/{cart}")
-  Served<Map<String, Long>> get(@PathVariable UUID cart) {
-    return Served.by(receipts -> carts.receipts(receipts).get(cart));
+  Served<Map<String, Long>> get(@PathVariable UUID cart, Session session) {
+    return Served.by(receipts -> carts(session).receipts(receipts).get(cart));
   }
 
   @PutMapping("/api/carts/{cart}/{product}")
-  void put(@PathVariable UUID cart, @PathVariable String product, @RequestBody long quantity) {
-    carts.put(cart, catalog.get(product).id(), checked(quantity), ABANDONED_AFTER);
+  void put(
+      @PathVariable UUID cart,
+      @PathVariable String product,
+      @RequestBody long quantity,
+      Session session) {
+    carts(session).put(cart, catalog.get(product).id(), checked(quantity), ABANDONED_AFTER);
   }
 
   @DeleteMapping("/api/carts/{cart}/{product}")
-  void remove(@PathVariable UUID cart, @PathVariable String product) {
-    carts.remove(cart, product);
+  void remove(@PathVariable UUID cart, @PathVariable String product, Session session) {
+    carts(session).remove(cart, product);
+  }
+
+  /**
+   * Returns the carts for one request. With regions, it waits only for nearby replicas, and the
+   * browser's session keeps a customer who changes region from seeing an older cart.
+   */
+  private Maps<UUID, String, Long> carts(Session session) {
+    return regional ? carts.waitingFor(Quorum.LOCAL_MAJORITY).at(Level.SESSION).in(session) : carts;
   }
 
   static long checked(@Nullable Long quantity) {

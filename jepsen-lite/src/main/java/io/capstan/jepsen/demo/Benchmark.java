@@ -24,7 +24,7 @@ final class Benchmark implements AutoCloseable {
   /** The writer's pause after each acknowledged put. The share of stale reads depends on it. */
   static final Duration WRITER_PAUSE = Duration.ofMillis(50);
 
-  private static final Duration WARM_UP_PAUSE = Duration.ofMillis(5);
+  private static final Duration WARM_UP_PAUSE = Duration.ofMillis(20);
   private static final Duration PAUSE_MAX = Duration.ofMillis(400);
 
   /** The puts that write the rows which the gets read. */

@@ -39,7 +39,7 @@ record RegionalMeasurement(String region, Duration roundTrip, Measurement measur
                 median ->
                     String.format(Locale.ROOT, "%6s = %.2f", Text.of(median), inRoundTrips(median)))
             .orElse("-");
-    return measured.failed() == 0 ? figures : figures + " (" + measured.failed() + " failed)";
+    return measured.failed() == 0 ? figures : figures + " *";
   }
 
   private double inRoundTrips(Duration latency) {

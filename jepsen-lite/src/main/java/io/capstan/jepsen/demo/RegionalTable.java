@@ -11,7 +11,7 @@ record RegionalTable(List<RegionalMeasurement> cells) {
       List.of(
           "Median latency from each region, in milliseconds and in wide-area round trips (RTT).",
           "For accounts, the RTT is to the leader. For carts, and beside the leader, it is to the nearest",
-          "other region.");
+          "other region. A * means that some requests failed.");
 
   Table table() {
     var table =

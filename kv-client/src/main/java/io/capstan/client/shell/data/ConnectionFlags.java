@@ -189,8 +189,9 @@ public final class ConnectionFlags {
     try {
       secure(terminal, builder);
       node().ifPresent(builder::prefer);
-      return server == null && !region(terminal).isEmpty()
-          ? ClusterDirectory.choose(dir, terminal).buildIn(region(terminal), builder)
+      return !region(terminal).isEmpty()
+          ? ClusterDirectory.choose(dir, terminal)
+              .buildIn(region(terminal), server == null ? List.of() : withPorts(server), builder)
           : builder.build();
     } catch (CertificateFileException | IllegalArgumentException e) {
       throw CommandFailed.usage(

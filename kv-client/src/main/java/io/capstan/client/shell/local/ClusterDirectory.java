@@ -84,21 +84,25 @@ public record ClusterDirectory(Path root) {
   }
 
   /**
-   * Builds a client of this cluster. If regions are simulated, the client has the given region's
-   * delays and cuts, and tries its nodes first.
+   * Builds a client, which has the region's delays and cuts if it connects to this cluster and the
+   * regions are simulated.
+   *
+   * @param servers the seeds that the user gave; if empty, the region's nodes are tried first
    */
-  public CapstanClient buildIn(String region, CapstanClient.Builder builder) {
+  public CapstanClient buildIn(String region, List<String> servers, CapstanClient.Builder builder) {
     LocalCluster cluster = read().filter(found -> found.regions().isPresent()).orElse(null);
-    if (cluster == null) {
+    if (cluster == null || !servers.stream().allMatch(cluster::hasAddress)) {
       return builder.build();
     }
     cluster.requireRegion(region);
     new RegionNetwork(this).requireRunning();
-    builder.seeds(
-        Stream.concat(cluster.nodesIn(region).stream(), cluster.nodes().stream())
-            .distinct()
-            .map(LocalNode::address)
-            .toList());
+    if (servers.isEmpty()) {
+      builder.seeds(
+          Stream.concat(cluster.nodesIn(region).stream(), cluster.nodes().stream())
+              .distinct()
+              .map(LocalNode::address)
+              .toList());
+    }
     return HttpProxy.using(cluster.proxy(region), builder::build);
   }
 

@@ -125,6 +125,13 @@ record LocalCluster(
         id, created, nodes, first, strongShards, heap, settings, Optional.of(layout));
   }
 
+  boolean hasAddress(String address) {
+    return nodes.stream()
+        .anyMatch(
+            node ->
+                address.equals(node.address()) || address.equals("localhost:" + node.clientPort()));
+  }
+
   List<String> regionNames() {
     return regions.map(RegionLayout::regions).orElse(List.of());
   }
