@@ -93,6 +93,13 @@ public final class FakeShard implements ShardLog {
   }
 
   @Override
+  public CompletionStage<ReadPoint> followerReadPoint(long deadlineNanos) {
+    return CompletableFuture.completedFuture(
+        new ReadPoint(
+            41, 3, false, List.of("n1", "n2"), ReadPoint.Path.TERM_CHECK, OptionalLong.of(0), 0));
+  }
+
+  @Override
   public long visibleIndex() {
     return visible;
   }

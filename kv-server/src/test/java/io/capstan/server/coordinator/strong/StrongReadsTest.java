@@ -10,6 +10,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import com.google.protobuf.ByteString;
 import io.capstan.error.Failure;
 import io.capstan.log.v1.MetadataCommand;
+import io.capstan.protocol.Feature;
 import io.capstan.ring.Shards;
 import io.capstan.server.coordinator.FakeShard;
 import io.capstan.server.coordinator.OneNode;
@@ -173,6 +174,38 @@ class StrongReadsTest {
     node.row("k", text("v").toByteArray(), node.nowMillis + 1);
     for (Operation read : READS) {
       assertTrue(hasValue(node.outcome(read)), read::toString);
+    }
+  }
+
+  @Test
+  void aFollowerReadNeedsTheFlagAndAFinishedUpgradeAndNamesItsRegions() {
+    var labeled = node.metadata.toBuilder().setFormat(Feature.FOLLOWER_READS.format());
+    labeled.getNodesBuilder(0).setRegion("us");
+    labeled.getNodesBuilder(1).setRegion("eu");
+    node.metadata = labeled.build();
+    var header = STRONG.toBuilder().setWantReceipt(true);
+    assertTrue(read(header).header().getReceipt().getByLeader());
+
+    Receipt receipt = read(header.setFollowerRead(true)).header().getReceipt();
+    assertFalse(receipt.getByLeader());
+    assertEquals("us", receipt.getServedIn());
+    assertEquals(List.of("eu", "us"), receipt.getRegionsList());
+
+    node.metadata = labeled.setFormat(Feature.FOLLOWER_READS.format() - 1).build();
+    assertTrue(read(header).header().getReceipt().getByLeader());
+  }
+
+  @Test
+  void aFollowerReadLeavesADueRowToTheLeader() {
+    node.metadata = node.metadata.toBuilder().setFormat(Feature.FOLLOWER_READS.format()).build();
+    var header = STRONG.toBuilder().setFollowerRead(true);
+    for (Operation read : READS) {
+      node.row("k", text("v").toByteArray(), node.nowMillis + 1);
+      assertTrue(hasValue(node.execute(header, read).outcome()), read::toString);
+      node.row("k", text("v").toByteArray(), node.nowMillis);
+      assertEquals(
+          ErrorCode.ERROR_CODE_NOT_LEADER,
+          node.execute(header, read).outcome().getError().getCode());
     }
   }
 

@@ -51,6 +51,9 @@ final class Application {
       int number, StrongRun run, SplittableRandom random, CapstanClient.Builder builder) {
     var process = new SimulatedProcess(run.events, random.split(), run.verdict::failed);
     SimulatedClock clock = new SimulatedClock(run.events);
+    if (run.plan.hasRegions()) {
+      builder.region(StrongPlan.oneOf(run.cluster.hosts(), random).id());
+    }
     CapstanClient client =
         builder
             .seeds(

@@ -60,6 +60,9 @@ public record StrongPlan(
       int start = FIRST_BURST_MILLIS + burst * BURST_INTERVAL_MILLIS;
       for (int i = 0; i < clients * CALLS_PER_BURST; i++) {
         steps.add(new Request(start, i % clients, oneOf(calls, random), random.nextLong()));
+        if (isRegional(seed) && random.nextBoolean()) {
+          steps.add(new Request(start, i % clients, Workload.STRONG_GET, random.nextLong()));
+        }
       }
       for (int i = random.nextInt(4); i > 0; i--) {
         steps.add(disruption(start, faults, random));
@@ -122,6 +125,15 @@ public record StrongPlan(
 
   static <T> T oneOf(List<T> choices, RandomGenerator random) {
     return choices.get(random.nextInt(choices.size()));
+  }
+
+  /** Returns true if each node is a region, so that clients send STRONG reads to followers. */
+  boolean hasRegions() {
+    return isUpgraded && isRegional(seed);
+  }
+
+  private static boolean isRegional(long seed) {
+    return seed % 5 >= 3;
   }
 
   /** Returns the share of calls whose rows have a TTL. */

@@ -53,7 +53,8 @@ public final class StrongRun {
     this.plan = plan;
     this.cachePages = cachePages;
     SplittableRandom random = new SplittableRandom(~plan.seed());
-    ClusterState initial = MetadataLog.formed(plan.nodes(), plan.shards(), plan.isUpgraded());
+    ClusterState formed = MetadataLog.formed(plan.nodes(), plan.shards(), plan.isUpgraded());
+    ClusterState initial = plan.hasRegions() ? MetadataLog.inRegions(formed) : formed;
     verdict = new Verdict(events::nowNanos, trace);
     history = new History(verdict, Duration.ofMillis(2L * plan.skewMillis()));
     commits = new CommitOrder(history, verdict);

@@ -18,7 +18,9 @@ import io.capstan.faults.NoReadValidation;
 import io.capstan.faults.SourceKeepsServing;
 import io.capstan.faults.StaleSessionFloor;
 import io.capstan.faults.TornSnapshots;
+import io.capstan.faults.UncheckedFollowerReads;
 import io.capstan.server.node.Substitutes;
+import io.capstan.sim.strong.cluster.UnappliedCommits;
 import io.capstan.sim.strong.model.Count;
 import java.io.File;
 import java.nio.file.Files;
@@ -88,6 +90,22 @@ class StrongRunTest {
         found.violation().orElseThrow().matches(".*(a task failed|internal error).*"),
         found::toString);
     assertEquals(Optional.empty(), run(found.seed(), Substitutes.NONE).violation());
+  }
+
+  @Test
+  @Tag("slow")
+  void aFollowerThatSkipsItsLeadershipCheckIsFound() {
+    assertFound(
+        "no state during",
+        firstViolation(seed -> run(seed, new UncheckedFollowerReads()), "no state during"));
+  }
+
+  @Test
+  @Tag("slow")
+  void aFollowerThatAppliesEntriesBeforeItsLeaderIsFound() {
+    assertFound(
+        "no state during",
+        firstViolation(seed -> run(seed, new UnappliedCommits()), "no state during"));
   }
 
   @Test

@@ -179,10 +179,11 @@ final class RaftConnection extends ClientCall.Listener<RaftFrame> {
 
   /**
    * Sends an empty term check, which the peer's event loop answers. It measures the round trip of a
-   * busy connection, and tests a quiet one.
+   * new or busy connection, and tests a quiet one.
    */
   void pingIfDue() {
-    if (failure == null && (busySincePing || loop.nanos() - receivedNanos >= QUIET_NANOS)) {
+    boolean measures = busySincePing || roundTrip.nanos() == 0;
+    if (failure == null && (measures || loop.nanos() - receivedNanos >= QUIET_NANOS)) {
       var ping =
           new RaftCall<>(
               RaftMethod.TERM_CHECK,

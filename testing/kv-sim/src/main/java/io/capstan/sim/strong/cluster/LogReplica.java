@@ -15,6 +15,7 @@ import io.capstan.server.strong.raft.Leadership;
 import io.capstan.server.strong.raft.Readers;
 import io.capstan.sim.environment.SimulatedProcess;
 import io.capstan.sim.strong.model.Count;
+import io.capstan.sim.strong.model.Verdict;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -84,7 +85,7 @@ final class LogReplica implements GroupReplica {
     LogEntry entry = voter.last.at(applied().index() + 1);
     applied.begin(entry.index());
     Object result = apply(entry);
-    log.applied(voter.node, entry, result);
+    log.applied(voter, entry, result);
     applied.advance(entry.position());
     Optional.ofNullable(submissions.remove(entry.index()))
         .ifPresent(waiting -> waiting.complete(result));
@@ -155,8 +156,21 @@ final class LogReplica implements GroupReplica {
       throw refusal;
     }
     countIfDeposed();
+    // In some terms the voters count as changing, so that followers' checks need a full round.
+    long votersIndex = term() % 3 == 0 ? Long.MAX_VALUE : 0;
     return new Leadership(
-        term(), voter.committed, Set.copyOf(log.shard.getReplicasList()), Set.of(), 0);
+        term(), voter.committed, Set.copyOf(log.shard.getReplicasList()), Set.of(), votersIndex);
+  }
+
+  /** Counts a follower's check, and the circumstances in which it arrives. */
+  void countFollowerCheck() {
+    Verdict verdict = log.cluster.verdict;
+    verdict.count(Count.FOLLOWER_CHECKS);
+    verdict.count(Count.FOLLOWER_CHECKS_IN_MIGRATIONS, server.view.get().migrations().size());
+    verdict.count(Count.FOLLOWER_CHECKS_IN_CUTS, applier.transactions().pins().isPaused() ? 1 : 0);
+    verdict.count(
+        Count.FOLLOWER_CHECKS_WITH_INTENTS, Math.min(1, applier.transactions().locks().count()));
+    verdict.count(Count.FOLLOWER_CHECKS_AT_DEPOSED_LEADERS, log.isDeposed(voter) ? 1 : 0);
   }
 
   private void countIfDeposed() {
@@ -234,6 +248,11 @@ final class LogReplica implements GroupReplica {
   @Override
   public String leaderNodeId() {
     return closed || voter.leader == null ? "" : voter.leader.node;
+  }
+
+  @Override
+  public long roundTripNanos() {
+    return server.runtime.roundTrips().longestNanos();
   }
 
   @Override

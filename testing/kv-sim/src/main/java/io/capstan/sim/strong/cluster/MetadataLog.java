@@ -51,6 +51,13 @@ public final class MetadataLog {
             .build());
   }
 
+  /** Puts each node into a region that has the node's name. */
+  public static ClusterState inRegions(ClusterState state) {
+    ClusterMetadata.Builder labeled = state.metadata().toBuilder();
+    labeled.getNodesBuilderList().forEach(node -> node.setRegion(node.getId()));
+    return new ClusterState(labeled.build());
+  }
+
   private static ClusterMetadata bootstrap(int nodes, int shards) {
     var form = MetadataCommand.newBuilder();
     var bootstrap =

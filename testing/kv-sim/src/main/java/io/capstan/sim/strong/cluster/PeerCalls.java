@@ -89,10 +89,12 @@ final class PeerCalls implements StrongNode.Peers {
     return call(
         nodeId,
         Failure.UNAVAILABLE,
-        peer ->
-            new FreshnessHandler(
-                    peer.node.shards()::byLineage, request.getClusterId(), peer.runtime)
-                .answer(request));
+        peer -> {
+          peer.logs.group(request.getGroups(0)).ifPresent(LogReplica::countFollowerCheck);
+          return new FreshnessHandler(
+                  peer.node.shards()::byLineage, request.getClusterId(), peer.runtime)
+              .answer(request);
+        });
   }
 
   @Override

@@ -30,6 +30,9 @@ public final class ReplicatedLog {
   private final List<Object> results = new ArrayList<>();
   private long latestTerm;
 
+  /** The number of entries that have taken effect. */
+  private int effective;
+
   ReplicatedLog(Shard shard, StrongCluster cluster, RandomGenerator random) {
     this.shard = shard;
     this.cluster = cluster;
@@ -167,18 +170,25 @@ public final class ReplicatedLog {
   }
 
   /**
-   * Reports the first application of an entry as its commit, and compares all later ones with it.
+   * Compares the applications of an entry, and reports the first by a leader as its commit
+   * (snapshots.md R25).
    */
-  void applied(String node, LogEntry entry, Object result) {
+  void applied(Voter voter, LogEntry entry, Object result) {
     if (entry.index() < results.size()) {
       cluster.verdict.require(
           results.get(entry.index()).equals(result),
           () ->
               "entry %d of shard %d had another outcome on %s"
-                  .formatted(entry.index(), shard.getId(), node));
-      return;
+                  .formatted(entry.index(), shard.getId(), voter.node));
+    } else {
+      results.add(result);
     }
-    results.add(result);
+    for (; voter.ledTerm >= entry.term() && effective <= entry.index(); effective++) {
+      takeEffect(entry.at(effective), results.get(effective));
+    }
+  }
+
+  private void takeEffect(LogEntry entry, Object result) {
     if (result instanceof ShardApplied applied) {
       ShardEntry decoded = EntryCodec.decode(entry.payload().asReadOnlyByteBuffer());
       for (int i = 0; i < decoded.getCommandsCount(); i++) {

@@ -2,6 +2,7 @@ package io.capstan.sim.strong.cluster;
 
 import io.capstan.log.v1.ClusterMetadata;
 import io.capstan.runtime.Flushes;
+import io.capstan.runtime.RoundTrips;
 import io.capstan.runtime.Timers;
 import io.capstan.server.cluster.clock.PeerClocks;
 import io.capstan.server.cluster.metadata.MembershipView;
@@ -19,9 +20,11 @@ import io.capstan.server.strong.shard.ClusterClock;
 import io.capstan.sim.environment.SimulatedProcess;
 import io.capstan.sim.strong.model.Count;
 import io.capstan.v1.GetTimeResponse;
+import io.capstan.v1.Node;
 import io.capstan.v1.RequestFrame;
 import io.capstan.v1.ResponseFrame;
 import io.capstan.v1.Shard;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
@@ -38,6 +41,7 @@ import java.util.function.Consumer;
 final class Server {
   private static final Map<String, ServerConfig> CONFIGS = new ConcurrentHashMap<>();
   private static final int PERIOD_MILLIS = 1_000;
+  private static final Duration REGION_ROUND_TRIP = Duration.ofMillis(6);
 
   final Host host;
   final SimulatedProcess process;
@@ -119,7 +123,18 @@ final class Server {
         new ClusterClock(seams.clock(), clocks, view, seams.ticker()),
         ShardScheduler.confinedTo(seams.ticker(), process, workers),
         new DiskStalls(),
-        clocks.roundTrips());
+        roundTrips());
+  }
+
+  /** Reports other regions as just distant enough for rounds and entries to overlap. */
+  private RoundTrips roundTrips() {
+    RoundTrips distances = new RoundTrips();
+    for (Node peer : view.get().nodes()) {
+      if (!peer.getRegion().equals(view.get().regionOf(host.id()))) {
+        distances.record(peer.getId(), REGION_ROUND_TRIP.toNanos());
+      }
+    }
+    return distances;
   }
 
   void learn(ClusterMetadata metadata) {

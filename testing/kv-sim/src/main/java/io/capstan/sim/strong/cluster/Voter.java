@@ -19,6 +19,9 @@ final class Voter {
   /** The leader that this voter believes in, which may be itself or deposed. */
   @Nullable Voter leader;
 
+  /** The latest term that this voter has led. */
+  long ledTerm;
+
   long committed = -1;
   @Nullable LogReplica replica;
 
@@ -42,6 +45,7 @@ final class Voter {
 
   void lead() {
     leader = this;
+    ledTerm = term;
     acknowledged.clear();
     append(ByteString.EMPTY);
   }
@@ -68,7 +72,7 @@ final class Voter {
   void replicate() {
     long sentTerm = term;
     LogEntry sent = last;
-    long applied = requireNonNull(replica).applied().index();
+    long applied = hasPlantedBug() ? committed : requireNonNull(replica).applied().index();
     for (Voter follower : log.voters) {
       if (!equals(follower)
           && (acknowledged.getOrDefault(follower.node, -1) < sent.index()
@@ -96,9 +100,17 @@ final class Voter {
       acknowledged.merge(follower.node, stored.index(), Math::max);
       if (log.isMajority(
           1 + acknowledged.values().stream().filter(index -> index >= stored.index()).count())) {
+        boolean advances = stored.index() > committed;
         commit(stored.index());
+        if (advances && hasPlantedBug()) {
+          replicate();
+        }
       }
     }
+  }
+
+  private boolean hasPlantedBug() {
+    return log.cluster.substitutes instanceof UnappliedCommits;
   }
 
   private void commit(long index) {

@@ -17,7 +17,7 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The source of commit points. A write commits when any replica first applies its entry, or for a
+ * The source of commit points. A write commits when a leader first applies its entry, or for a
  * transaction its <em>decide</em> entry. Only the identity and the success are taken from the log;
  * the effects come from the application's own record of the call.
  */
