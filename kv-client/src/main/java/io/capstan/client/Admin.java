@@ -467,7 +467,23 @@ public final class Admin {
    * CapstanClient#cluster} shows. With {@code plan_only}, only returns the moves.
    */
   public CompletionStage<ChangeNodesResponse> changeNodes(ChangeNodesRequest request) {
-    return retries.change((address, limit) -> calls.changeNodes(address, request, limit));
+    return requireRegions(request.getChangesList().stream().anyMatch(change -> change.hasRegion()))
+        .thenCompose(
+            supported ->
+                retries.change((address, limit) -> calls.changeNodes(address, request, limit)));
+  }
+
+  /** Fails if a request uses regions while a node could still ignore those fields. */
+  private CompletionStage<Void> requireRegions(boolean used) {
+    return !used
+        ? CompletableFuture.completedFuture(null)
+        : latestCluster()
+            .thenAccept(
+                view -> {
+                  if (!Feature.REGIONS.isIn(view.toProto().getFormat())) {
+                    throw Feature.REGIONS.refusal();
+                  }
+                });
   }
 
   /**
@@ -478,9 +494,15 @@ public final class Admin {
     return retries.change((address, limit) -> calls.changeShards(address, request, limit));
   }
 
-  /** Changes the replication factor, and starts the replica moves like {@link #changeNodes}. */
+  /**
+   * Changes the replication factor or the counts of regions, and starts the replica moves like
+   * {@link #changeNodes}.
+   */
   public CompletionStage<ChangeNodesResponse> setReplication(SetReplicationRequest request) {
-    return retries.change((address, limit) -> calls.setReplication(address, request, limit));
+    return requireRegions(request.getRegionsCount() > 0)
+        .thenCompose(
+            supported ->
+                retries.change((address, limit) -> calls.setReplication(address, request, limit)));
   }
 
   /** Removes a member that no longer holds any replicas. */

@@ -71,6 +71,14 @@ final class RingCommand implements Callable<Integer> {
       description = "Number of zones, assigned to nodes round-robin: ${DEFAULT-VALUE}.")
   private int zones;
 
+  @Option(
+      names = "--regions",
+      paramLabel = "N",
+      defaultValue = "1",
+      description =
+          "Number of regions, each with its own zones and EVENTUAL replicas: ${DEFAULT-VALUE}.")
+  private int regions;
+
   @Option(names = "--json", description = "Prints one JSON object.")
   private boolean json;
 
@@ -87,8 +95,9 @@ final class RingCommand implements Callable<Integer> {
     requireRange("--remove", remove, 0, nodes - 1);
     requireRange("--slices", slices, 1, SLICES_MAX);
     requireRange("--replicas", replicas, 1, REPLICAS_MAX);
+    requireRange("--regions", regions, 1, Sites.REGIONS_MAX);
     requireRange("--zones", zones, 1, NODES_MAX);
-    RingPlan plan = RingPlan.of(nodes, zones, slices, replicas, add, remove);
+    RingPlan plan = RingPlan.of(nodes, new Sites(regions, zones), slices, replicas, add, remove);
     if (json) {
       JsonWriter.print(terminal.out(), to -> write(plan, to));
     } else {
@@ -106,7 +115,7 @@ final class RingCommand implements Callable<Integer> {
     row(table, "before", plan.before());
     row(table, "after", plan.after());
     table.print(terminal.out());
-    long all = (long) slices * Math.min(replicas, nodes);
+    long all = (long) slices * Math.min(regions * replicas, nodes);
     terminal
         .out()
         .printf(

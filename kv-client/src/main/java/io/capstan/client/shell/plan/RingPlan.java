@@ -1,10 +1,9 @@
 package io.capstan.client.shell.plan;
 
 import io.capstan.ring.Member;
-import io.capstan.ring.Placement;
 import io.capstan.ring.PreferenceList;
 import io.capstan.ring.Rebalance;
-import java.util.ArrayList;
+import io.capstan.ring.RegionalPlacement;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -29,21 +28,23 @@ record RingPlan(Loads before, Loads after, long moved, long leastMoved) {
   }
 
   /** Places the slices, adds and removes nodes, and rebalances. Requires {@code remove < nodes}. */
-  static RingPlan of(int nodes, int zones, int slices, int replicas, int add, int remove) {
-    List<Member> members = new ArrayList<>();
-    for (int i = 0; i < nodes + add; i++) {
-      members.add(new Member("n" + (i + 1), "z" + i % zones, 1));
-    }
+  static RingPlan of(int nodes, Sites sites, int slices, int replicas, int add, int remove) {
+    List<Member> members = sites.members(nodes + add, 1);
     List<Member> first = members.subList(0, nodes);
     List<Member> last = members.subList(remove, nodes + add);
-    List<PreferenceList> before = Placement.compute(first, slices, replicas, 0);
-    Rebalance.Plan plan = Rebalance.plan(last, before, replicas);
+    List<PreferenceList> before = sites.place(first, slices, replicas);
+    Rebalance.Plan plan = sites.rebalance(last, before, replicas);
     Map<String, Long> loads = loads(before);
     long leaving =
         members.subList(0, remove).stream()
             .mapToLong(node -> loads.getOrDefault(node.id(), 0L))
             .sum();
-    long joining = (long) slices * Math.min(replicas, last.size()) * add / last.size();
+    long joining = 0;
+    for (String region : RegionalPlacement.regions(last)) {
+      int size = RegionalPlacement.within(region, last).size();
+      int added = RegionalPlacement.within(region, members.subList(nodes, nodes + add)).size();
+      joining += (long) slices * Math.min(replicas, size) * added / size;
+    }
     return new RingPlan(
         Loads.of(before, first),
         Loads.of(plan.placement(), last),

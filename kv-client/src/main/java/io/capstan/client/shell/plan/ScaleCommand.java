@@ -64,6 +64,14 @@ final class ScaleCommand implements Callable<Integer> {
       description = "Number of zones, assigned to nodes round-robin: ${DEFAULT-VALUE}.")
   private int zones;
 
+  @Option(
+      names = "--regions",
+      paramLabel = "N",
+      defaultValue = "1",
+      description =
+          "Number of regions, each with its own zones and EVENTUAL replicas: ${DEFAULT-VALUE}.")
+  private int regions;
+
   @Option(names = "--json", description = "Prints JSON, one object per size.")
   private boolean json;
 
@@ -79,8 +87,10 @@ final class ScaleCommand implements Callable<Integer> {
     requireRange("the number of sizes in --nodes", sizes.size(), SIZES_MAX);
     sizes.forEach(nodes -> requireRange("--nodes", nodes, NODES_MAX));
     requireRange("--replicas", replicas, REPLICAS_MAX);
+    requireRange("--regions", regions, Sites.REGIONS_MAX);
     requireRange("--zones", zones, NODES_MAX);
-    List<ScalePlan> plans = new ArrayList<>(List.of(ScalePlan.formed(from, zones, replicas)));
+    List<ScalePlan> plans =
+        new ArrayList<>(List.of(ScalePlan.formed(from, new Sites(regions, zones), replicas)));
     sizes.forEach(nodes -> plans.add(plans.get(plans.size() - 1).resizedTo(nodes)));
     if (json) {
       plans.forEach(plan -> JsonWriter.print(terminal.out(), to -> write(plan, to)));
@@ -104,9 +114,9 @@ final class ScaleCommand implements Callable<Integer> {
           plan.metadata().getShardsCount(),
           text(plan.leaders()),
           text(plan.strongReplicas()),
-          String.format(Locale.ROOT, "%.0f%%", plan.percent(plan.strongCopied())),
+          String.format(Locale.ROOT, "%.0f%%", plan.strongPercent()),
           text(plan.eventualReplicas()),
-          String.format(Locale.ROOT, "%.0f%%", plan.percent(plan.eventualCopied())),
+          String.format(Locale.ROOT, "%.0f%%", plan.eventualPercent()),
           ByteSizes.text(plan.metadata().getSerializedSize()));
     }
     table.print(terminal.out());
@@ -122,7 +132,7 @@ final class ScaleCommand implements Callable<Integer> {
   private void printLimits() {
     printLimit(ShardLayout.SHARDS_MAX, "lead no shard");
     printLimit(ShardLayout.SHARDS_MAX * replicas, "hold no STRONG data");
-    printLimit(Token.SLICES * replicas, "hold no EVENTUAL data");
+    printLimit(Token.SLICES * regions * replicas, "hold no EVENTUAL data");
   }
 
   private void printLimit(int nodes, String effect) {
@@ -138,8 +148,8 @@ final class ScaleCommand implements Callable<Integer> {
     write("leaders", plan.leaders(), to);
     write("strong_replicas", plan.strongReplicas(), to);
     write("eventual_replicas", plan.eventualReplicas(), to);
-    to.field("strong_moved_percent", plan.percent(plan.strongCopied()))
-        .field("eventual_moved_percent", plan.percent(plan.eventualCopied()))
+    to.field("strong_moved_percent", plan.strongPercent())
+        .field("eventual_moved_percent", plan.eventualPercent())
         .field("metadata_bytes", plan.metadata().getSerializedSize());
   }
 

@@ -5,6 +5,7 @@ import io.capstan.ring.Member;
 import io.capstan.ring.Placement;
 import io.capstan.ring.PreferenceList;
 import io.capstan.ring.Rebalance;
+import io.capstan.ring.RegionalPlacement;
 import io.capstan.ring.Resharding;
 import io.capstan.ring.Ring;
 import io.capstan.ring.ShardLayout;
@@ -17,6 +18,7 @@ import io.capstan.v1.Node;
 import io.capstan.v1.Shard;
 import io.capstan.v1.Slice;
 import io.capstan.v1.SliceRange;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -32,7 +34,7 @@ import java.util.stream.Stream;
  * @param eventualCopied the same for EVENTUAL keyspaces
  */
 record ScalePlan(
-    ClusterMetadata metadata, int zones, int migrations, long strongCopied, long eventualCopied) {
+    ClusterMetadata metadata, Sites sites, int migrations, long strongCopied, long eventualCopied) {
   private static final int WEIGHT = 100;
 
   /** A stand-in for a random ID, with the length of a disk incarnation. */
@@ -48,8 +50,8 @@ record ScalePlan(
   }
 
   /** Returns a newly formed cluster with one shard. */
-  static ScalePlan formed(int nodes, int zones, int replication) {
-    List<Member> members = members(nodes, zones);
+  static ScalePlan formed(int nodes, Sites sites, int replication) {
+    List<Member> members = sites.members(nodes, WEIGHT);
     var metadata =
         ClusterMetadata.newBuilder()
             .setClusterId(ID)
@@ -58,23 +60,26 @@ record ScalePlan(
             .setNextShard(1);
     Ring ring = Ring.of(members, 0);
     metadata.addShards(shard(0, SliceRanges.ALL, Placement.compute(ring, 1, replication).get(0)));
-    assign(metadata, members, Placement.compute(ring, Token.SLICES, replication));
-    return new ScalePlan(metadata.build(), zones, 0, 0, 0);
+    assign(metadata, members, sites.place(members, Token.SLICES, replication));
+    return new ScalePlan(metadata.build(), sites, 0, 0, 0);
   }
 
   /** Adds or removes nodes, and rebalances the slices and shards. */
   ScalePlan resizedTo(int nodes) {
-    List<Member> members = members(nodes, zones);
+    List<Member> members = sites.members(nodes, WEIGHT);
     Rebalance.Plan slices =
-        Rebalance.plan(
+        sites.rebalance(
             members,
             metadata.getSlicesList().stream()
                 .map(slice -> new PreferenceList(slice.getReplicasList()))
                 .toList(),
             metadata.getReplication());
+    var voters =
+        RegionalPlacement.divide(members, metadata.getReplication(), Comparator.naturalOrder());
+    int holders = (int) members.stream().filter(node -> voters.containsKey(node.region())).count();
     Resharding resharding =
         Resharding.to(
-            Resharding.defaultShards(nodes), ShardLayout.of(metadata), metadata.getNextShard());
+            Resharding.defaultShards(holders), ShardLayout.of(metadata), metadata.getNextShard());
     List<Shard> shards = place(members, resharding);
     ClusterMetadata.Builder after = metadata.toBuilder().clearShards().addAllShards(shards);
     after.setNextShard(
@@ -82,7 +87,7 @@ record ScalePlan(
     assign(after, members, slices.placement());
     return new ScalePlan(
         after.build(),
-        zones,
+        sites,
         resharding.migrations().size(),
         shards.stream().mapToLong(this::copiedTo).sum(),
         slices.moves().stream().filter(move -> !move.to().isEmpty()).count());
@@ -132,12 +137,6 @@ record ScalePlan(
         slices);
   }
 
-  private static List<Member> members(int nodes, int zones) {
-    return IntStream.range(0, nodes)
-        .mapToObj(i -> new Member("n" + (i + 1), "z" + i % zones, WEIGHT))
-        .toList();
-  }
-
   private static void assign(
       ClusterMetadata.Builder metadata, List<Member> members, List<PreferenceList> slices) {
     metadata.clearNodes().clearSlices().setEpoch(metadata.getEpoch() + 1);
@@ -158,6 +157,7 @@ record ScalePlan(
         .setAddress(host + ":7400")
         .setRaftAddress(host + ":7500")
         .setAdminAddress(host + ":7600")
+        .setRegion(member.region())
         .setZone(member.zone())
         .setWeight(member.weight())
         .setDuty(Duty.DUTY_HOLDS)
@@ -178,10 +178,11 @@ record ScalePlan(
         metadata.getSlicesList().stream().flatMap(slice -> slice.getReplicasList().stream()));
   }
 
-  /** Returns a number of slice replicas as a percentage of all of them. */
-  double percent(long copied) {
-    return 100.0
-        * copied
-        / (Token.SLICES * Math.min(metadata.getReplication(), metadata.getNodesCount()));
+  double strongPercent() {
+    return 100.0 * strongCopied / (Token.SLICES * metadata.getShards(0).getReplicasCount());
+  }
+
+  double eventualPercent() {
+    return 100.0 * eventualCopied / (Token.SLICES * metadata.getSlices(0).getReplicasCount());
   }
 }

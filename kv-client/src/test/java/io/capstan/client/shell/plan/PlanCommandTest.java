@@ -24,6 +24,15 @@ class PlanCommandTest {
   private final CapturedTerminal terminal = CapturedTerminal.piped();
 
   @Test
+  void eachRegionHasItsOwnReplicas() {
+    assertEquals(0, terminal.kv("plan", "ring", "--nodes=6", "--regions=2", "--add=1"));
+    assertEquals(0, terminal.kv("plan", "scale", "--from=6", "--regions=2", "--nodes=12"));
+
+    assertTrue(terminal.out().contains("192 of 1,536 replicas move"), terminal.out());
+    assertTrue(terminal.out().contains("12 x 128"), terminal.out());
+  }
+
+  @Test
   void twoNodesSplitTheDataOfOneInHalf() {
     assertEquals(
         0, terminal.kv("plan", "scale", "--from=1", "--nodes=2,2", "--replicas=1", "--json"));

@@ -3,6 +3,7 @@ package io.capstan.server.cluster.metadata;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.log.v1.MetadataCommand;
+import io.capstan.log.v1.MetadataResult;
 import io.capstan.protocol.Feature;
 import io.capstan.server.transport.PeerClient;
 import io.capstan.v1.AllowRejoinRequest;
@@ -64,9 +65,32 @@ public final class MemberChanges {
                 : MovePlan.ofReplication(state, request.getReplication(), reachable::contains));
   }
 
-  /** Moves voters to the regions that the leader preference favors. Fails like {@link #change}. */
-  public CompletionStage<ChangeNodesResponse> placeVoters() {
-    return plan(false, (state, reachable) -> MovePlan.ofVoters(state));
+  /**
+   * Sets the leader preference, and moves voters if it changes which regions should have some, or
+   * the majority. Repeating the call completes an interrupted one. Fails like {@link #change}.
+   */
+  public CompletionStage<?> setLeaderRegions(MetadataCommand command) {
+    return metadata
+        .latestWith(Feature.REGIONS)
+        .thenCompose(
+            state -> {
+              MetadataResult preview = MetadataTransition.apply(state.metadata(), command);
+              ClusterState after = new ClusterState(preview.getMetadata());
+              if (preview.hasError() || !Topology.hasMisplacedVoters(after)) {
+                return metadata.propose(command).thenAccept(done -> {});
+              }
+              return reachable(state)
+                  .thenCompose(
+                      reachable -> {
+                        MovePlan.ofVoters(after).requireMajorities(reachable::contains);
+                        return metadata
+                            .propose(command)
+                            .thenApply(
+                                done -> MovePlan.ofVoters(new ClusterState(done.getMetadata())))
+                            .thenCompose(plan -> start(plan, false, reachable))
+                            .thenAccept(done -> {});
+                      });
+            });
   }
 
   private CompletionStage<ChangeNodesResponse> plan(
@@ -86,7 +110,7 @@ public final class MemberChanges {
     plan.requireMajorities(reachable::contains);
     var moves = ChangeNodesResponse.newBuilder().addAllMoves(plan.moves());
     return planOnly
-        ? CompletableFuture.completedFuture(moves.build())
+        ? CompletableFuture.completedFuture(moves.addAllTolerance(CriticalLosses.of(plan)).build())
         : metadata
             .propose(plan.command())
             .thenApply(done -> moves.setEpoch(done.getMetadata().getEpoch()).build());

@@ -75,7 +75,7 @@ public record MovePlan(
     List<Member> holders = Topology.holders(state, members.values());
     int replication = state.metadata().getReplication();
     if (!mayShrink) {
-      RegionChecks.requireValid(state, changed, holders);
+      TopologyChecks.requireValid(state, changed, holders);
       requireEnough(state, holders.size(), replication);
     }
     return plan(
@@ -111,11 +111,10 @@ public record MovePlan(
    */
   public static MovePlan ofRegions(
       ClusterState state, List<Region> changes, Predicate<String> reachable) {
-    Map<String, Integer> counts = RegionChecks.countsAfter(state, changes);
-    List<Member> usable = RegionChecks.usable(state, counts, reachable);
+    Map<String, Integer> counts = TopologyChecks.countsAfter(state, changes);
+    List<Member> usable = TopologyChecks.usable(state, counts, reachable);
     List<PreferenceList> slices =
         RegionalPlacement.rebalance(usable, slices(state), slice -> counts).placement();
-    RegionChecks.requireMovable(state, slices, reachable);
     return new MovePlan(
         state,
         state.nodes().stream()
@@ -317,46 +316,6 @@ public record MovePlan(
    * planned replicas, and no slice loses its reachable majority, overall or in a region.
    */
   public void requireMajorities(Predicate<String> reachable) {
-    for (int i = 0; i < shards.size(); i++) {
-      Shard shard = state.shards().get(i);
-      requireMajorities("shard " + shard.getId(), shard, shards.get(i), reachable);
-    }
-    requireMajorities("the metadata group", state.metadataGroup(), metadata, reachable);
-    for (int slice = 0; slice < slices.size(); slice++) {
-      if (hasMajority(state.replicasOfSlice(slice), reachable)) {
-        requireMajority("slice " + slice, slices.get(slice).nodes(), reachable);
-      }
-      for (Region region : state.metadata().getRegionsList()) {
-        requireLocalMajority(slice, region.getName(), reachable);
-      }
-    }
-  }
-
-  private void requireLocalMajority(int slice, String region, Predicate<String> reachable) {
-    List<String> planned = RegionCounts.within(state, region, slices.get(slice).nodes());
-    if (!planned.isEmpty()
-        && hasMajority(
-            RegionCounts.within(state, region, state.replicasOfSlice(slice)), reachable)) {
-      requireMajority("slice " + slice + " in region " + region, planned, reachable);
-    }
-  }
-
-  private static void requireMajorities(
-      String name, Shard present, PreferenceList planned, Predicate<String> reachable) {
-    requireMajority(name, present.getReplicasList(), reachable);
-    requireMajority(name, planned.nodes(), reachable);
-  }
-
-  private static boolean hasMajority(List<String> nodes, Predicate<String> reachable) {
-    return 2 * nodes.stream().filter(reachable).count() > nodes.size();
-  }
-
-  static void requireMajority(String name, List<String> nodes, Predicate<String> reachable) {
-    if (!hasMajority(nodes, reachable)) {
-      throw CapstanException.of(
-          Failure.UNAVAILABLE,
-          "%s would have no majority: of its replicas on %s, %s cannot be reached. Start or replace those nodes"
-              .formatted(name, nodes, nodes.stream().filter(reachable.negate()).toList()));
-    }
+    new MajorityChecks(state, reachable).require(this);
   }
 }

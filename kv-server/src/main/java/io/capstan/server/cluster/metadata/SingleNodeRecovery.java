@@ -8,6 +8,7 @@ import io.capstan.v1.Node;
 import io.capstan.v1.Recovery;
 import io.capstan.v1.Shard;
 import io.capstan.v1.Slice;
+import java.util.Set;
 
 /**
  * The metadata of a cluster that is recovered from a single node. The recovered cluster has a new
@@ -63,7 +64,11 @@ public final class SingleNodeRecovery {
     Slice slice =
         Slice.newBuilder().addReplicas(self.getId()).setChangedEpoch(after.getEpoch()).build();
     before.metadata().getSlicesList().forEach(each -> after.addSlices(slice));
-    return FeedTransition.afterMetadataLoss(after.build());
+    Set<String> alive = Set.of(self.getId());
+    RecoveredRegions.label(after, alive);
+    return FeedTransition.afterMetadataLoss(
+        RegionCounts.settle(
+            RecoveredRegions.recount(new ClusterState(after.build()), alive, alive)));
   }
 
   /** Returns the group with one replica and no move. */

@@ -9,6 +9,7 @@ import io.capstan.v1.Node;
 import io.capstan.v1.Shard;
 import java.util.Collection;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -38,6 +39,16 @@ public final class Topology {
 
   static List<Member> holders(ClusterState state, Collection<Node> nodes) {
     return nodes.stream().filter(state::holdsShare).map(Topology::member).toList();
+  }
+
+  /** Returns the holders, except those in regions that get no voters of STRONG shards. */
+  public static List<Member> shardHolders(ClusterState state) {
+    List<Member> holders = holders(state);
+    if (!RegionalPlacement.spansRegions(holders)) {
+      return holders;
+    }
+    Map<String, Integer> voters = voters(state, holders, state.metadata().getReplication());
+    return holders.stream().filter(node -> voters.containsKey(node.region())).toList();
   }
 
   /** Returns true if every holder has a region. Until then, placement ignores regions. */
@@ -99,24 +110,47 @@ public final class Topology {
     return RegionalPlacement.rebalance(holders, now, group -> counts).placement();
   }
 
-  /**
-   * Returns the target voters of the metadata group. It gets three instead of five if small regions
-   * would otherwise leave the majority to a region that has none among three.
-   */
   static PreferenceList placeMetadata(
       ClusterState state, List<Member> holders, PreferenceList now) {
-    int voters = MetadataGroup.replicas(holders.size());
-    if (voters > 3
-        && RegionalPlacement.spansRegions(holders)
-        && !majorityRegion(state, holders, voters).equals(majorityRegion(state, holders, 3))) {
-      voters = 3;
-    }
-    return place(state, holders, List.of(now), voters).get(0);
+    return place(state, holders, List.of(now), metadataVoters(state, holders)).get(0);
   }
 
-  private static Optional<String> majorityRegion(
-      ClusterState state, List<Member> holders, int voters) {
-    return voters(state, holders, voters).entrySet().stream()
+  /**
+   * Returns the size of the metadata group. It is three instead of five if small regions would
+   * otherwise leave the majority to a region that has none among three.
+   */
+  private static int metadataVoters(ClusterState state, List<Member> holders) {
+    int voters = MetadataGroup.replicas(holders.size());
+    return voters > 3
+            && RegionalPlacement.spansRegions(holders)
+            && !majorityRegion(voters(state, holders, voters))
+                .equals(majorityRegion(voters(state, holders, 3)))
+        ? 3
+        : voters;
+  }
+
+  /** Returns true if a group's voters, or their majority, belong in other regions. */
+  static boolean hasMisplacedVoters(ClusterState state) {
+    List<Member> holders = holders(state);
+    if (!RegionalPlacement.spansRegions(holders)) {
+      return false;
+    }
+    Map<String, Integer> wanted = voters(state, holders, state.metadata().getReplication());
+    return state.shards().stream().anyMatch(shard -> differs(state, shard, wanted))
+        || differs(
+            state, state.metadataGroup(), voters(state, holders, metadataVoters(state, holders)));
+  }
+
+  private static boolean differs(ClusterState state, Shard group, Map<String, Integer> wanted) {
+    Map<String, Integer> counts = new HashMap<>();
+    destination(group).nodes().forEach(node -> counts.merge(state.regionOf(node), 1, Integer::sum));
+    return !counts.keySet().equals(wanted.keySet())
+        || !majorityRegion(counts).equals(majorityRegion(wanted));
+  }
+
+  private static Optional<String> majorityRegion(Map<String, Integer> counts) {
+    int voters = counts.values().stream().mapToInt(Integer::intValue).sum();
+    return counts.entrySet().stream()
         .filter(count -> 2 * count.getValue() > voters)
         .map(Map.Entry::getKey)
         .findFirst();

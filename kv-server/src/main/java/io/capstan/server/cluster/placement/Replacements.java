@@ -6,6 +6,7 @@ import io.capstan.server.cluster.metadata.ClusterState;
 import io.capstan.server.cluster.metadata.Hellos;
 import io.capstan.server.cluster.metadata.MemberChanges;
 import io.capstan.server.cluster.metadata.MembershipView;
+import io.capstan.server.cluster.metadata.Topology;
 import io.capstan.server.strong.raft.RaftGroup;
 import io.capstan.server.strong.raft.host.RaftHost;
 import io.capstan.server.transport.PeerClient;
@@ -104,8 +105,9 @@ public final class Replacements {
         state.nodes().stream()
             .filter(state::holdsShare)
             .filter(node -> detector.isLost(node.getId()))
+            .filter(node -> spare(state, responsive, node).isPresent())
             .findFirst();
-    Optional<Node> spare = lost.flatMap(node -> spare(state, responsive, node.getZone()));
+    Optional<Node> spare = lost.flatMap(node -> spare(state, responsive, node));
     boolean late = ticker.nanos() - lastProbeNanos > GAP_MAX.toNanos();
     if (spare.isEmpty() || late || !leads(state)) {
       return CompletableFuture.completedFuture(null);
@@ -129,13 +131,15 @@ public final class Replacements {
   }
 
   /**
-   * Returns a responsive spare, preferably in the given zone. Drained nodes are excluded, because
-   * an operator wants them empty.
+   * Returns a responsive spare in the lost node's region, preferably in its zone. Drained nodes are
+   * excluded, because an operator wants them empty.
    */
-  private static Optional<Node> spare(ClusterState state, Set<String> responsive, String zone) {
+  static Optional<Node> spare(ClusterState state, Set<String> responsive, Node lost) {
+    boolean anyRegion = !Topology.isLabeled(state);
     return state.nodes().stream()
         .filter(node -> responsive.contains(node.getId()))
         .filter(node -> node.getDuty() == Duty.DUTY_UNSPECIFIED && !state.holdsShare(node))
-        .min(Comparator.comparing(node -> !node.getZone().equals(zone)));
+        .filter(node -> anyRegion || node.getRegion().equals(lost.getRegion()))
+        .min(Comparator.comparing(node -> !node.getZone().equals(lost.getZone())));
   }
 }

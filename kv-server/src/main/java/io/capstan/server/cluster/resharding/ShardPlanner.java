@@ -30,7 +30,7 @@ final class ShardPlanner {
 
   private ShardPlanner(ClusterState state) {
     this.state = state;
-    this.holders = Topology.holders(state);
+    this.holders = Topology.shardHolders(state);
   }
 
   /**

@@ -1,14 +1,15 @@
 package io.capstan.server.cluster.resharding;
 
+import io.capstan.ring.Member;
 import io.capstan.ring.Resharding;
 import io.capstan.ring.ShardLayout;
 import io.capstan.ring.ShardUsages;
 import io.capstan.server.cluster.metadata.ClusterState;
+import io.capstan.server.cluster.metadata.Topology;
 import io.capstan.server.node.config.ShardPolicyConfig;
 import io.capstan.v1.ChangeShardsRequest;
 import io.capstan.v1.Keyspace;
 import io.capstan.v1.Mode;
-import io.capstan.v1.Node;
 import io.capstan.v1.Shard;
 import io.capstan.v1.ShardUsage;
 import java.util.Comparator;
@@ -90,7 +91,7 @@ record ShardPolicy(
   }
 
   private List<String> holders() {
-    return state.nodes().stream().filter(state::holdsShare).map(Node::getId).toList();
+    return Topology.shardHolders(state).stream().map(Member::id).toList();
   }
 
   /**

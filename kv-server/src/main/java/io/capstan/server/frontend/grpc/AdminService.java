@@ -372,9 +372,8 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
         Need.admin("set the leaders' regions").withDetails(AuditDetails.fields(request)),
         () -> {
           Proposals.check(command);
-          return metadata
-              .latestWith(Feature.REGIONS)
-              .thenCompose(state -> metadata.propose(command))
+          return members
+              .setLeaderRegions(command)
               .thenApply(done -> SetLeaderRegionsResponse.getDefaultInstance());
         },
         answer);

@@ -21,6 +21,21 @@ class JoiningTest {
   private final FakePeers peers = new FakePeers();
 
   @Test
+  void theRegionIsNotPartOfTheNodeThatAnEarlierSeedWouldLog() {
+    peers.answers(
+        "h1:7400",
+        request -> {
+          assertEquals(Clusters.node(4), ((JoinRequest) request).getNode());
+          assertEquals("eu", ((JoinRequest) request).getRegion());
+          return JoinResponse.getDefaultInstance();
+        });
+    var self = Clusters.node(4).toBuilder().setRegion("eu").build();
+
+    assertEquals(
+        List.of(), Await.result(new Joining(Clusters.ID, self, peers).run(List.of("h1:7400"))));
+  }
+
+  @Test
   void theFirstSeedThatAddsTheNodeReturnsTheMembers() {
     peers.answers(
         "h1:7400",

@@ -14,6 +14,7 @@ import io.capstan.peer.v1.ProposeResponse;
 import io.capstan.protocol.Feature;
 import io.capstan.runtime.Timers;
 import io.capstan.server.testing.Await;
+import io.capstan.v1.Quorum;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -64,6 +65,20 @@ class MetadataGroupTest {
     public String leader() {
       return "n1";
     }
+  }
+
+  @Test
+  void aQuorumThatAReplicaCouldMisreadIsNotLogged() {
+    Leader leader = new Leader();
+    group.open(leader);
+    var command = MetadataCommand.newBuilder();
+
+    command.getAlterKeyspaceBuilder().setName("eventual").setWriteQuorumValue(99);
+    assertEquals(Failure.INVALID_ARGUMENT, Await.failure(group.propose(command.build())).failure());
+    command.getAlterKeyspaceBuilder().setWriteQuorum(Quorum.QUORUM_LOCAL_MAJORITY);
+    assertEquals(
+        Failure.VERSION_UNSUPPORTED, Await.failure(group.propose(command.build())).failure());
+    assertEquals(List.of(), leader.entries);
   }
 
   @Test

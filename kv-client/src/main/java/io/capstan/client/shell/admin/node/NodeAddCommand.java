@@ -34,8 +34,9 @@ final class NodeAddCommand extends NodeChange {
 
   @Override
   void advise(ChangeNodesResponse planned) {
-    ChangeOutcome.withoutStrongData(
-            nodes, planned.getMovesList(), flags().ask(terminal(), CapstanClient::cluster))
+    var cluster = flags().ask(terminal(), CapstanClient::cluster);
+    ChangeOutcome.withoutEventualData(nodes, cluster).forEach(terminal()::warn);
+    ChangeOutcome.withoutStrongData(nodes, planned.getMovesList(), cluster)
         .ifPresent(terminal()::warn);
   }
 }

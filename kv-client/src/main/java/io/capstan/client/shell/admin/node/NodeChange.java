@@ -19,7 +19,9 @@ import picocli.CommandLine.Option;
 abstract class NodeChange implements Callable<Integer> {
   @Mixin private AdminFlags flags = new AdminFlags();
 
-  @Option(names = "--plan", description = "Shows the planned moves without making them.")
+  @Option(
+      names = "--plan",
+      description = "Shows the moves, and the losses survived after them, but changes nothing.")
   private boolean planOnly;
 
   @Option(
@@ -68,6 +70,7 @@ abstract class NodeChange implements Callable<Integer> {
         flags.ask(terminal, client -> client.admin().changeNodes(request));
     MoveProgress progress = new MoveProgress(flags, terminal);
     progress.show(planned);
+    new ToleranceReport(planned.getToleranceList()).print(terminal.out(), flags.json());
     advise(planned);
     if (!planOnly && !noWait) {
       ClusterView cluster = progress.await(planned.getEpoch());

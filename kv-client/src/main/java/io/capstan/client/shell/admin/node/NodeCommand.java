@@ -32,6 +32,7 @@ public final class NodeCommand extends CommandGroup {
         .addSubcommand(new NodeAddCommand(terminal))
         .addSubcommand(new NodeDrainCommand(terminal))
         .addSubcommand(new NodeListCommand(terminal))
+        .addSubcommand(new NodeRegionCommand(terminal))
         .addSubcommand(new NodeRejoinCommand(terminal))
         .addSubcommand(new NodeRemoveCommand(terminal))
         .addSubcommand(new NodeReplaceCommand(terminal))

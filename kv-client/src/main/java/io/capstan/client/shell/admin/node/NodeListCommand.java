@@ -58,13 +58,23 @@ final class NodeListCommand implements Callable<Integer> {
       members.all().forEach(this::printJson);
       return Exit.OK.code();
     }
-    var table = new Table("NODE", "ADDRESS", "ZONE", "WEIGHT", "SHARDS", "SLICES", "DUTY", "STATE");
+    boolean regions = members.all().stream().anyMatch(each -> !each.node().getRegion().isEmpty());
+    var table =
+        new Table(
+            "NODE",
+            "ADDRESS",
+            regions ? "REGION/ZONE" : "ZONE",
+            "WEIGHT",
+            "SHARDS",
+            "SLICES",
+            "DUTY",
+            "STATE");
     for (Member member : members.all()) {
       Node node = member.node();
       table.row(
           node.getId(),
           node.getAddress(),
-          node.getZone().isEmpty() ? "-" : node.getZone(),
+          (regions ? orDash(node.getRegion()) + "/" : "") + orDash(node.getZone()),
           node.getWeight(),
           member.shards(),
           member.slices(),
@@ -79,6 +89,10 @@ final class NodeListCommand implements Callable<Integer> {
     }
     terminal.out().println(members.moves());
     return Exit.OK.code();
+  }
+
+  private static String orDash(String name) {
+    return name.isEmpty() ? "-" : name;
   }
 
   /** Prints the nodes of each build. Further columns would shift those that scripts read. */
@@ -103,6 +117,7 @@ final class NodeListCommand implements Callable<Integer> {
         json ->
             json.field("node", member.node().getId())
                 .field("address", member.node().getAddress())
+                .fieldIf(!member.node().getRegion().isEmpty(), "region", member.node().getRegion())
                 .field("zone", member.node().getZone())
                 .field("weight", member.node().getWeight())
                 .field("shards", member.shards())

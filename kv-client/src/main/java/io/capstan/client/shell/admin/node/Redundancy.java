@@ -25,6 +25,14 @@ record Redundancy(int factor, int least, int most) {
     return new Redundancy(cluster.getReplication(), replicas.getMin(), replicas.getMax());
   }
 
+  /** Returns the redundancy of the data that the factor governs: with regions, only the shards. */
+  static Redundancy ofFactor(GetClusterResponse cluster) {
+    return of(
+        cluster.getRegionsCount() == 0
+            ? cluster
+            : cluster.toBuilder().clearSliceReplicas().build());
+  }
+
   /** Returns how many nodes may fail while every shard and slice keeps a majority. */
   int failuresTolerated() {
     return tolerated(least);

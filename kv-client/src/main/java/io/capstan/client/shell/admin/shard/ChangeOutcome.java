@@ -8,6 +8,7 @@ import io.capstan.v1.Duty;
 import io.capstan.v1.GetClusterResponse;
 import io.capstan.v1.Keyspace;
 import io.capstan.v1.Node;
+import io.capstan.v1.Region;
 import io.capstan.v1.ReplicaMove;
 import io.capstan.v1.Shard;
 import java.util.HashSet;
@@ -39,6 +40,7 @@ public final class ChangeOutcome {
   private static boolean hasTakenEffect(Change change, Node node, ClusterView cluster) {
     return (!change.hasDuty() || change.getDuty() == node.getDuty())
         && (!change.hasWeight() || change.getWeight() == node.getWeight())
+        && (!change.hasRegion() || change.getRegion().equals(node.getRegion()))
         && (!change.hasZone() || change.getZone().equals(node.getZone()))
         && !(change.getDuty() == Duty.DUTY_LEAVES && hasReplicas(node.getId(), cluster));
   }
@@ -49,11 +51,36 @@ public final class ChangeOutcome {
     if (change.getDuty() == Duty.DUTY_LEAVES || hasReplicas(id, cluster)) {
       return Optional.empty();
     }
+    Node node = cluster.node(id).orElse(Node.getDefaultInstance());
+    if (node.getDuty() == Duty.DUTY_HOLDS && lacksCount(node.getRegion(), cluster)) {
+      return Optional.empty();
+    }
     return Optional.of(
         change.hasDuty()
             ? id + " holds nothing: its weight is too low for a single replica"
             : "%s holds nothing, so this takes effect only with: kv admin node add %s"
                 .formatted(id, id));
+  }
+
+  /** Returns advice for each region of the added nodes that gets no EVENTUAL replicas. */
+  public static List<String> withoutEventualData(List<String> added, ClusterView cluster) {
+    return added.stream()
+        .flatMap(id -> cluster.node(id).stream())
+        .map(Node::getRegion)
+        .distinct()
+        .filter(region -> lacksCount(region, cluster))
+        .map(
+            region ->
+                "region %s will hold only voters; for EVENTUAL data and local quorums, run afterward: kv admin replication %s=N"
+                    .formatted(region, region))
+        .toList();
+  }
+
+  private static boolean lacksCount(String region, ClusterView cluster) {
+    List<Region> counts = cluster.toProto().getRegionsList();
+    return !counts.isEmpty()
+        && counts.stream()
+            .noneMatch(each -> each.getName().equals(region) && each.getReplicas() > 0);
   }
 
   /** Returns advice if some of the added nodes have no shard with slices after the moves. */

@@ -6,6 +6,8 @@ import io.capstan.log.v1.ReportVoters;
 import io.capstan.server.cluster.metadata.ClusterState;
 import io.capstan.server.cluster.metadata.MetadataTransition;
 import io.capstan.server.cluster.metadata.MovePlan;
+import io.capstan.server.cluster.metadata.RecoveredRegions;
+import io.capstan.server.cluster.metadata.RegionCounts;
 import io.capstan.server.cluster.metadata.SingleNodeRecovery;
 import io.capstan.server.cluster.metadata.SliceHolders;
 import io.capstan.server.strong.log.LogPosition;
@@ -19,6 +21,7 @@ import io.capstan.v1.Slice;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.stream.Stream;
 
@@ -52,6 +55,8 @@ final class RecoveredPlacement {
    */
   static void shrinkSlices(
       ClusterMetadata.Builder state, Set<String> alive, Recovery.Builder summary) {
+    RecoveredRegions.label(state, alive);
+    ClusterState labeled = new ClusterState(state.build());
     for (int i = 0; i < state.getSlicesCount(); i++) {
       var holders = new SliceHolders(state.getSlices(i));
       if (holders.written().stream().allMatch(replicas -> Survey.isMajority(replicas, alive))) {
@@ -67,7 +72,7 @@ final class RecoveredPlacement {
           summary.setLostSlices(summary.getLostSlices() + 1);
           kept =
               Stream.concat(holders.all().stream(), alive.stream())
-                  .filter(alive::contains)
+                  .filter(node -> alive.contains(node) && mayHold(labeled, node))
                   .limit(1)
                   .toList();
         } else {
@@ -82,10 +87,19 @@ final class RecoveredPlacement {
   /** Returns the next epoch's state, with the moves that drain the lost members. */
   static ClusterMetadata withMoves(
       ClusterState before, ClusterMetadata shrunk, Survey survey, Set<String> lost) {
-    MetadataCommand moves =
-        MovePlan.afterLoss(new ClusterState(shrunk), duties(before, lost)).command();
+    ClusterMetadata.Builder labeled = shrunk.toBuilder();
+    RecoveredRegions.label(labeled, survey.nodes());
+    ClusterState state = new ClusterState(labeled.build());
+    List<Change> duties = duties(before, state, lost);
+    List<String> holders =
+        duties.stream()
+            .filter(duty -> duty.getDuty() == Duty.DUTY_HOLDS)
+            .map(Change::getId)
+            .toList();
+    ClusterMetadata recounted = RecoveredRegions.recount(state, holders, survey.nodes());
+    MetadataCommand moves = MovePlan.afterLoss(new ClusterState(recounted), duties).command();
     ClusterMetadata.Builder after =
-        MetadataTransition.apply(shrunk, moves).getMetadata().toBuilder();
+        MetadataTransition.apply(recounted, moves).getMetadata().toBuilder();
     // A lost voter that the metadata does not list is removed only by a move.
     Stream.concat(after.getShardsBuilderList().stream(), Stream.of(after.getMetadataGroupBuilder()))
         .filter(group -> group.getPlannedReplicasCount() == 0 && survey.hasLostVoter(group.build()))
@@ -94,27 +108,38 @@ final class RecoveredPlacement {
   }
 
   /**
-   * Uses spares as far as the replication factor requires, and a drained node only as a last
-   * resort.
+   * Uses spares as far as the replication factor and the counts of their regions require, and a
+   * drained node only as a last resort.
    */
-  private static List<Change> duties(ClusterState state, Set<String> lost) {
+  private static List<Change> duties(ClusterState before, ClusterState shrunk, Set<String> lost) {
     List<Change> changes = new ArrayList<>();
+    Map<String, Integer> vacancies = RegionCounts.of(shrunk.metadata().getRegionsList());
     int holders = 0;
     Comparator<Node> holdersFirst =
-        Comparator.comparing((Node node) -> !state.holdsShare(node))
+        Comparator.comparing((Node node) -> !before.holdsShare(node))
             .thenComparing(Node::getDutyValue);
-    for (Node node : state.nodes().stream().sorted(holdersFirst).toList()) {
-      int wanted =
-          node.getDuty() == Duty.DUTY_LEAVES && !state.holdsAnything(node.getId())
-              ? 1
-              : state.metadata().getReplication();
+    for (Node node : before.nodes().stream().sorted(holdersFirst).toList()) {
+      String region = shrunk.regionOf(node.getId());
+      boolean needed =
+          (node.getDuty() == Duty.DUTY_LEAVES && !before.holdsAnything(node.getId()))
+              ? holders == 0
+              : holders < before.metadata().getReplication()
+                  || vacancies.getOrDefault(region, 0) > 0;
       if (lost.contains(node.getId())) {
         changes.add(Change.newBuilder().setId(node.getId()).setDuty(Duty.DUTY_LEAVES).build());
-      } else if (state.holdsShare(node) || holders < wanted) {
+      } else if (before.holdsShare(node) || (needed && mayHold(shrunk, node.getId()))) {
         changes.add(Change.newBuilder().setId(node.getId()).setDuty(Duty.DUTY_HOLDS).build());
+        vacancies.merge(region, -1, Integer::sum);
         holders++;
+      } else if (!mayHold(shrunk, node.getId()) && shrunk.holdsAnything(node.getId())) {
+        // The spare restarts a shard of which no replica survived, and then hands it over.
+        changes.add(Change.newBuilder().setId(node.getId()).setDuty(Duty.DUTY_LEAVES).build());
       }
     }
     return changes;
+  }
+
+  private static boolean mayHold(ClusterState state, String node) {
+    return !state.hasRegions() || !state.regionOf(node).isEmpty();
   }
 }

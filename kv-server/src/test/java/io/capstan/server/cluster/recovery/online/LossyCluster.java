@@ -52,6 +52,7 @@ import io.grpc.StatusRuntimeException;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
@@ -80,11 +81,17 @@ final class LossyCluster implements Substitutes, AutoCloseable {
   private final Map<String, TestNode> nodes = new TreeMap<>();
   private final Map<String, ManagedChannel> channels = new ConcurrentHashMap<>();
   private final PlaintextChannels outside = new PlaintextChannels(1);
+  private final Map<String, String> regions = new TreeMap<>();
   private final List<String> flags;
   private int keys;
 
   LossyCluster(Path directory, int size, String... more) throws IOException {
-    for (int i = 1; i <= size; i++) {
+    this(directory, Collections.nCopies(size, ""), more);
+  }
+
+  LossyCluster(Path directory, List<String> regionOfEach, String... more) throws IOException {
+    for (int i = 1; i <= regionOfEach.size(); i++) {
+      regions.put("n" + i, regionOfEach.get(i - 1));
       nodes.put("n" + i, new TestNode(directory.resolve("n" + i)));
     }
     flags = new ArrayList<>(List.of(more));
@@ -110,7 +117,8 @@ final class LossyCluster implements Substitutes, AutoCloseable {
     node(id)
         .launch(
             Seams.system().with(this),
-            Stream.of(flags, List.of(more), List.of("--node-id=" + id))
+            Stream.of(
+                    flags, List.of(more), List.of("--node-id=" + id, "--region=" + regions.get(id)))
                 .flatMap(List::stream)
                 .toArray(String[]::new));
     running.add(id);

@@ -4,7 +4,6 @@ import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.protocol.Feature;
 import io.capstan.ring.Member;
-import io.capstan.ring.PreferenceList;
 import io.capstan.ring.RegionalPlacement;
 import io.capstan.util.Spelling;
 import io.capstan.v1.Node;
@@ -19,8 +18,8 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /** The preconditions for changing the replica counts or the members of regions. Pure. */
-final class RegionChecks {
-  private RegionChecks() {}
+final class TopologyChecks {
+  private TopologyChecks() {}
 
   /** Returns the counts of all regions after a change, or throws if the cluster rules it out. */
   static Map<String, Integer> countsAfter(ClusterState state, List<Region> changes) {
@@ -129,25 +128,6 @@ final class RegionChecks {
                       holders, growth > 0 ? holders.size() : count, reachable));
         });
     return usable;
-  }
-
-  /** Throws UNAVAILABLE if moves could not finish, because most replicas of a slice are down. */
-  static void requireMovable(
-      ClusterState state, List<PreferenceList> planned, Predicate<String> reachable) {
-    for (int slice = 0; slice < planned.size(); slice++) {
-      List<String> replicas = state.replicasOfSlice(slice);
-      if (GroupTransition.isSame(replicas, planned.get(slice).nodes())) {
-        continue;
-      }
-      List<String> down = replicas.stream().filter(reachable.negate()).sorted().toList();
-      if (2 * down.size() > replicas.size()) {
-        throw CapstanException.of(
-            Failure.UNAVAILABLE,
-            "%s cannot be reached, and hold most replicas of slice %d. Start those nodes, or give them up with kv admin recover"
-                .formatted(down, slice));
-      }
-      MovePlan.requireMajority("slice " + slice, planned.get(slice).nodes(), reachable);
-    }
   }
 
   /** Throws unless the changed members, and the resulting holders, suit the cluster's regions. */
