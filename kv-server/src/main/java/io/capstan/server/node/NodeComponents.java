@@ -1,5 +1,6 @@
 package io.capstan.server.node;
 
+import io.capstan.server.cluster.metadata.ClusterState;
 import io.capstan.error.CapstanException;
 import io.capstan.server.cluster.clock.PeerClocks;
 import io.capstan.server.cluster.metadata.KeyspaceRollout;
@@ -111,7 +112,7 @@ final class NodeComponents {
     ReplicaLinks links = cluster.openLinks(config, channels, runtime);
     transactions =
         Transactions.of(seams, cluster.id(), view, shards, links, storage.disk(), runtime);
-    rollout = new KeyspaceRollout(cluster.metadata(), transactions.leaders()::call, seams.timers());
+    rollout = new KeyspaceRollout(cluster.metadata(), transactions.leaders()::call, view.roundTrips(), seams.timers());
     resharding =
         Resharding.of(
             config,
@@ -145,7 +146,7 @@ final class NodeComponents {
     backups = Backups.of(seams, storage, cluster, strong, transactions, threads);
 
     Limits limits = config.limits();
-    inFlight = new InFlight(limits.inFlightBytes(), limits.latency(), seams.ticker());
+    inFlight = new InFlight(limits.inFlightBytes(), limits.latency(), this::wideAreaRoundTripNanos, seams.ticker());
     load = new SliceLoad(view, seams.ticker());
     rates = new RequestRates(limits.keyRate(), limits.keyspaceRates(), seams.ticker(), load::count);
     requests = new RecentRequests(metrics::requests, seams.ticker());
@@ -156,6 +157,12 @@ final class NodeComponents {
     recovery = OnlineRecovery.of(this);
     management = Management.of(this);
     watch();
+  }
+
+  /** Without regions, a long round trip is more likely a sign of overload than of distance. */
+  private long wideAreaRoundTripNanos() {
+    ClusterState state = view.get();
+    return state.regionOf(self.getId()).isEmpty() ? 0 : view.roundTrips().longestNanos();
   }
 
   private void beginSnapshots() {

@@ -1,5 +1,6 @@
 package io.capstan.server.node;
 
+import io.capstan.server.cluster.metadata.MembershipView;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.server.cluster.metadata.ClusterState;
@@ -33,7 +34,7 @@ record RequestPath(
     RequestPath path =
         of(
             parts.config,
-            () -> stateIfStarted(parts, started),
+parts.view, () -> stateIfStarted(parts, started),
             coordinator(parts),
             parts.access,
             forwarder(parts),
@@ -47,6 +48,7 @@ record RequestPath(
 
   static RequestPath of(
       ServerConfig config,
+MembershipView view,
       Supplier<ClusterState> cluster,
       Coordinator coordinator,
       Access access,
@@ -61,7 +63,7 @@ record RequestPath(
             operations,
             runtime.replies(),
             forwarder,
-            transactions.leaders().cache());
+            transactions.leaders().cache(), view);
     Gateway gateway =
         new Gateway(
             cluster,

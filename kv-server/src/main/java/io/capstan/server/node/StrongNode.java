@@ -136,7 +136,7 @@ public final class StrongNode {
     migrations = migrations(machine, peers);
     data =
         RequestPath.of(
-                config,
+                config, view,
                 view,
                 coordinator(config.limits(), machine, disk),
                 new Access(view, seams.clock()),

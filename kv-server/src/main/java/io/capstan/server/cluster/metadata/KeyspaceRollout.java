@@ -1,5 +1,6 @@
 package io.capstan.server.cluster.metadata;
 
+import io.capstan.runtime.RoundTrips;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.log.v1.ClusterMetadata;
@@ -32,13 +33,15 @@ public final class KeyspaceRollout {
   private final MetadataGroup metadata;
   private final BiFunction<Integer, Command, CompletionStage<?>> leaders;
   private final Timers timers;
+private final RoundTrips roundTrips;
   private final AtomicBoolean resuming = new AtomicBoolean();
 
   /** Creates the rollout. {@code leaders} executes a command in a shard, within a bounded time. */
   public KeyspaceRollout(
       MetadataGroup metadata,
       BiFunction<Integer, Command, CompletionStage<?>> leaders,
-      Timers timers) {
+      RoundTrips roundTrips, Timers timers) {
+this.roundTrips = roundTrips;
     this.metadata = metadata;
     this.leaders = leaders;
     this.timers = timers;
@@ -50,7 +53,7 @@ public final class KeyspaceRollout {
     return keyspace.hasFeed()
         ? timers
             .failAfter(
-                FEED_WAIT, inAllShards(changed.getMetadata(), FeedCommands.configure(keyspace)))
+                roundTrips.extend(FEED_WAIT, 4), inAllShards(changed.getMetadata(), FeedCommands.configure(keyspace)))
             .handle((done, failure) -> keyspace)
         : CompletableFuture.completedFuture(keyspace);
   }

@@ -1,5 +1,7 @@
 package io.capstan.server.cluster.metadata;
 
+import java.util.Set;
+import java.util.LinkedHashSet;
 import io.capstan.log.v1.ClusterMetadata;
 import io.capstan.log.v1.MetadataResult;
 import io.capstan.peer.v1.ProposeRequest;
@@ -34,6 +36,8 @@ import org.slf4j.LoggerFactory;
 public final class MetadataFollower {
   /** Minimum interval between fetches of the same epoch. */
   private static final Duration REFETCH_INTERVAL = Duration.ofMillis(100);
+
+private static final int NEIGHBORS_MAX = 4;
 
   private static final Logger LOG = LoggerFactory.getLogger(MetadataFollower.class);
 
@@ -95,7 +99,7 @@ public final class MetadataFollower {
     }
   }
 
-  /** Queries all metadata replicas. Concurrent callers for the same epoch share one fetch. */
+  /** Queries the {@link #sources}. Concurrent callers for the same epoch share one fetch. */
   private CompletionStage<?> fetch(long epoch) {
     Fetch last = lastFetch.get();
     if (last != null && last.epoch() >= epoch) {
@@ -106,7 +110,7 @@ public final class MetadataFollower {
       return fetch(epoch);
     }
     List<CompletableFuture<?>> answers = new ArrayList<>();
-    for (String holder : view.get().metadataGroup().getReplicasList()) {
+    for (String holder : sources(view.get())) {
       if (!holder.equals(self.getId())) {
         answers.add(fetchFrom(holder).thenRun(() -> end(next, false)).toCompletableFuture());
       }
@@ -116,6 +120,17 @@ public final class MetadataFollower {
             .thenRun(() -> end(next, true)));
     timers.schedule(REFETCH_INTERVAL, () -> lastFetch.compareAndSet(next, null));
     return next.answered();
+  }
+
+  /** Returns the metadata replicas and some neighbors, which may be ahead of them during a cut. */
+  private Set<String> sources(ClusterState state) {
+    Set<String> sources = new LinkedHashSet<>(state.metadataGroup().getReplicasList());
+    if (state.metadata().getRegionsCount() > 1) {
+      view.others(self.getId()).stream()
+          .filter(node -> state.regionOf(node).equals(state.regionOf(self.getId())))
+          .limit(NEIGHBORS_MAX).forEach(sources::add);
+    }
+    return sources;
   }
 
   private void end(Fetch pending, boolean allAnswered) {

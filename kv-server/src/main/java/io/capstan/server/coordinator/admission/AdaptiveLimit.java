@@ -1,5 +1,6 @@
 package io.capstan.server.coordinator.admission;
 
+import java.util.function.LongSupplier;
 import com.netflix.concurrency.limits.Limit;
 import com.netflix.concurrency.limits.limit.AIMDLimit;
 import java.time.Duration;
@@ -33,6 +34,10 @@ final class AdaptiveLimit {
   private static final long GAP_NANOS = TimeUnit.SECONDS.toNanos(2);
   private static final double BACKOFF = 0.5;
 
+  /** The round trips of a transaction across shards, which are distance rather than overload. */
+  private static final int ROUND_TRIPS = 4;
+
+  private final LongSupplier roundTripNanos;
   private final long targetNanos;
   private final AtomicInteger fastResponses = new AtomicInteger();
 
@@ -47,7 +52,8 @@ final class AdaptiveLimit {
   private long slowAt;
 
   /** Creates a limit for a latency target. A target of zero keeps the limit at its maximum. */
-  AdaptiveLimit(Duration target) {
+  AdaptiveLimit(Duration target, LongSupplier roundTripNanos) {
+this.roundTripNanos = roundTripNanos;
     this.targetNanos = target.toNanos();
   }
 
@@ -66,6 +72,9 @@ final class AdaptiveLimit {
   /** Records a successful operation that completed with {@code inFlight} operations in flight. */
   void served(long beganNanos, long nowNanos, int inFlight) {
     long latency = nowNanos - beganNanos;
+    if (latency > targetNanos) {
+      latency = Math.max(0, latency - ROUND_TRIPS * roundTripNanos.getAsLong());
+    }
     if (latency > targetNanos) {
       if (targetNanos > 0 && inFlight > OPERATIONS_MIN) {
         slow(beganNanos, nowNanos, inFlight);

@@ -1,5 +1,7 @@
 package io.capstan.server.coordinator.admission;
 
+import com.netflix.concurrency.limits.Limit;
+import java.util.function.LongSupplier;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.runtime.Ticker;
@@ -41,8 +43,13 @@ public final class InFlight {
 
   /** Creates the limiter. A {@code latencyTarget} of zero never lowers the count limit. */
   public InFlight(long bytesMax, Duration latencyTarget, Ticker ticker) {
+    this(bytesMax, latencyTarget, () -> 0, ticker);
+  }
+
+  /** Creates a limiter that does not count a few wide-area round trips as latency. */
+  public InFlight(long bytesMax, Duration latencyTarget, LongSupplier roundTripNanos, Ticker ticker) {
     this.bytesMax = bytesMax;
-    this.limit = new AdaptiveLimit(latencyTarget);
+    this.limit = new AdaptiveLimit(latencyTarget, roundTripNanos);
     this.ticker = ticker;
   }
 

@@ -1,5 +1,13 @@
 package io.capstan.server.coordinator.gateway;
 
+import io.capstan.server.cluster.metadata.MembershipView;
+import io.capstan.server.cluster.metadata.ClusterState;
+import io.capstan.runtime.Futures;
+import java.time.Duration;
+import io.capstan.protocol.Feature;
+import io.capstan.v1.Operation;
+import io.capstan.protocol.FollowerReads;
+import java.util.Comparator;
 import io.capstan.server.coordinator.Destination;
 import io.capstan.server.coordinator.admission.InboundQueue;
 import io.capstan.server.coordinator.request.OperationRequest;
@@ -19,11 +27,14 @@ import org.jspecify.annotations.Nullable;
 
 /** Node selection and delivery for one attempt of a request. Thread-safe; never blocks. */
 public final class Dispatcher {
+private static final Duration NEW_KEYSPACE_WAIT = Duration.ofMillis(100);
+
   private final String self;
   private final LocalOperations local;
   private final InboundQueue inbound;
   private final Forwarder forwarder;
   private final LeaderCache leaders;
+private final MembershipView view;
 
   private final LongAdder forwarded = new LongAdder();
 
@@ -33,7 +44,8 @@ public final class Dispatcher {
       LocalOperations local,
       Executor workers,
       Forwarder forwarder,
-      LeaderCache leaders) {
+      LeaderCache leaders, MembershipView view) {
+this.view = view;
     this.self = self;
     this.local = local;
     this.inbound = new InboundQueue(workers);
@@ -55,7 +67,76 @@ public final class Dispatcher {
   }
 
   /** Returns the best node that has not been tried, or null if there is none. */
-  @Nullable String choose(Destination destination, List<String> tried) {
+  @Nullable String choose(ClusterState state, Destination destination, Operation operation, List<String> tried) {
+    if (!isRegional(state, destination)) {
+      return chooseOnLan(destination, tried);
+    }
+    String leader = leader(destination);
+    boolean leaderFirst = !tried.isEmpty() || (destination.needsLeader() && !prefersFollower(state, destination, operation));
+    if (leaderFirst && !leader.isEmpty() && isUsable(leader, tried)) {
+      return leader;
+    }
+    return destination.replicas().stream()
+        .sorted(nearestFirst(state, destination))
+        .filter(node -> isUsable(node, tried))
+        .findFirst().orElse(null);
+  }
+
+  /** Returns true if this node has a region, and a replica is outside it. */
+  private boolean isRegional(ClusterState state, Destination destination) {
+    return !state.regionOf(self).isEmpty() && !destination.replicas().stream().allMatch(node -> isNeighbor(state, node));
+  }
+
+  private boolean isNeighbor(ClusterState state, String node) {
+    return state.regionOf(node).equals(state.regionOf(self));
+  }
+
+  /** A coordinator in the request's region reaches that region's quorum without crossing again. */
+  private Comparator<String> nearestFirst(ClusterState state, Destination destination) {
+    String asked = destination.shard() == null ? destination.header().getRegion() : "";
+    return Comparator.comparing((String node) -> !asked.isEmpty() && !state.regionOf(node).equals(asked))
+        .thenComparing(node -> !node.equals(self))
+        .thenComparing(node -> !isNeighbor(state, node))
+        .thenComparingLong(node -> isNeighbor(state, node) ? 0 : distance(node));
+  }
+
+  /** A node without a round trip has never responded, and so ranks last. */
+  private long distance(String node) {
+    long nanos = view.roundTrips().nanos(node);
+    return nanos == 0 ? Long.MAX_VALUE : nanos;
+  }
+
+  private boolean prefersFollower(ClusterState state, Destination destination, Operation operation) {
+    return FollowerReads.allows(operation)
+        && state.supports(Feature.FOLLOWER_READS)
+        && !isNeighbor(state, leader(destination))
+        && destination.replicas().stream().anyMatch(node -> isNeighbor(state, node) && isUsable(node, List.of()));
+  }
+
+  /** Lets a node of this region serve a STRONG read whose leader is elsewhere (reads.md R31). */
+  Destination allowFollower(ClusterState state, Destination destination, Operation operation, String node) {
+    if (!destination.needsLeader() || !isRegional(state, destination) || !isNeighbor(state, node) || !prefersFollower(state, destination, operation)) {
+      return destination;
+    }
+    return new Destination(destination.keyspace(), destination.replicas(), destination.shard(), true,
+        destination.header().toBuilder().setFollowerRead(true).build());
+  }
+
+  /** Returns the time of a number of round trips to the most distant member. */
+  long roundTripsNanos(int count) {
+    return count * view.roundTrips().longestNanos();
+  }
+
+  /** Returns the time after which this node should know a keyspace that was just created. */
+  Duration expectNewKeyspace() {
+    ClusterState state = view.get();
+    if (!state.regionOf(self).isEmpty()) {
+      Futures.ignoreFailure(view.fetched(state.epoch() + 1));
+    }
+    return view.plusRoundTrips(NEW_KEYSPACE_WAIT, 1);
+  }
+
+  private @Nullable String chooseOnLan(Destination destination, List<String> tried) {
     boolean canTryHere = destination.replicas().contains(self) && !tried.contains(self);
     if (canTryHere && !destination.needsLeader()) {
       return self;

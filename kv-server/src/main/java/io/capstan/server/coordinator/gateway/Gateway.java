@@ -82,6 +82,11 @@ public final class Gateway {
     return environment.cluster().get();
   }
 
+  /** Returns the time to wait for a keyspace that may just have been created through another node. */
+  public Duration expectNewKeyspace() {
+    return environment.nodes().expectNewKeyspace();
+  }
+
   /** Validates, authorizes and executes an operation. */
   public CompletionStage<OperationResponse> execute(
       Caller caller, OperationHeader header, Operation operation, Duration timeout) {

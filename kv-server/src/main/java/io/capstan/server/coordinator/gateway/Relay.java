@@ -166,6 +166,7 @@ final class Relay {
                         .toCompletableFuture())
             .toArray(CompletableFuture<?>[]::new);
     var adopted = CompletableFuture.allOf(writes).handle((done, failure) -> opened);
-    return Timers.on(environment.timers()).completeAfter(ADOPTION_TIMEOUT, adopted, opened);
+Duration timeout = ADOPTION_TIMEOUT.plusNanos(environment.nodes().roundTripsNanos(4));
+    return Timers.on(environment.timers()).completeAfter(timeout, adopted, opened);
   }
 }

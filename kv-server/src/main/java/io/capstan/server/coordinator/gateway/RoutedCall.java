@@ -51,6 +51,9 @@ final class RoutedCall {
   private static final long HEDGE_PAUSE_MILLIS = 250;
   private static final long HEDGE_NANOS = TimeUnit.SECONDS.toNanos(1);
 
+/** The round trips of a forwarded transaction, or of an election. */
+private static final int ROUND_TRIPS = 5;
+
   /** An order that is the same in every JVM, also among the parts of one request. */
   static final Comparator<RoutedCall> BY_DEADLINE =
       Comparator.<RoutedCall>comparingLong(call -> call.retryLimitNanos)
@@ -131,13 +134,14 @@ final class RoutedCall {
         return;
       }
       boolean follow = !suggested.isEmpty() && nodes.isUsable(suggested, tried);
-      String node = follow ? suggested : nodes.choose(destination, tried);
+      String node = follow ? suggested : nodes.choose(state, destination, request.operation(), tried);
       if (node == null) {
         endRound(destination);
       } else {
         tried.add(node);
         long now = environment.ticker().nanos();
-        await(new Attempt(node, destination, now, send(node, destination, now)));
+        Destination sent = nodes.allowFollower(state, destination, request.operation(), node);
+await(new Attempt(node, sent, now, send(node, sent, now)));
       }
     } catch (RuntimeException failure) {
       finish(Gateway.refused(failure));
@@ -205,7 +209,7 @@ final class RoutedCall {
     long pollNanos =
         TimeUnit.MILLISECONDS.toNanos(request.operation().getReadChanges().getWaitMillis());
     if (slow != null
-        && now - slow.sentNanos() >= HEDGE_NANOS + pollNanos
+        && now - slow.sentNanos() >= HEDGE_NANOS + distanceNanos() + pollNanos
         && retryLimitNanos - now > 0
         && !environment.nodes().isKnownLeader(slow.node(), slow.destination())
         && takeOver(slow)) {
@@ -284,9 +288,9 @@ final class RoutedCall {
    */
   private void finishLocal(OperationResponse response) {
     boolean unknown = response.outcome().getError().getCode() == Failure.KEYSPACE_UNKNOWN.proto();
-    if (unknown && !awaitedKeyspace && hasTime(PAUSE_MILLIS_MAX)) {
+    if (unknown && !awaitedKeyspace && hasTime(PAUSE_MILLIS_MAX + TimeUnit.NANOSECONDS.toMillis(environment.nodes().roundTripsNanos(1)))) {
       awaitedKeyspace = true;
-      nextRoundAfter(PAUSE_MILLIS_MAX);
+      nextRoundAfter(environment.nodes().expectNewKeyspace().toMillis());
     } else {
       finish(request.header().getNoForwarding() ? response : withUpgradeAdvice(response));
     }
@@ -309,7 +313,7 @@ final class RoutedCall {
     Destination destination = attempt.destination();
     if (!response.outcome().hasError()) {
       Shard shard = destination.shard();
-      if (shard != null && destination.needsLeader()) {
+      if (shard != null && destination.needsLeader() && !destination.header().getFollowerRead()) {
         environment.nodes().noteLeader(shard, attempt.node());
       }
       result.complete(withLevelAsked(destination, response));
@@ -372,9 +376,13 @@ final class RoutedCall {
     }
   }
 
+  private long distanceNanos() {
+    return environment.nodes().roundTripsNanos(ROUND_TRIPS);
+  }
+
   private boolean hasTime(long millis) {
     long then = environment.ticker().nanos() + TimeUnit.MILLISECONDS.toNanos(millis);
-    return retryLimitNanos - then > 0 && then - retriesSinceNanos < environment.retryNanos();
+    return retryLimitNanos - then > 0 && then - retriesSinceNanos < environment.retryNanos() + distanceNanos();
   }
 
   private void nextRoundAfter(long millis) {

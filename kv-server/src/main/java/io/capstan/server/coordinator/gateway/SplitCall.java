@@ -1,5 +1,7 @@
 package io.capstan.server.coordinator.gateway;
 
+import java.util.Set;
+import java.util.TreeSet;
 import io.capstan.error.CapstanException;
 import io.capstan.server.cluster.metadata.ClusterState;
 import io.capstan.server.coordinator.request.OperationResponse;
@@ -24,6 +26,7 @@ final class SplitCall {
   private final ClusterState state;
   private final SplitRead read;
   private final IntFunction<CompletionStage<OperationResponse>> execute;
+private final Set<String> regions = new TreeSet<>();
   private SessionToken session;
 
   /** The header of the part with the highest staleness bound, whose receipt stands for the read. */
@@ -47,9 +50,9 @@ final class SplitCall {
   private CompletionStage<OperationResponse> runFrom(int first) {
     if (first == read.parts()) {
       return CompletableFuture.completedFuture(
-          Sessions.with(session, new OperationResponse(stalest, read.outcome())));
+          Sessions.with(session, new OperationResponse(header(), read.outcome())));
     }
-    int end = Math.min(read.parts(), first + Math.min(Math.max(1, first), WAVE_MAX));
+    int end = Math.min(read.parts(), first + waveSize(first));
     List<CompletableFuture<OperationResponse>> wave =
         IntStream.range(first, end).mapToObj(i -> execute.apply(i).toCompletableFuture()).toList();
     return CompletableFuture.allOf(wave.toArray(CompletableFuture<?>[]::new))
@@ -62,10 +65,21 @@ final class SplitCall {
             });
   }
 
+  /** Across regions, a wave costs more than the rows that narrowing would save. */
+  private int waveSize(int first) {
+    return state.metadata().getRegionsCount() > 1 ? WAVE_MAX : Math.min(Math.max(1, first), WAVE_MAX);
+  }
+
+  private OutcomeHeader header() {
+    return regions.isEmpty() ? stalest
+        : stalest.toBuilder().setReceipt(stalest.getReceipt().toBuilder().clearRegions().addAllRegions(regions)).build();
+  }
+
   private void add(int index, OperationResponse part) {
     if (part.outcome().hasError()) {
       throw CapstanException.from(part.outcome().getError());
     }
+regions.addAll(part.header().getReceipt().getRegionsList());
     read.add(index, part.outcome());
     session = Sessions.merge(state, session, part.header());
     if (index == 0 || staleness(part.header()) > staleness(stalest)) {

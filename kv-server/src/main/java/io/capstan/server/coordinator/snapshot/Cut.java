@@ -1,5 +1,6 @@
 package io.capstan.server.coordinator.snapshot;
 
+import io.capstan.server.strong.apply.Pins;
 import io.capstan.log.v1.AttemptId;
 import io.capstan.log.v1.CommitRecord;
 import io.capstan.log.v1.SnapshotCommand;
@@ -32,6 +33,7 @@ final class Cut implements AutoCloseable {
   private final Map<Integer, SnapshotReply> pins = new ConcurrentSkipListMap<>();
   private final Map<AttemptId, CommitRecord> commits = new ConcurrentHashMap<>();
   private final Set<AttemptId> decidedInWindow = ConcurrentHashMap.newKeySet();
+private final Map<Integer, Long> fastestCallNanos = new ConcurrentHashMap<>();
   private final AtomicLong backoffNanos = new AtomicLong();
   private final AtomicInteger users;
 
@@ -74,8 +76,7 @@ final class Cut implements AutoCloseable {
 
   private CompletionStage<?> open(
       int shard, String node, SnapshotCommand.Open.Builder open, long deadlineNanos) {
-    return calls
-        .send(
+return timed(
             shard, SnapshotCommand.newBuilder().setNode(node).setOpen(open).build(), deadlineNanos)
         .thenAccept(
             pin -> {
@@ -108,7 +109,19 @@ final class Cut implements AutoCloseable {
         command.getDecisionsBuilder().addUnknown(attempt);
       }
     }
-    return calls.send(shard, toPin(shard, command), deadlineNanos);
+    return timed(shard, toPin(shard, command), deadlineNanos);
+  }
+
+  private CompletionStage<SnapshotReply> timed(int shard, SnapshotCommand command, long deadlineNanos) {
+    long startNanos = calls.ticker().nanos();
+    return calls.send(shard, command, deadlineNanos)
+        .whenComplete((reply, failure) -> fastestCallNanos.merge(shard, calls.ticker().nanos() - startNanos, Math::min));
+  }
+
+  /** Returns the longest useful pause of these shards, which must outlast a round trip to each. */
+  long pauseNanosMax() {
+    long roundTrip = fastestCallNanos.values().stream().reduce(0L, Math::max);
+    return Math.min(Pins.PAUSE_MAX.toNanos() + 2 * roundTrip, Pins.DISTANT_PAUSE_MAX.toNanos());
   }
 
   private SnapshotCommand toPin(int shard, SnapshotCommand.Builder command) {

@@ -156,7 +156,7 @@ public final class SnapshotParticipant implements ShardCalls {
                 throw StrongReads.leaderChanged(id.shard());
               }
               if (mode == Pin.Mode.PAUSING) {
-                timers.schedule(Duration.ofMillis(open.getPauseMillis()), pin.window()::resume);
+                pin.window().resumeAfter(Duration.ofMillis(open.getPauseMillis()), timers);
               }
               var entry =
                   new PinTable.Entry(replica, pin, mode, point.term(), ticker.nanos(), null);

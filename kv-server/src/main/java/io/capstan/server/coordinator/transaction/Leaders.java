@@ -1,5 +1,6 @@
 package io.capstan.server.coordinator.transaction;
 
+import io.capstan.runtime.RoundTrips;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import java.util.function.IntFunction;
@@ -9,7 +10,12 @@ import java.util.function.IntFunction;
  *
  * @param known returns a shard's leader according to the local replica, or an empty string
  */
-public record Leaders(String self, IntFunction<String> known) {
+public record Leaders(String self, IntFunction<String> known, RoundTrips roundTrips) {
+  /** Creates the knowledge of leaders that are all nearby. */
+  public Leaders(String self, IntFunction<String> known) {
+    this(self, known, new RoundTrips());
+  }
+
   boolean isLeading(int shard) {
     return known.apply(shard).equals(self);
   }

@@ -1,5 +1,7 @@
 package io.capstan.server.coordinator.transaction;
 
+import java.time.Duration;
+import io.capstan.runtime.RoundTrips;
 import io.capstan.log.v1.Command;
 import io.capstan.log.v1.TransactionCommand;
 import io.capstan.log.v1.TransactionStep;
@@ -31,7 +33,7 @@ final class LockingRead {
   static final WriteOutcome NOT_YET = WriteOutcome.newBuilder().setNumber(1).build();
 
   private static final int LEASE_MILLIS_MIN = 250;
-  private static final int LEASE_MILLIS_PER_LATER_SHARD = 50;
+  private static final Duration LEASE_PER_LATER_SHARD = Duration.ofMillis(50);
   private static final int AGE_MILLIS_MAX = 600_000;
 
   /** The priority of a request that already holds keys, and so makes others wait. */
@@ -47,10 +49,12 @@ final class LockingRead {
   private final ShardCalls shards;
   private final Ticker ticker;
   private final long startNanos;
+private final long laterShardMillis;
   private final List<Integer> order;
   private final Set<Integer> exclusive;
 
-  LockingRead(Plan plan, Reserve request, ShardCalls shards, Ticker ticker) {
+  LockingRead(Plan plan, Reserve request, ShardCalls shards, RoundTrips roundTrips, Ticker ticker) {
+this.laterShardMillis = roundTrips.extend(LEASE_PER_LATER_SHARD, 2).toMillis();
     this.plan = plan;
     this.request = request;
     this.shards = shards;
@@ -130,7 +134,7 @@ final class LockingRead {
             + (next == 0 ? 0 : HEAD_START_MILLIS);
     long lease =
         Math.max(LEASE_MILLIS_MIN, Integer.toUnsignedLong(request.getLeaseMillis()))
-            + LEASE_MILLIS_PER_LATER_SHARD * (order.size() - 1L - next);
+            + laterShardMillis * (order.size() - 1L - next);
     return TransactionCommand.Reserve.newBuilder()
         .setAgeMillis((int) age)
         .setLeaseMillis((int) Math.min(lease, Reservations.LEASE_MAX.toMillis()))

@@ -1,5 +1,6 @@
 package io.capstan.server.coordinator.transaction;
 
+import io.capstan.server.strong.request.LockWaits;
 import io.capstan.log.v1.AttemptId;
 import io.capstan.log.v1.Command;
 import io.capstan.log.v1.TransactionCommand;
@@ -104,14 +105,15 @@ public final class Resolver {
                     .map(intent -> CommitRun.recover(intent.getAttempt(), shard)),
                 pending.commits().stream().map(CommitRun::recover))
             .toList();
+long distance = LockWaits.INTENT_ROUND_TRIPS * leaders.roundTrips().longestNanos();
     for (CommitRun run : unfinished) {
       long now = ticker.nanos();
       long age = now - firstSeen.getOrDefault(run, now);
       seen.put(run, now - age);
-      if (age >= OVERDUE_NANOS) {
+      if (age >= OVERDUE_NANOS + 2 * distance) {
         pending.locks().markOverdue(run.attempt());
       }
-      if (age >= RECOVER_NANOS && leaders.isLeading(shard) && recovering.add(run)) {
+      if (age >= RECOVER_NANOS + distance && leaders.isLeading(shard) && recovering.add(run)) {
         recoveries.increment();
         Futures.reportFailure(finish(run).whenComplete((done, failure) -> recovering.remove(run)));
       }

@@ -23,9 +23,6 @@ import java.util.concurrent.CompletionStage;
 
 /** The code behind each route. Thread-safe; never blocks. */
 final class Handlers implements AutoCloseable {
-  /** The wait for a keyspace that may just have been created through another node. */
-  private static final Duration NEW_KEYSPACE_WAIT = Duration.ofMillis(100);
-
   private final BulkWork work;
   private final WatchRoute watches;
   private final KeyspaceRoutes keyspaces;
@@ -46,7 +43,7 @@ final class Handlers implements AutoCloseable {
     if (route.resolvesKeyspace() && !call.backend.state().hasKeyspace(call.keyspaceName())) {
       return call.backend
           .timers()
-          .delay(NEW_KEYSPACE_WAIT)
+          .delay(call.backend.gateway().expectNewKeyspace())
           .thenCompose(elapsed -> dispatch(route, call));
     }
     return dispatch(route, call);

@@ -1,5 +1,7 @@
 package io.capstan.server.strong.apply;
 
+import java.time.Duration;
+import io.capstan.runtime.Timers;
 import io.capstan.log.v1.AttemptId;
 import io.capstan.log.v1.CommitRecord;
 import io.capstan.log.v1.Intent;
@@ -28,6 +30,7 @@ public final class PinWindow {
   private boolean allChanged;
   private boolean delayed;
   private long timeMillis;
+private volatile long pauseNanos;
 
   /**
    * The effects of one entry.
@@ -79,9 +82,14 @@ public final class PinWindow {
     delayed = true;
   }
 
-  /** Lets a paused replica continue, and keeps recording. */
-  public void resume() {
-    pins.resume(this);
+  long pauseNanos() {
+    return pauseNanos;
+  }
+
+  /** Lets a paused replica continue after a time, and keeps recording. */
+  public void resumeAfter(Duration pause, Timers timers) {
+    pauseNanos = pause.toNanos();
+    timers.schedule(pause, () -> pins.resume(this));
   }
 
   /** Stops recording, and lets a paused replica continue. Idempotent. */

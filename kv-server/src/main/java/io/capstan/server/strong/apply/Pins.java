@@ -18,8 +18,11 @@ import java.util.function.Supplier;
  * <p>Thread-safe. Only the apply thread ever waits.
  */
 public final class Pins {
-  /** The longest time for which pins can delay an entry. */
+  /** The longest time for which pins can delay an entry, unless their cut spans distant nodes. */
   public static final Duration PAUSE_MAX = Duration.ofMillis(500);
+
+  /** The same limit for any cut. */
+  public static final Duration DISTANT_PAUSE_MAX = Duration.ofMillis(2500);
 
   private final ReentrantLock lock = new ReentrantLock();
   private final Condition resumed = lock.newCondition();
@@ -126,16 +129,22 @@ public final class Pins {
 
   /** Ending a pause early is safe, because the entry then counts as a change in the window. */
   private void awaitResumed() {
-    long leftNanos = PAUSE_MAX.toNanos();
+long waitedNanos = 0;
     try {
-      while (!pausing.isEmpty() && leftNanos > 0) {
+      while (!pausing.isEmpty() && waitedNanos < pauseNanosMax()) {
         pausing.forEach(PinWindow::markDelayed);
-        leftNanos = resumed.awaitNanos(leftNanos);
+        long limitNanos = pauseNanosMax();
+waitedNanos = limitNanos - resumed.awaitNanos(limitNanos - waitedNanos);
       }
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     }
     pausing.clear();
+  }
+
+  private long pauseNanosMax() {
+    long asked = pausing.stream().mapToLong(PinWindow::pauseNanos).reduce(PAUSE_MAX.toNanos(), Math::max);
+    return Math.min(asked, DISTANT_PAUSE_MAX.toNanos());
   }
 
   private void locked(Runnable action) {

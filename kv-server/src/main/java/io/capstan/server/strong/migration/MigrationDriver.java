@@ -1,5 +1,6 @@
 package io.capstan.server.strong.migration;
 
+import java.util.function.Supplier;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.log.v1.AppliedRecord;
@@ -50,6 +51,12 @@ final class MigrationDriver {
     /** Writes a step. A step for the source has been applied to the local replica on return. */
     WriteOutcome write(int shard, MigrationStep step);
 
+    /** Starts writing a chunk, and returns a function that blocks for its outcome. */
+    Supplier<WriteOutcome> start(int shard, MigrationStep chunk);
+
+    /** Returns the round trip to the most distant member. */
+    long roundTripNanos();
+
     void propose(ShardChange change);
 
     /** Returns metadata that reflects every change committed before the call. */
@@ -71,6 +78,7 @@ final class MigrationDriver {
   private final Migration migration;
   private final RecentChanges source;
   private final Environment environment;
+private final ChunkWindow window;
   private final List<Item> pending = new ArrayList<>();
   private final Map<Integer, Optional<Keyspace>> keyspaces = new HashMap<>();
   private ClusterState state;
@@ -90,6 +98,7 @@ final class MigrationDriver {
     this.state = state;
     this.source = source;
     this.environment = environment;
+this.window = new ChunkWindow(environment, migration.getTarget());
     this.run = MigrationRun.start(migration);
     this.mayResume = hasBookmarks(state);
   }
@@ -132,8 +141,9 @@ final class MigrationDriver {
         catchUp(export);
       } while (!tryFreeze());
       AppliedRecord frozen = export.exportRest();
-      flush();
-      run = run.completed();
+flush();
+window.drain();
+run = run.completed();
       activate(frozen, live);
     }
   }
@@ -166,10 +176,11 @@ final class MigrationDriver {
       long before = run.chunks();
       export.exportFeeds(() -> {});
       export.exportChanges();
-      flush();
-      long chunks = run.chunks() - before;
+flush();
+window.drain();
+long chunks = run.chunks() - before;
       growing = chunks > previous ? growing + 1 : 0;
-      if (chunks == 1 || growing == GROWING_ROUNDS_MAX) {
+      if (chunks <= window.size() || growing == GROWING_ROUNDS_MAX) {
         return;
       }
       previous = chunks;
@@ -192,7 +203,8 @@ final class MigrationDriver {
     }
     pending.clear();
     pendingBytes = 0;
-    write(step);
+window.send(checked(step));
+run = run.accepted(reported);
   }
 
   private void activate(AppliedRecord frozen, List<Shard> live) {
@@ -248,24 +260,28 @@ final class MigrationDriver {
         .filter(each -> each.getMode() == Mode.MODE_STRONG && !ShardLayout.isPinned(each));
   }
 
-  private void write(MigrationStep.Builder step) {
+  /** Completes a step, or throws if the run must not send it. */
+  private MigrationStep checked(MigrationStep.Builder step) {
     environment.checkRunning();
-    int shard = run.shard(migration);
     step.clearPinned();
     state.metadata().getKeyspacesList().stream()
         .filter(Keyspace::getPinned)
         .forEach(each -> step.addPinned(each.getIncarnation()));
-    WriteOutcome outcome =
-        environment.write(shard, step.setInitial(state.layout().initialSlices(shard)).build());
+    return step.setInitial(state.layout().initialSlices(run.shard(migration))).build();
+  }
+
+  static CapstanException superseded(int shard, Stage stage) {
+    return CapstanException.of(Failure.UNAVAILABLE,
+        "shard %d refused the step %s, which a later attempt has superseded".formatted(shard, stage));
+  }
+
+  private void write(MigrationStep.Builder step) {
+    int shard = run.shard(migration);
+    WriteOutcome outcome = environment.write(shard, checked(step));
     if (outcome.getConflict()) {
       return; // the source has unfinished transactions, so the run stays at this stage
     }
-    if (!outcome.getApplied()) {
-      throw CapstanException.of(
-          Failure.UNAVAILABLE,
-          "shard %d refused the step %s, which a later attempt has superseded"
-              .formatted(shard, run.stage()));
-    }
+if (!outcome.getApplied()) { throw superseded(shard, run.stage()); }
     reported = outcome.getOwnership();
     run = run.accepted(reported);
   }

@@ -1,5 +1,6 @@
 package io.capstan.server.strong.migration;
 
+import io.capstan.server.cluster.metadata.MembershipView;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.log.v1.Command;
@@ -47,7 +48,7 @@ public final class Migrations {
   private static final Logger LOG = LoggerFactory.getLogger(Migrations.class);
   private static final Duration PAUSE_MAX = Duration.ofMillis(50);
 
-  private final Supplier<ClusterState> cluster;
+  private final MembershipView cluster;
   private final MigrationMetadata metadata;
   private final LocalShards shards;
   private final ShardWriter leaders;
@@ -72,7 +73,7 @@ public final class Migrations {
    * @param thread runs a migration, which blocks until it ends
    */
   public Migrations(
-      Supplier<ClusterState> cluster,
+      MembershipView cluster,
       MigrationMetadata metadata,
       LocalShards shards,
       ShardWriter leaders,
@@ -241,12 +242,24 @@ public final class Migrations {
       if (outcome.getConflict()) { // delays the repetition of the step
         return await(timers.delay(PAUSE_MAX).thenApply(elapsed -> outcome));
       }
-      if (step.hasChunk()) {
-        int bytes = step.getChunk().getSerializedSize();
+      return outcome;
+    }
+
+    @Override
+    public Supplier<WriteOutcome> start(int shard, MigrationStep chunk) {
+      var written = writer.write(shard, Command.newBuilder().setMigration(chunk).build());
+      return () -> {
+        WriteOutcome outcome = await(written);
+        int bytes = chunk.getChunk().getSerializedSize();
         copiedBytes.add(bytes);
         progress = progress.toBuilder().setCopiedBytes(progress.getCopiedBytes() + bytes).build();
-      }
-      return outcome;
+        return outcome;
+      };
+    }
+
+    @Override
+    public long roundTripNanos() {
+      return cluster.roundTrips().longestNanos();
     }
 
     @Override

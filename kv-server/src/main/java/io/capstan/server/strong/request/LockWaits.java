@@ -1,5 +1,6 @@
 package io.capstan.server.strong.request;
 
+import io.capstan.runtime.RoundTrips;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.log.v1.AttemptId;
@@ -27,7 +28,10 @@ import java.util.function.Supplier;
  * never blocks.
  */
 public final class LockWaits {
-  static final long WAIT_NANOS_MAX = TimeUnit.SECONDS.toNanos(1);
+  /** The round trips for which an intent normally exists, until its resolution is applied. */
+  public static final int INTENT_ROUND_TRIPS = 5;
+
+  private static final long WAIT_NANOS_MAX = TimeUnit.SECONDS.toNanos(1);
 
   /** The longest time for which a resolution waits to share an entry with another write. */
   private static final Duration RESOLVE_DELAY = Duration.ofMillis(10);
@@ -40,15 +44,22 @@ public final class LockWaits {
   private final Ticker ticker;
   private final Timers timers;
   private final Executor workers;
+private final RoundTrips roundTrips;
   private final Reservations reservations;
   private final LongAdder waits = new LongAdder();
 
   /** Creates an instance whose requests resume on {@code workers}. */
   public LockWaits(Ticker ticker, Timers timers, Executor workers) {
+    this(ticker, timers, workers, new RoundTrips());
+  }
+
+  /** Creates an instance whose waits and leases grow with the distance between nodes. */
+  public LockWaits(Ticker ticker, Timers timers, Executor workers, RoundTrips roundTrips) {
+    this.roundTrips = roundTrips;
     this.ticker = ticker;
     this.timers = timers;
     this.workers = workers;
-    this.reservations = new Reservations(ticker, timers);
+    this.reservations = new Reservations(ticker, timers, roundTrips);
   }
 
   /** Returns the number of times that a request has had to wait. */
@@ -122,6 +133,10 @@ public final class LockWaits {
   /** Returns the command as it is written to the log. */
   static Command logged(Command command) {
     return command.getReservation() == 0 ? command : command.toBuilder().clearReservation().build();
+  }
+
+  long waitNanosMax() {
+    return WAIT_NANOS_MAX + INTENT_ROUND_TRIPS * roundTrips.longestNanos();
   }
 
   Ticker ticker() {
@@ -257,7 +272,7 @@ public final class LockWaits {
   /** A refusal must reach the caller before its deadline. */
   private long waitUntil(long deadlineNanos) {
     long now = ticker.nanos();
-    return now + Math.min(WAIT_NANOS_MAX, (deadlineNanos - now) / 4 * 3);
+    return now + Math.min(waitNanosMax(), (deadlineNanos - now) / 4 * 3);
   }
 
   /** Returns the refusal of a read whose rows have stayed locked. */

@@ -68,7 +68,7 @@ final class QueuedWrite {
 
   private long nextTimeout() {
     long now = ticker.nanos();
-    return now + Math.min(LockWaits.WAIT_NANOS_MAX, limitNanos - now);
+    return now + Math.min(waits.waitNanosMax(), limitNanos - now);
   }
 
   /** A reservation only delays a write, which proceeds on timeout. */

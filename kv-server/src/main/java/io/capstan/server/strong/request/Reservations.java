@@ -1,5 +1,6 @@
 package io.capstan.server.strong.request;
 
+import io.capstan.runtime.RoundTrips;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.log.v1.Command;
@@ -38,7 +39,7 @@ public final class Reservations {
   /** The time added to a lease, once, when its commit arrives. */
   private static final Duration COMMIT_LEASE = Duration.ofSeconds(1);
 
-  /** The longest lease, apart from the extension for its commit. */
+  /** The longest lease, apart from the extensions for its commit and for distance. */
   public static final Duration LEASE_MAX = Duration.ofSeconds(2);
 
   /** A lease covers several typical turns, so that a slow cluster does not lose its queues. */
@@ -52,6 +53,7 @@ public final class Reservations {
 
   private final Ticker ticker;
   private final Timers timers;
+private final RoundTrips roundTrips;
 
   // Guarded by this.
   private final Map<LockQueue, ReservationQueue<Reservation>> queues = new HashMap<>();
@@ -92,7 +94,8 @@ public final class Reservations {
     }
   }
 
-  Reservations(Ticker ticker, Timers timers) {
+  Reservations(Ticker ticker, Timers timers, RoundTrips roundTrips) {
+this.roundTrips = roundTrips;
     this.ticker = ticker;
     this.timers = timers;
   }
@@ -212,7 +215,7 @@ public final class Reservations {
   }
 
   private void expireAfter(Duration lease, Reservation holder, boolean extensible) {
-    holder.timer = timers.schedule(lease, () -> endIf(holder, () -> expires(holder, extensible)));
+    holder.timer = timers.schedule(roundTrips.extend(lease, LockWaits.INTENT_ROUND_TRIPS), () -> endIf(holder, () -> expires(holder, extensible)));
   }
 
   private boolean expires(Reservation holder, boolean extensible) {

@@ -134,6 +134,11 @@ public final class LeaderCalls implements ShardCalls {
     return local.call(request.getShard(), command(request.getCommand()), deadline);
   }
 
+  /** Returns the time that distance adds to a command: the call, an earlier entry and its own. */
+  private long distanceNanos() {
+    return 3 * runtime.roundTrips().longestNanos();
+  }
+
   private static Command command(ByteString bytes) {
     try {
       var unused = COMMAND_SIZE.of(bytes.newCodedInput());
@@ -290,7 +295,7 @@ public final class LeaderCalls implements ShardCalls {
       private void setAlarm() {
         long now = runtime.ticker().nanos();
         alarm.setNoLaterThan(
-            now + Math.min(TimeUnit.MILLISECONDS.toNanos(HEDGE_MILLIS), deadlineNanos - now));
+            now + Math.min(TimeUnit.MILLISECONDS.toNanos(HEDGE_MILLIS) + distanceNanos(), deadlineNanos - now));
       }
 
       private void overdue() {
@@ -359,7 +364,7 @@ public final class LeaderCalls implements ShardCalls {
       }
       return millisLeft() > RETRY_MILLIS
           && (attempts < SEARCH_ATTEMPTS_MIN
-              || runtime.ticker().nanos() - startNanos < searchNanos(command));
+              || runtime.ticker().nanos() - startNanos - distanceNanos() < searchNanos(command));
     }
 
     private void retry(CapstanException cause, long pauseMillis) {

@@ -17,8 +17,18 @@ class AdaptiveLimitTest {
   private static final long QUICK = TARGET.toNanos() / 2;
   private static final int CONCURRENCY = 5_000;
 
-  private final AdaptiveLimit limit = new AdaptiveLimit(TARGET);
+private long distance;
+  private final AdaptiveLimit limit = new AdaptiveLimit(TARGET, () -> distance);
   private long now = -1_000_000_000; // a ticker has no origin
+
+  @Test
+  void wideAreaRoundTripsAreNotOverload() {
+    distance = SLOW;
+    roundTrip(4 * SLOW, CONCURRENCY);
+    assertEquals(OPERATIONS_MAX, limit.get(now));
+    roundTrip(5 * SLOW, CONCURRENCY);
+    assertEquals(OPERATIONS_MAX / 2, limit.get(now));
+  }
 
   @Test
   void oneStallHalvesTheLimitOnlyOnce() {
@@ -54,7 +64,7 @@ class AdaptiveLimitTest {
 
   @Test
   void aTargetOfZeroDisablesTheLimit() {
-    AdaptiveLimit off = new AdaptiveLimit(Duration.ZERO);
+    AdaptiveLimit off = new AdaptiveLimit(Duration.ZERO, () -> 0);
     for (int answer = 0; answer < CONCURRENCY; answer++) {
       off.served(0, SLOW, CONCURRENCY);
     }

@@ -1,5 +1,6 @@
 package io.capstan.server.coordinator.gateway;
 
+import io.capstan.server.cluster.metadata.MembershipView;
 import static io.capstan.error.Failure.NOT_LEADER;
 import static io.capstan.error.Failure.OUTCOME_UNKNOWN;
 import static io.capstan.error.Failure.OVERLOADED;
@@ -256,7 +257,7 @@ class GatewayTest {
 
   private Gateway gateway(Executor workers) {
     Dispatcher dispatcher =
-        new Dispatcher("n1", nodes, workers, nodes, new LeaderCache(shard -> leader));
+        new Dispatcher("n1", nodes, workers, nodes, new LeaderCache(shard -> leader), new MembershipView());
     return new Gateway(
         () -> state,
         dispatcher,

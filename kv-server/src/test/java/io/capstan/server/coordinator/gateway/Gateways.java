@@ -1,5 +1,6 @@
 package io.capstan.server.coordinator.gateway;
 
+import io.capstan.server.cluster.metadata.MembershipView;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.runtime.Threads;
@@ -38,7 +39,7 @@ public final class Gateways {
   public static Gateway isolated(
       Supplier<ClusterState> cluster, LocalOperations local, Executor workers, Ticker ticker) {
     Dispatcher nodes =
-        new Dispatcher("n1", local, workers, new Unreachable(), new LeaderCache(shard -> "n1"));
+        new Dispatcher("n1", local, workers, new Unreachable(), new LeaderCache(shard -> "n1"), new MembershipView());
     return new Gateway(cluster, nodes, NO_MIGRATIONS, TIMEOUTS, 64 << 20, ticker, TIMER);
   }
 

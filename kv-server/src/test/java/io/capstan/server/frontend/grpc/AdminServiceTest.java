@@ -1,5 +1,6 @@
 package io.capstan.server.frontend.grpc;
 
+import io.capstan.runtime.RoundTrips;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -88,7 +89,7 @@ class AdminServiceTest {
         view,
         metadata,
         new KeyspaceRollout(
-            metadata, (shard, command) -> new CompletableFuture<>(), Timers.system()),
+            metadata, (shard, command) -> new CompletableFuture<>(), new RoundTrips(), Timers.system()),
         members,
         new ShardChanges(view, metadata, peers, Runnable::run),
         new EarlierClientDetector(view, metadata::propose, InstantSource.system()),

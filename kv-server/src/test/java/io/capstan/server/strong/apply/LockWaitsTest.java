@@ -1,5 +1,6 @@
 package io.capstan.server.strong.apply;
 
+import io.capstan.runtime.RoundTrips;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
@@ -38,7 +39,8 @@ class LockWaitsTest {
       command(TransactionCommand.newBuilder().setAttempt(attempt(1)).setResolve(0));
 
   private final FakeTimers time = new FakeTimers();
-  private final LockWaits waits = new LockWaits(time, time, Runnable::run);
+private final RoundTrips roundTrips = new RoundTrips();
+  private final LockWaits waits = new LockWaits(time, time, Runnable::run, roundTrips);
   private final LockQueue locks = new LockQueue();
   private final ManualLog log = new ManualLog();
 
@@ -126,6 +128,20 @@ class LockWaitsTest {
     assertEquals(Grant.NOT_YET, next.getNow(null));
     time.advance(LEASE);
     assertEquals(Grant.AT_ONCE, reserve(3, false).getNow(null));
+  }
+
+  @Test
+  void waitsAndLeasesOutlastADistantTransaction() {
+    roundTrips.record("n2", Duration.ofMillis(300).toNanos());
+    var unused = reserve(1, false);
+    lock(1, false);
+    var write = submit(WRITE);
+    time.advance(Duration.ofMillis(1500));
+    assertFalse(write.isDone());
+    assertEquals(0, waits.reservations().expiries());
+    time.advance(Duration.ofSeconds(1));
+    assertTrue(write.getNow(null).outcome().getConflict());
+    assertEquals(1, waits.reservations().expiries());
   }
 
   @Test

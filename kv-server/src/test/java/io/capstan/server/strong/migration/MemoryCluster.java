@@ -1,5 +1,7 @@
 package io.capstan.server.strong.migration;
 
+import java.util.function.Supplier;
+import java.util.function.Predicate;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.capstan.error.CapstanException;
@@ -48,6 +50,11 @@ final class MemoryCluster implements MigrationDriver.Environment {
 
   /** The clock of each shard's leader. */
   final Map<Integer, Long> clocks = new HashMap<>();
+
+  long roundTripNanos;
+
+  /** Selects the chunks that arrive only when the driver waits for them. */
+  Predicate<MigrationStep> delayed = chunk -> false;
 
   final Set<Integer> unavailable = new HashSet<>();
 
@@ -159,6 +166,20 @@ final class MemoryCluster implements MigrationDriver.Environment {
     WriteOutcome outcome = apply(shard, Command.newBuilder().setMigration(step).build());
     betweenSteps.run();
     return outcome;
+  }
+
+  @Override
+  public Supplier<WriteOutcome> start(int shard, MigrationStep chunk) {
+    if (delayed.test(chunk)) {
+      return () -> write(shard, chunk);
+    }
+    WriteOutcome outcome = write(shard, chunk);
+    return () -> outcome;
+  }
+
+  @Override
+  public long roundTripNanos() {
+    return roundTripNanos;
   }
 
   @Override

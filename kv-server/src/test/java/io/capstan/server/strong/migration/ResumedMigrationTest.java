@@ -1,5 +1,7 @@
 package io.capstan.server.strong.migration;
 
+import java.time.Duration;
+import java.util.List;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -40,6 +42,19 @@ class ResumedMigrationTest {
     assertEquals(1, copiesStarted());
     long sent = cluster.steps.stream().mapToLong(MigrationStep::getSerializedSize).sum();
     assertTrue(sent < KEYS * 30_000, sent + " bytes");
+  }
+
+  @Test
+  void chunksToADistantTargetMayOvertakeEachOther() {
+    cluster.roundTripNanos = Duration.ofMillis(70).toNanos();
+    cluster.delayed = step -> step.getChunk().getNumber() % 5 == 2;
+    load();
+    interruptAfterTwoChunks();
+    changeSomeRows();
+    finish();
+
+    assertEquals(List.of(1L, 3L, 3L, 4L, 5L, 2L, 3L, 4L, 5L, 6L),
+        cluster.steps.stream().filter(MigrationStep::hasChunk).map(step -> step.getChunk().getNumber()).limit(10).toList());
   }
 
   @Test
