@@ -400,3 +400,20 @@ tests:
         exp_samples:
           - { labels: '{alertname="CapstanArchiveLags", instance="ill"}', value: 1 }
           - { labels: '{alertname="CapstanArchiveLags", instance="dead"}', value: 1 }
+
+  - name: CapstanRegionCutOff, but not for one isolated node, and CapstanRegionLags
+    interval: 1m
+    input_series:
+      - { series: 'capstan_region_reachable_boolean{instance="a", from="eu", to="us"}', values: "1x15" }
+      - { series: 'capstan_region_reachable_boolean{instance="b", from="eu", to="us"}', values: "0x15" }
+      - { series: 'capstan_region_reachable_boolean{instance="a", from="eu", to="ap"}', values: "1 0x14" }
+      - { series: 'capstan_region_strong_lag_seconds{instance="a", from="eu", to="us"}', values: "0.1x15" }
+      - { series: 'capstan_region_strong_lag_seconds{instance="a", from="eu", to="ap"}', values: "0+60x15" }
+      - { series: 'capstan_region_eventual_lag_seconds{instance="a", from="eu", to="sa"}', values: "0+60x15" }
+    promql_expr_test:
+      - expr: sum by (alertname, to) (ALERTS{alertstate="firing"})
+        eval_time: 15m
+        exp_samples:
+          - { labels: '{alertname="CapstanRegionCutOff", to="ap"}', value: 1 }
+          - { labels: '{alertname="CapstanRegionLags", to="ap"}', value: 1 }
+          - { labels: '{alertname="CapstanRegionLags", to="sa"}', value: 1 }

@@ -288,3 +288,22 @@ groups:
           description: >-
             Recent times cannot be restored, and become a gap once the change feed drops them. Read the
             command's output, or start it again.
+
+      - alert: CapstanRegionCutOff
+        expr: max by (cluster, from, to) (capstan_region_reachable_boolean) == 0
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: "Region {{ $labels.from }} of {{ $labels.cluster }} cannot reach {{ $labels.to }}"
+          description: "Check the network between them. Local quorums keep serving, and replicas converge afterward."
+
+      - alert: CapstanRegionLags
+        expr: |
+          max by (cluster, from, to) (capstan_region_strong_lag_seconds) > 60
+          or
+          max by (cluster, from, to) (capstan_region_eventual_lag_seconds) > 60
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: "Region {{ $labels.to }} is {{ $value | humanizeDuration }} behind {{ $labels.from }}"
+          description: "Look for a node that is down or full, or for a saturated link."

@@ -57,7 +57,9 @@ public final class NettyChannels implements ChannelFactory {
     this(threads, credentials, List.of());
   }
 
-  NettyChannels(int threads, ChannelCredentials credentials, List<ClientInterceptor> interceptors) {
+  /** Creates a factory whose channels pass all calls through interceptors. */
+  public NettyChannels(
+      int threads, ChannelCredentials credentials, List<ClientInterceptor> interceptors) {
     this.credentials = credentials;
     this.interceptors = interceptors;
     eventLoops =

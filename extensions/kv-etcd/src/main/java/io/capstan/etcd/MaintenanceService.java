@@ -119,6 +119,9 @@ final class MaintenanceService extends MaintenanceGrpc.MaintenanceImplBase {
             .setRaftTerm(shard.getTerm())
             .setRaftIndex(shard.getCommittedIndex())
             .setRaftAppliedIndex(shard.getAppliedIndex());
+    if (node.getReady() && shard.getTerm() > 0 && shard.getLeader().isEmpty()) {
+      status.addErrors("etcdserver: no leader"); // A node in a cut-off region stays ready.
+    }
     return node.getReady() ? status.build() : status.addErrors(node.getNotReadyBecause()).build();
   }
 

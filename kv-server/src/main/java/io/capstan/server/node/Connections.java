@@ -22,8 +22,9 @@ import io.capstan.server.transport.ServerFactory;
 import io.capstan.server.transport.budget.GrpcMemory;
 import io.capstan.transport.ChannelFactory;
 import io.capstan.transport.NettyChannels;
-import io.capstan.transport.PlaintextChannels;
 import io.grpc.ChannelCredentials;
+import io.grpc.ClientInterceptor;
+import io.grpc.InsecureChannelCredentials;
 import io.grpc.InsecureServerCredentials;
 import io.grpc.ServerCredentials;
 import io.grpc.ServerStreamTracer;
@@ -46,6 +47,7 @@ import javax.net.ssl.X509ExtendedKeyManager;
 final class Connections {
   private final SecurityConfig config;
   private final Optional<Tls> tls;
+  private final List<ClientInterceptor> outbound;
   private final GrpcMemory memory = GrpcMemory.ofThisProcess();
 
   private record Tls(NodeCertificates certificates, RevocableConnections open) {
@@ -78,9 +80,10 @@ final class Connections {
     }
   }
 
-  private Connections(SecurityConfig config, Optional<Tls> tls) {
+  private Connections(SecurityConfig config, Optional<Tls> tls, List<ClientInterceptor> outbound) {
     this.config = config;
     this.tls = tls;
+    this.outbound = outbound;
   }
 
   /**
@@ -88,10 +91,10 @@ final class Connections {
    *
    * @throws io.capstan.transport.CertificateFileException if a certificate file is unusable
    */
-  static Connections of(ServerConfig config) {
+  static Connections of(ServerConfig config, List<ClientInterceptor> outbound) {
     SecurityConfig security = config.security();
     if (security.tls().isEmpty()) {
-      return new Connections(security, Optional.empty());
+      return new Connections(security, Optional.empty(), outbound);
     }
     disableOutboundResumption();
     boolean hasData = Files.exists(config.node().directory().resolve("IDENTITY"));
@@ -99,7 +102,8 @@ final class Connections {
     var certificates = new NodeCertificates(config, hasData, Clocks.system());
     return new Connections(
         security,
-        Optional.of(new Tls(certificates, new RevocableConnections(certificates.store()))));
+        Optional.of(new Tls(certificates, new RevocableConnections(certificates.store()))),
+        outbound);
   }
 
   /** Keeps Netty from resuming a session, which would skip the revocation check of the peer. */
@@ -111,9 +115,9 @@ final class Connections {
   ChannelFactory channels() {
     int loops = ThreadCounts.ofThisMachine().peerLoops();
     if (tls.isEmpty()) {
-      return new PlaintextChannels(loops);
+      return new NettyChannels(loops, InsecureChannelCredentials.create(), outbound);
     }
-    return new NettyChannels(loops, tls.get().outbound(config));
+    return new NettyChannels(loops, tls.get().outbound(config), outbound);
   }
 
   ServerFactory servers(int threads, Access access, ServerStreamTracer.Factory tracer) {
@@ -146,13 +150,14 @@ final class Connections {
 
   RaftTransport raft() {
     if (tls.isEmpty()) {
-      return RaftTransport.plaintext();
+      return RaftTransport.plaintext().withOutboundCalls(outbound);
     }
     Tls own = tls.get();
     return RaftTransport.of(
-        own.inbound(own.nodes(config)),
-        own.outbound(config),
-        new InboundHandshakes(Optional.of(own.open()), Ticker.system()));
+            own.inbound(own.nodes(config)),
+            own.outbound(config),
+            new InboundHandshakes(Optional.of(own.open()), Ticker.system()))
+        .withOutboundCalls(outbound);
   }
 
   /** Returns the TLS context of the admin port, or empty for plain HTTP. */

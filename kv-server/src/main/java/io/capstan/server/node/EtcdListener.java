@@ -3,6 +3,7 @@ package io.capstan.server.node;
 import io.capstan.limits.Limits;
 import io.capstan.runtime.Flushes;
 import io.capstan.runtime.Ticker;
+import io.capstan.server.cluster.status.HealthChecks;
 import io.capstan.server.coordinator.admission.InboundQueue;
 import io.capstan.server.coordinator.gateway.Gateway;
 import io.capstan.server.frontend.etcd.CallTracker;
@@ -74,7 +75,7 @@ record EtcdListener(
               services.outcomes(),
               services.policy(),
               http);
-      parts.readiness.listen(server::setServing);
+      parts.readiness.listen(ready -> server.setServing(notReady(parts, ready).isEmpty()));
       return new EtcdListener(
           server,
           http,
@@ -138,8 +139,7 @@ record EtcdListener(
       AtomicBoolean stopping) {
     // The readiness check takes locks of the Raft groups, so probes report its latest result.
     var notReady = new AtomicReference<>(Optional.of("the node is starting"));
-    parts.readiness.listen(
-        ready -> notReady.set(ready ? Optional.empty() : parts.management.health().notReady()));
+    parts.readiness.listen(ready -> notReady.set(notReady(parts, ready)));
     return new EtcdProvider.Port(
         parts.config.security().tls().isPresent(),
         new Authenticator(parts.access, parts.config.security()),
@@ -155,6 +155,12 @@ record EtcdListener(
                     : Objects.requireNonNull(notReady.get()),
                 !parts.storage.disk().writesAllowed(),
                 stopping.get()));
+  }
+
+  /** The etcd API has no local quorums, so it needs its leaders in a cut-off region too. */
+  private static Optional<String> notReady(NodeComponents parts, boolean nodeIsReady) {
+    HealthChecks health = parts.management.health();
+    return nodeIsReady ? health.unavailableShards() : health.notReady();
   }
 
   /**

@@ -5,6 +5,8 @@ import io.capstan.server.cluster.status.HealthChecks;
 import io.capstan.server.cluster.status.NodeAdministration;
 import io.capstan.server.cluster.status.NodeSpace;
 import io.capstan.server.cluster.status.NodeStatus;
+import io.capstan.server.cluster.status.RegionReport;
+import io.capstan.server.cluster.status.RegionalReadiness;
 import io.capstan.server.cluster.status.ReplicaReport;
 import io.capstan.server.cluster.status.ReplicaUsage;
 import io.capstan.server.cluster.status.RequestedCompactions;
@@ -13,6 +15,8 @@ import io.capstan.server.cluster.upgrade.Upgrade;
 import io.capstan.server.node.scheduling.BackgroundScans;
 import io.capstan.server.observability.metrics.Metric;
 import io.capstan.server.storage.files.DiskGuard;
+import io.capstan.server.strong.raft.host.RaftHost;
+import java.util.Map;
 
 /** The wiring of a node's health checks, status reports and administrative operations. */
 record Management(HealthChecks health, NodeStatus status, NodeAdministration administration) {
@@ -40,6 +44,7 @@ record Management(HealthChecks health, NodeStatus status, NodeAdministration adm
             health,
             replicas(parts),
             usage,
+            regions(parts),
             parts.bulk.operations(),
             parts.resharding.policy()::status,
             upgrade,
@@ -69,10 +74,34 @@ record Management(HealthChecks health, NodeStatus status, NodeAdministration adm
             parts.eventual.status(),
             strong.raft(),
             strong.states().metadataLineage(),
-            parts.connections.certificates());
+            parts.connections.certificates(),
+            new RegionalReadiness(
+                parts.self.getId(), parts.clocks::isResponding, parts.seams.ticker()));
     parts.metrics.watch(Metric.RAFT_LEADERLESS, health::leaderlessGroups);
     parts.metrics.watch(Metric.RAFT_FAILED, health::failedGroups);
     return health;
+  }
+
+  private static RegionReport regions(NodeComponents parts) {
+    String self = parts.self.getId();
+    parts.view.listen(state -> parts.traffic.follow(state.regionOf(self), parts.view.members()));
+    var report =
+        new RegionReport(
+            self,
+            parts.view,
+            parts.clocks::isResponding,
+            node -> followerLagMillis(parts.strong.raft(), node),
+            Map::of,
+            parts.traffic);
+    report.watch(parts.metrics);
+    return report;
+  }
+
+  private static long followerLagMillis(RaftHost host, String node) {
+    return host.groups().stream()
+        .flatMap(group -> group.appenders().stream())
+        .mapToLong(appenders -> appenders.lag(node).toMillis())
+        .reduce(0, Math::max);
   }
 
   private static ReplicaReport replicas(NodeComponents parts) {

@@ -1,13 +1,14 @@
 package io.capstan.server.node;
 
-import io.capstan.server.cluster.metadata.ClusterState;
 import io.capstan.error.CapstanException;
 import io.capstan.server.cluster.clock.PeerClocks;
+import io.capstan.server.cluster.metadata.ClusterState;
 import io.capstan.server.cluster.metadata.KeyspaceRollout;
 import io.capstan.server.cluster.metadata.MembershipView;
 import io.capstan.server.cluster.placement.PlacementKeeper;
 import io.capstan.server.cluster.status.NodeEvents;
 import io.capstan.server.cluster.status.Readiness;
+import io.capstan.server.cluster.status.RegionTraffic;
 import io.capstan.server.coordinator.admission.InFlight;
 import io.capstan.server.coordinator.admission.RequestRates;
 import io.capstan.server.coordinator.admission.SliceLoad;
@@ -31,6 +32,7 @@ import io.capstan.server.transport.ReplicaLinks;
 import io.capstan.transport.ChannelFactory;
 import io.capstan.v1.Store;
 import java.io.IOException;
+import java.util.List;
 import java.util.function.Consumer;
 
 /**
@@ -42,6 +44,7 @@ final class NodeComponents {
   final Seams seams;
   final NodeThreads threads;
   final Metrics metrics = new Metrics();
+  final RegionTraffic traffic = new RegionTraffic(metrics);
   final Tracing tracing;
   final Connections connections;
   final ChannelFactory channels;
@@ -51,6 +54,7 @@ final class NodeComponents {
   final io.capstan.v1.Node self;
   final MembershipView view;
 
+  final PeerClocks clocks;
   final ReplicaRuntime runtime;
   final BulkPath bulk;
   final StrongShards strong;
@@ -84,7 +88,7 @@ final class NodeComponents {
     this.seams = seams;
     threads = NodeThreads.start(seams.ticker());
     readiness = new Readiness(threads.readiness(), threads.timer());
-    connections = Connections.of(config);
+    connections = Connections.of(config, List.of(traffic));
     channels = connections.channels();
     storage = NodeStorage.open(config, seams, threads.timer());
     tracing = Tracing.start(config.trace().endpoint(), config.node().id());
@@ -93,7 +97,7 @@ final class NodeComponents {
     self = cluster.self();
     view = cluster.view();
     bulk = BulkPath.open(seams, storage, cluster, threads);
-    PeerClocks clocks = cluster.startClocks(seams, threads);
+    clocks = cluster.startClocks(seams, threads);
     runtime =
         new ReplicaRuntime(
                 seams.ticker(),
@@ -112,7 +116,9 @@ final class NodeComponents {
     ReplicaLinks links = cluster.openLinks(config, channels, runtime);
     transactions =
         Transactions.of(seams, cluster.id(), view, shards, links, storage.disk(), runtime);
-    rollout = new KeyspaceRollout(cluster.metadata(), transactions.leaders()::call, view.roundTrips(), seams.timers());
+    rollout =
+        new KeyspaceRollout(
+            cluster.metadata(), transactions.leaders()::call, view.roundTrips(), seams.timers());
     resharding =
         Resharding.of(
             config,
@@ -146,7 +152,9 @@ final class NodeComponents {
     backups = Backups.of(seams, storage, cluster, strong, transactions, threads);
 
     Limits limits = config.limits();
-    inFlight = new InFlight(limits.inFlightBytes(), limits.latency(), this::wideAreaRoundTripNanos, seams.ticker());
+    inFlight =
+        new InFlight(
+            limits.inFlightBytes(), limits.latency(), this::wideAreaRoundTripNanos, seams.ticker());
     load = new SliceLoad(view, seams.ticker());
     rates = new RequestRates(limits.keyRate(), limits.keyspaceRates(), seams.ticker(), load::count);
     requests = new RecentRequests(metrics::requests, seams.ticker());

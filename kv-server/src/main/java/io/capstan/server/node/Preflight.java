@@ -40,7 +40,9 @@ public final class Preflight {
       requireWritable(root.resolve(child));
     }
     requireLocal(config.listen().host(), hasData);
-    return config.security().tls().isPresent() ? Connections.of(config).warnings() : List.of();
+    return config.security().tls().isPresent()
+        ? Connections.of(config, List.of()).warnings()
+        : List.of();
   }
 
   private static void requireWritable(Path directory) throws IOException {

@@ -1,9 +1,9 @@
 package io.capstan.server.node;
 
-import io.capstan.server.cluster.metadata.MembershipView;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.server.cluster.metadata.ClusterState;
+import io.capstan.server.cluster.metadata.MembershipView;
 import io.capstan.server.coordinator.Coordinator;
 import io.capstan.server.coordinator.admission.RequestAccounting;
 import io.capstan.server.coordinator.admission.SlowRequests;
@@ -34,7 +34,8 @@ record RequestPath(
     RequestPath path =
         of(
             parts.config,
-parts.view, () -> stateIfStarted(parts, started),
+            parts.view,
+            () -> stateIfStarted(parts, started),
             coordinator(parts),
             parts.access,
             forwarder(parts),
@@ -48,7 +49,7 @@ parts.view, () -> stateIfStarted(parts, started),
 
   static RequestPath of(
       ServerConfig config,
-MembershipView view,
+      MembershipView view,
       Supplier<ClusterState> cluster,
       Coordinator coordinator,
       Access access,
@@ -63,7 +64,8 @@ MembershipView view,
             operations,
             runtime.replies(),
             forwarder,
-            transactions.leaders().cache(), view);
+            transactions.leaders().cache(),
+            view);
     Gateway gateway =
         new Gateway(
             cluster,

@@ -136,7 +136,8 @@ public final class StrongNode {
     migrations = migrations(machine, peers);
     data =
         RequestPath.of(
-                config, view,
+                config,
+                view,
                 view,
                 coordinator(config.limits(), machine, disk),
                 new Access(view, seams.clock()),

@@ -53,7 +53,8 @@ record Transactions(
       ReplicaRuntime runtime) {
     Executor workers = runtime.replies();
     InstantSource shardTime = () -> Instant.ofEpochMilli(runtime.shardClock().millis());
-    LockWaits lockWaits = new LockWaits(seams.ticker(), seams.timers(), workers, runtime.roundTrips());
+    LockWaits lockWaits =
+        new LockWaits(seams.ticker(), seams.timers(), workers, runtime.roundTrips());
     StrongReads reads = new StrongReads(id, workers, shardTime, seams.timers(), lockWaits);
     Leaders known = new Leaders(id, shards::leader, runtime.roundTrips());
     RunningAttempts running = new RunningAttempts();

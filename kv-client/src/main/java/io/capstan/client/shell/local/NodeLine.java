@@ -36,6 +36,11 @@ record NodeLine(
     return status.map(GetNodeStatusResponse::getReady).orElse(false);
   }
 
+  /** Returns the region that the node reports, or an empty string. */
+  String region() {
+    return status.map(GetNodeStatusResponse::getRegion).orElse("");
+  }
+
   String state() {
     if (ready()) {
       return "ready";

@@ -9,6 +9,7 @@ import io.capstan.client.shell.output.ClosedKeyspaces;
 import io.capstan.client.shell.output.OperationText;
 import io.capstan.client.shell.output.Recoveries;
 import io.capstan.client.shell.output.Table;
+import io.capstan.ring.RegionPair;
 import io.capstan.ring.ShardUsages;
 import io.capstan.runtime.Clocks;
 import io.capstan.util.JsonWriter;
@@ -20,6 +21,7 @@ import io.capstan.v1.ShardUsage;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -42,7 +44,7 @@ import picocli.CommandLine.Option;
       "  kv status",
       "  kv status --json",
       "  kv status --server db1.example",
-      "%nExits with 0 when every member of the cluster is ready, with 5 otherwise."
+      "%nExits with 0 when every member of the cluster is ready and no region is cut off, with 5 otherwise."
     })
 public final class StatusCommand implements Callable<Integer> {
   private static final double MEBIBYTE = 1 << 20;
@@ -102,15 +104,18 @@ public final class StatusCommand implements Callable<Integer> {
   }
 
   private int show(String clusterId, List<NodeLine> lines) {
+    var regions = RegionPair.of(lines.stream().flatMap(line -> line.status().stream()).toList());
     if (json) {
       JsonWriter.print(
           terminal.out(),
-          fields ->
-              fields
-                  .field("cluster_id", clusterId)
-                  .objects("nodes", lines, StatusCommand::writeNode));
+          fields -> {
+            fields.field("cluster_id", clusterId).objects("nodes", lines, StatusCommand::writeNode);
+            if (!regions.isEmpty()) {
+              fields.objects("region_links", regions, RegionStatus::write);
+            }
+          });
     } else {
-      printTable(lines);
+      printTable(lines, regions);
     }
     lines.stream()
         .flatMap(line -> line.status().stream())
@@ -118,7 +123,8 @@ public final class StatusCommand implements Callable<Integer> {
         .distinct()
         .forEach(recovery -> terminal.warn(Recoveries.text(recovery)));
     boolean allReady = lines.stream().filter(NodeLine::member).allMatch(NodeLine::ready);
-    return (allReady ? Exit.OK : Exit.UNAVAILABLE).code();
+    boolean connected = regions.stream().allMatch(RegionPair::reachable);
+    return (allReady && connected ? Exit.OK : Exit.UNAVAILABLE).code();
   }
 
   private List<NodeLine> lines(ClusterDirectory directory, LocalCluster cluster) {
@@ -163,31 +169,32 @@ public final class StatusCommand implements Callable<Integer> {
         node.id(), node.address(), true, NodeProcess.find(directory, node), status, true);
   }
 
-  private void printTable(List<NodeLine> lines) {
-    var table =
-        new Table(
-            "NODE",
-            "ADDRESS",
-            "PID",
-            "LEADS",
-            "APPLIED (SHARD:INDEX)",
-            "LOG",
-            "DISK FREE",
-            "STATE");
-    for (NodeLine line : lines) {
-      table.row(
-          line.id(),
-          line.address(),
-          line.process().map(process -> Long.toString(process.pid())).orElse("-"),
-          shown(line.led(), shard -> Integer.toString(shard.getShard())),
-          shown(line.shards(), shard -> shard.getShard() + ":" + shard.getAppliedIndex()),
-          line.status().map(StatusCommand::logSize).orElse("-"),
-          line.status().map(StatusCommand::diskFree).orElse("-"),
-          line.state());
+  private void printNodes(List<NodeLine> lines) {
+    Map<String, Function<NodeLine, String>> columns = new LinkedHashMap<>();
+    columns.put("NODE", NodeLine::id);
+    if (lines.stream().anyMatch(line -> !line.region().isEmpty())) {
+      columns.put("REGION", line -> line.region().isEmpty() ? "-" : line.region());
     }
+    columns.put("ADDRESS", NodeLine::address);
+    columns.put("PID", line -> line.process().map(each -> Long.toString(each.pid())).orElse("-"));
+    columns.put("LEADS", line -> shown(line.led(), shard -> Integer.toString(shard.getShard())));
+    columns.put(
+        "APPLIED (SHARD:INDEX)",
+        line -> shown(line.shards(), shard -> shard.getShard() + ":" + shard.getAppliedIndex()));
+    columns.put("LOG", line -> line.status().map(StatusCommand::logSize).orElse("-"));
+    columns.put("DISK FREE", line -> line.status().map(StatusCommand::diskFree).orElse("-"));
+    columns.put("STATE", NodeLine::state);
+    var table = new Table(columns.keySet().toArray(String[]::new));
+    lines.forEach(
+        line -> table.row(columns.values().stream().map(cell -> cell.apply(line)).toArray()));
     table.print(terminal.out());
+  }
+
+  private void printTable(List<NodeLine> lines, List<RegionPair> regions) {
+    printNodes(lines);
     var statuses = lines.stream().flatMap(line -> line.status().stream()).toList();
     printShards(ShardUsages.of(statuses));
+    RegionStatus.print(regions, terminal.out());
     statuses.stream()
         .map(GetNodeStatusResponse::getShardPolicyStatus)
         .filter(policy -> policy.startsWith("due in "))
@@ -264,6 +271,7 @@ public final class StatusCommand implements Callable<Integer> {
 
   private static void writeNode(JsonWriter json, NodeLine line) {
     json.field("node", line.id()).field("address", line.address()).field("up", line.isUp());
+    json.fieldIf(!line.region().isEmpty(), "region", line.region());
     if (line.process().isPresent()) {
       json.field("pid", line.process().get().pid());
     }

@@ -1,6 +1,5 @@
 package io.capstan.server.cluster.metadata;
 
-import io.capstan.runtime.RoundTrips;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.log.v1.ClusterMetadata;
@@ -9,6 +8,7 @@ import io.capstan.log.v1.DropKeyspace;
 import io.capstan.log.v1.MetadataCommand;
 import io.capstan.log.v1.MetadataResult;
 import io.capstan.runtime.Futures;
+import io.capstan.runtime.RoundTrips;
 import io.capstan.runtime.Timers;
 import io.capstan.server.core.feed.FeedCommands;
 import io.capstan.v1.Keyspace;
@@ -33,15 +33,16 @@ public final class KeyspaceRollout {
   private final MetadataGroup metadata;
   private final BiFunction<Integer, Command, CompletionStage<?>> leaders;
   private final Timers timers;
-private final RoundTrips roundTrips;
+  private final RoundTrips roundTrips;
   private final AtomicBoolean resuming = new AtomicBoolean();
 
   /** Creates the rollout. {@code leaders} executes a command in a shard, within a bounded time. */
   public KeyspaceRollout(
       MetadataGroup metadata,
       BiFunction<Integer, Command, CompletionStage<?>> leaders,
-      RoundTrips roundTrips, Timers timers) {
-this.roundTrips = roundTrips;
+      RoundTrips roundTrips,
+      Timers timers) {
+    this.roundTrips = roundTrips;
     this.metadata = metadata;
     this.leaders = leaders;
     this.timers = timers;
@@ -53,7 +54,8 @@ this.roundTrips = roundTrips;
     return keyspace.hasFeed()
         ? timers
             .failAfter(
-                roundTrips.extend(FEED_WAIT, 4), inAllShards(changed.getMetadata(), FeedCommands.configure(keyspace)))
+                roundTrips.extend(FEED_WAIT, 4),
+                inAllShards(changed.getMetadata(), FeedCommands.configure(keyspace)))
             .handle((done, failure) -> keyspace)
         : CompletableFuture.completedFuture(keyspace);
   }

@@ -1,7 +1,5 @@
 package io.capstan.server.cluster.metadata;
 
-import java.util.Set;
-import java.util.LinkedHashSet;
 import io.capstan.log.v1.ClusterMetadata;
 import io.capstan.log.v1.MetadataResult;
 import io.capstan.peer.v1.ProposeRequest;
@@ -14,8 +12,10 @@ import io.capstan.server.transport.PeerClient;
 import io.capstan.v1.Node;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Objects;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
@@ -37,7 +37,7 @@ public final class MetadataFollower {
   /** Minimum interval between fetches of the same epoch. */
   private static final Duration REFETCH_INTERVAL = Duration.ofMillis(100);
 
-private static final int NEIGHBORS_MAX = 4;
+  private static final int NEIGHBORS_MAX = 4;
 
   private static final Logger LOG = LoggerFactory.getLogger(MetadataFollower.class);
 
@@ -128,7 +128,8 @@ private static final int NEIGHBORS_MAX = 4;
     if (state.metadata().getRegionsCount() > 1) {
       view.others(self.getId()).stream()
           .filter(node -> state.regionOf(node).equals(state.regionOf(self.getId())))
-          .limit(NEIGHBORS_MAX).forEach(sources::add);
+          .limit(NEIGHBORS_MAX)
+          .forEach(sources::add);
     }
     return sources;
   }

@@ -25,6 +25,7 @@ public final class HealthChecks {
   private final RaftHost host;
   private final long metadataLineage;
   private final Optional<NodeCertificates> certificates;
+  private final RegionalReadiness regional;
 
   public HealthChecks(
       Node self,
@@ -34,7 +35,8 @@ public final class HealthChecks {
       EventualStatus eventual,
       RaftHost host,
       long metadataLineage,
-      Optional<NodeCertificates> certificates) {
+      Optional<NodeCertificates> certificates,
+      RegionalReadiness regional) {
     this.self = self;
     this.view = view;
     this.shards = shards;
@@ -43,6 +45,7 @@ public final class HealthChecks {
     this.host = host;
     this.metadataLineage = metadataLineage;
     this.certificates = certificates;
+    this.regional = regional;
   }
 
   /** Returns the reason why the node is not ready for requests, or empty if it is ready. */
@@ -56,12 +59,28 @@ public final class HealthChecks {
     return certificates
         .flatMap(NodeCertificates::unusable)
         .or(this::metadataFailure)
-        .or(() -> shards.notReady(view.get()))
-        .or(() -> restore.notReady(view.get()))
+        .or(this::unacceptableShards)
         .or(this::rejoining)
         .or(eventual::failure)
         .or(eventual::incomplete)
         .or(eventual::notReady);
+  }
+
+  /** Returns why a local STRONG replica cannot serve, even if the node is ready without it. */
+  public Optional<String> unavailableShards() {
+    return shards.notReady(view.get()).or(() -> restore.notReady(view.get()));
+  }
+
+  private Optional<String> unacceptableShards() {
+    Optional<String> reason = unavailableShards();
+    var state = RegionalReadiness.Shards.SERVING;
+    if (reason.isPresent()) {
+      state =
+          restore.progress().isEmpty()
+              ? RegionalReadiness.Shards.UNAVAILABLE
+              : RegionalReadiness.Shards.RECEIVING_SNAPSHOT;
+    }
+    return regional.accepts(view.get(), state) ? Optional.empty() : reason;
   }
 
   /** Keeps a rolling restart from stopping the next node while a group is one voter short. */

@@ -24,6 +24,7 @@ public final class NodeStatus implements AdminService.LocalNode {
   private final HealthChecks health;
   private final ReplicaReport replicas;
   private final UsageReport usage;
+  private final RegionReport regions;
   private final LongOperations operations;
   private final Supplier<String> shardPolicy;
   private final Upgrade upgrade;
@@ -37,6 +38,7 @@ public final class NodeStatus implements AdminService.LocalNode {
       HealthChecks health,
       ReplicaReport replicas,
       UsageReport usage,
+      RegionReport regions,
       LongOperations operations,
       Supplier<String> shardPolicy,
       Upgrade upgrade,
@@ -47,6 +49,7 @@ public final class NodeStatus implements AdminService.LocalNode {
     this.health = health;
     this.replicas = replicas;
     this.usage = usage;
+    this.regions = regions;
     this.operations = operations;
     this.shardPolicy = shardPolicy;
     this.upgrade = upgrade;
@@ -88,6 +91,7 @@ public final class NodeStatus implements AdminService.LocalNode {
     health.addTo(status);
     usage.addTo(status, request);
     replicas.addTo(status);
+    regions.addTo(status);
     return status.build();
   }
 }

@@ -1,11 +1,11 @@
 package io.capstan.server.coordinator.admission;
 
-import java.util.function.LongSupplier;
 import com.netflix.concurrency.limits.Limit;
 import com.netflix.concurrency.limits.limit.AIMDLimit;
 import java.time.Duration;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -53,7 +53,7 @@ final class AdaptiveLimit {
 
   /** Creates a limit for a latency target. A target of zero keeps the limit at its maximum. */
   AdaptiveLimit(Duration target, LongSupplier roundTripNanos) {
-this.roundTripNanos = roundTripNanos;
+    this.roundTripNanos = roundTripNanos;
     this.targetNanos = target.toNanos();
   }
 

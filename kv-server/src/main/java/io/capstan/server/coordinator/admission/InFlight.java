@@ -1,7 +1,5 @@
 package io.capstan.server.coordinator.admission;
 
-import com.netflix.concurrency.limits.Limit;
-import java.util.function.LongSupplier;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.runtime.Ticker;
@@ -9,6 +7,7 @@ import io.capstan.v1.Operation;
 import java.time.Duration;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicLongArray;
+import java.util.function.LongSupplier;
 
 /**
  * Admission control for the operations in flight on this node. A byte limit keeps queues from
@@ -47,7 +46,8 @@ public final class InFlight {
   }
 
   /** Creates a limiter that does not count a few wide-area round trips as latency. */
-  public InFlight(long bytesMax, Duration latencyTarget, LongSupplier roundTripNanos, Ticker ticker) {
+  public InFlight(
+      long bytesMax, Duration latencyTarget, LongSupplier roundTripNanos, Ticker ticker) {
     this.bytesMax = bytesMax;
     this.limit = new AdaptiveLimit(latencyTarget, roundTripNanos);
     this.ticker = ticker;

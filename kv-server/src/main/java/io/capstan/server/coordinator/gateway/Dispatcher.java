@@ -1,13 +1,10 @@
 package io.capstan.server.coordinator.gateway;
 
-import io.capstan.server.cluster.metadata.MembershipView;
-import io.capstan.server.cluster.metadata.ClusterState;
-import io.capstan.runtime.Futures;
-import java.time.Duration;
 import io.capstan.protocol.Feature;
-import io.capstan.v1.Operation;
 import io.capstan.protocol.FollowerReads;
-import java.util.Comparator;
+import io.capstan.runtime.Futures;
+import io.capstan.server.cluster.metadata.ClusterState;
+import io.capstan.server.cluster.metadata.MembershipView;
 import io.capstan.server.coordinator.Destination;
 import io.capstan.server.coordinator.admission.InboundQueue;
 import io.capstan.server.coordinator.request.OperationRequest;
@@ -16,8 +13,11 @@ import io.capstan.server.security.Caller;
 import io.capstan.server.security.ForwardedCallers;
 import io.capstan.server.strong.shard.LeaderCache;
 import io.capstan.server.transport.Forwarder;
+import io.capstan.v1.Operation;
 import io.capstan.v1.RequestFrame;
 import io.capstan.v1.Shard;
+import java.time.Duration;
+import java.util.Comparator;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -27,14 +27,14 @@ import org.jspecify.annotations.Nullable;
 
 /** Node selection and delivery for one attempt of a request. Thread-safe; never blocks. */
 public final class Dispatcher {
-private static final Duration NEW_KEYSPACE_WAIT = Duration.ofMillis(100);
+  private static final Duration NEW_KEYSPACE_WAIT = Duration.ofMillis(100);
 
   private final String self;
   private final LocalOperations local;
   private final InboundQueue inbound;
   private final Forwarder forwarder;
   private final LeaderCache leaders;
-private final MembershipView view;
+  private final MembershipView view;
 
   private final LongAdder forwarded = new LongAdder();
 
@@ -44,8 +44,9 @@ private final MembershipView view;
       LocalOperations local,
       Executor workers,
       Forwarder forwarder,
-      LeaderCache leaders, MembershipView view) {
-this.view = view;
+      LeaderCache leaders,
+      MembershipView view) {
+    this.view = view;
     this.self = self;
     this.local = local;
     this.inbound = new InboundQueue(workers);
@@ -67,24 +68,29 @@ this.view = view;
   }
 
   /** Returns the best node that has not been tried, or null if there is none. */
-  @Nullable String choose(ClusterState state, Destination destination, Operation operation, List<String> tried) {
+  @Nullable String choose(
+      ClusterState state, Destination destination, Operation operation, List<String> tried) {
     if (!isRegional(state, destination)) {
       return chooseOnLan(destination, tried);
     }
     String leader = leader(destination);
-    boolean leaderFirst = !tried.isEmpty() || (destination.needsLeader() && !prefersFollower(state, destination, operation));
+    boolean leaderFirst =
+        !tried.isEmpty()
+            || (destination.needsLeader() && !prefersFollower(state, destination, operation));
     if (leaderFirst && !leader.isEmpty() && isUsable(leader, tried)) {
       return leader;
     }
     return destination.replicas().stream()
         .sorted(nearestFirst(state, destination))
         .filter(node -> isUsable(node, tried))
-        .findFirst().orElse(null);
+        .findFirst()
+        .orElse(null);
   }
 
   /** Returns true if this node has a region, and a replica is outside it. */
   private boolean isRegional(ClusterState state, Destination destination) {
-    return !state.regionOf(self).isEmpty() && !destination.replicas().stream().allMatch(node -> isNeighbor(state, node));
+    return !state.regionOf(self).isEmpty()
+        && !destination.replicas().stream().allMatch(node -> isNeighbor(state, node));
   }
 
   private boolean isNeighbor(ClusterState state, String node) {
@@ -94,7 +100,8 @@ this.view = view;
   /** A coordinator in the request's region reaches that region's quorum without crossing again. */
   private Comparator<String> nearestFirst(ClusterState state, Destination destination) {
     String asked = destination.shard() == null ? destination.header().getRegion() : "";
-    return Comparator.comparing((String node) -> !asked.isEmpty() && !state.regionOf(node).equals(asked))
+    return Comparator.comparing(
+            (String node) -> !asked.isEmpty() && !state.regionOf(node).equals(asked))
         .thenComparing(node -> !node.equals(self))
         .thenComparing(node -> !isNeighbor(state, node))
         .thenComparingLong(node -> isNeighbor(state, node) ? 0 : distance(node));
@@ -106,19 +113,29 @@ this.view = view;
     return nanos == 0 ? Long.MAX_VALUE : nanos;
   }
 
-  private boolean prefersFollower(ClusterState state, Destination destination, Operation operation) {
+  private boolean prefersFollower(
+      ClusterState state, Destination destination, Operation operation) {
     return FollowerReads.allows(operation)
         && state.supports(Feature.FOLLOWER_READS)
         && !isNeighbor(state, leader(destination))
-        && destination.replicas().stream().anyMatch(node -> isNeighbor(state, node) && isUsable(node, List.of()));
+        && destination.replicas().stream()
+            .anyMatch(node -> isNeighbor(state, node) && isUsable(node, List.of()));
   }
 
   /** Lets a node of this region serve a STRONG read whose leader is elsewhere (reads.md R31). */
-  Destination allowFollower(ClusterState state, Destination destination, Operation operation, String node) {
-    if (!destination.needsLeader() || !isRegional(state, destination) || !isNeighbor(state, node) || !prefersFollower(state, destination, operation)) {
+  Destination allowFollower(
+      ClusterState state, Destination destination, Operation operation, String node) {
+    if (!destination.needsLeader()
+        || !isRegional(state, destination)
+        || !isNeighbor(state, node)
+        || !prefersFollower(state, destination, operation)) {
       return destination;
     }
-    return new Destination(destination.keyspace(), destination.replicas(), destination.shard(), true,
+    return new Destination(
+        destination.keyspace(),
+        destination.replicas(),
+        destination.shard(),
+        true,
         destination.header().toBuilder().setFollowerRead(true).build());
   }
 

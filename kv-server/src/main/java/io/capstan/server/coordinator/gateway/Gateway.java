@@ -82,7 +82,9 @@ public final class Gateway {
     return environment.cluster().get();
   }
 
-  /** Returns the time to wait for a keyspace that may just have been created through another node. */
+  /**
+   * Returns the time to wait for a keyspace that may just have been created through another node.
+   */
   public Duration expectNewKeyspace() {
     return environment.nodes().expectNewKeyspace();
   }

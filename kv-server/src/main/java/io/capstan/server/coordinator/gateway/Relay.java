@@ -166,7 +166,7 @@ final class Relay {
                         .toCompletableFuture())
             .toArray(CompletableFuture<?>[]::new);
     var adopted = CompletableFuture.allOf(writes).handle((done, failure) -> opened);
-Duration timeout = ADOPTION_TIMEOUT.plusNanos(environment.nodes().roundTripsNanos(4));
+    Duration timeout = ADOPTION_TIMEOUT.plusNanos(environment.nodes().roundTripsNanos(4));
     return Timers.on(environment.timers()).completeAfter(timeout, adopted, opened);
   }
 }

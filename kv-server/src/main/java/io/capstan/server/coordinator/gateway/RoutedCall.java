@@ -51,8 +51,8 @@ final class RoutedCall {
   private static final long HEDGE_PAUSE_MILLIS = 250;
   private static final long HEDGE_NANOS = TimeUnit.SECONDS.toNanos(1);
 
-/** The round trips of a forwarded transaction, or of an election. */
-private static final int ROUND_TRIPS = 5;
+  /** The round trips of a forwarded transaction, or of an election. */
+  private static final int ROUND_TRIPS = 5;
 
   /** An order that is the same in every JVM, also among the parts of one request. */
   static final Comparator<RoutedCall> BY_DEADLINE =
@@ -134,14 +134,15 @@ private static final int ROUND_TRIPS = 5;
         return;
       }
       boolean follow = !suggested.isEmpty() && nodes.isUsable(suggested, tried);
-      String node = follow ? suggested : nodes.choose(state, destination, request.operation(), tried);
+      String node =
+          follow ? suggested : nodes.choose(state, destination, request.operation(), tried);
       if (node == null) {
         endRound(destination);
       } else {
         tried.add(node);
         long now = environment.ticker().nanos();
         Destination sent = nodes.allowFollower(state, destination, request.operation(), node);
-await(new Attempt(node, sent, now, send(node, sent, now)));
+        await(new Attempt(node, sent, now, send(node, sent, now)));
       }
     } catch (RuntimeException failure) {
       finish(Gateway.refused(failure));
@@ -288,7 +289,11 @@ await(new Attempt(node, sent, now, send(node, sent, now)));
    */
   private void finishLocal(OperationResponse response) {
     boolean unknown = response.outcome().getError().getCode() == Failure.KEYSPACE_UNKNOWN.proto();
-    if (unknown && !awaitedKeyspace && hasTime(PAUSE_MILLIS_MAX + TimeUnit.NANOSECONDS.toMillis(environment.nodes().roundTripsNanos(1)))) {
+    if (unknown
+        && !awaitedKeyspace
+        && hasTime(
+            PAUSE_MILLIS_MAX
+                + TimeUnit.NANOSECONDS.toMillis(environment.nodes().roundTripsNanos(1)))) {
       awaitedKeyspace = true;
       nextRoundAfter(environment.nodes().expectNewKeyspace().toMillis());
     } else {
@@ -382,7 +387,8 @@ await(new Attempt(node, sent, now, send(node, sent, now)));
 
   private boolean hasTime(long millis) {
     long then = environment.ticker().nanos() + TimeUnit.MILLISECONDS.toNanos(millis);
-    return retryLimitNanos - then > 0 && then - retriesSinceNanos < environment.retryNanos() + distanceNanos();
+    return retryLimitNanos - then > 0
+        && then - retriesSinceNanos < environment.retryNanos() + distanceNanos();
   }
 
   private void nextRoundAfter(long millis) {

@@ -1,7 +1,5 @@
 package io.capstan.server.coordinator.gateway;
 
-import java.util.Set;
-import java.util.TreeSet;
 import io.capstan.error.CapstanException;
 import io.capstan.server.cluster.metadata.ClusterState;
 import io.capstan.server.coordinator.request.OperationResponse;
@@ -9,6 +7,8 @@ import io.capstan.session.SessionToken;
 import io.capstan.v1.OutcomeHeader;
 import io.capstan.v1.Receipt;
 import java.util.List;
+import java.util.Set;
+import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.IntFunction;
@@ -26,7 +26,7 @@ final class SplitCall {
   private final ClusterState state;
   private final SplitRead read;
   private final IntFunction<CompletionStage<OperationResponse>> execute;
-private final Set<String> regions = new TreeSet<>();
+  private final Set<String> regions = new TreeSet<>();
   private SessionToken session;
 
   /** The header of the part with the highest staleness bound, whose receipt stands for the read. */
@@ -67,19 +67,24 @@ private final Set<String> regions = new TreeSet<>();
 
   /** Across regions, a wave costs more than the rows that narrowing would save. */
   private int waveSize(int first) {
-    return state.metadata().getRegionsCount() > 1 ? WAVE_MAX : Math.min(Math.max(1, first), WAVE_MAX);
+    return state.metadata().getRegionsCount() > 1
+        ? WAVE_MAX
+        : Math.min(Math.max(1, first), WAVE_MAX);
   }
 
   private OutcomeHeader header() {
-    return regions.isEmpty() ? stalest
-        : stalest.toBuilder().setReceipt(stalest.getReceipt().toBuilder().clearRegions().addAllRegions(regions)).build();
+    return regions.isEmpty()
+        ? stalest
+        : stalest.toBuilder()
+            .setReceipt(stalest.getReceipt().toBuilder().clearRegions().addAllRegions(regions))
+            .build();
   }
 
   private void add(int index, OperationResponse part) {
     if (part.outcome().hasError()) {
       throw CapstanException.from(part.outcome().getError());
     }
-regions.addAll(part.header().getReceipt().getRegionsList());
+    regions.addAll(part.header().getReceipt().getRegionsList());
     read.add(index, part.outcome());
     session = Sessions.merge(state, session, part.header());
     if (index == 0 || staleness(part.header()) > staleness(stalest)) {

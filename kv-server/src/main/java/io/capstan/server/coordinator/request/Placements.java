@@ -13,9 +13,9 @@ import java.util.concurrent.atomic.AtomicLong;
 
 /**
  * The source of newer cluster metadata for a coordinator whose slice placement is stale. An
- * operation that a replica rejected with EPOCH_STALE waits here, for at most 100 ms and two round trips, before it is
- * retried. A node syncs a state before adopting it, so the wait is longer on a slow disk: a retry
- * would otherwise arrive with a still later epoch. Thread-safe.
+ * operation that a replica rejected with EPOCH_STALE waits here, for at most 100 ms and two round
+ * trips, before it is retried. A node syncs a state before adopting it, so the wait is longer on a
+ * slow disk: a retry would otherwise arrive with a still later epoch. Thread-safe.
  */
 public final class Placements {
   private static final Duration WAIT_TIMEOUT = Duration.ofMillis(100);
@@ -78,7 +78,7 @@ public final class Placements {
 
   private void expire(CompletableFuture<ClusterState> result, long epoch, int waitsLeft) {
     timers.schedule(
-view.plusRoundTrips(WAIT_TIMEOUT, waitsLeft == SLOW_DISK_WAITS ? 2 : 0),
+        view.plusRoundTrips(WAIT_TIMEOUT, waitsLeft == SLOW_DISK_WAITS ? 2 : 0),
         () -> {
           boolean servesSlowly = !disk.latency().isZero() && !disk.hasSteppedAside();
           if (servesSlowly && waitsLeft > 1 && !result.isDone() && view.get().epoch() < epoch) {

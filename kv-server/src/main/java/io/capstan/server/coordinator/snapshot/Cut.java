@@ -1,10 +1,10 @@
 package io.capstan.server.coordinator.snapshot;
 
-import io.capstan.server.strong.apply.Pins;
 import io.capstan.log.v1.AttemptId;
 import io.capstan.log.v1.CommitRecord;
 import io.capstan.log.v1.SnapshotCommand;
 import io.capstan.log.v1.SnapshotReply;
+import io.capstan.server.strong.apply.Pins;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.List;
@@ -33,7 +33,7 @@ final class Cut implements AutoCloseable {
   private final Map<Integer, SnapshotReply> pins = new ConcurrentSkipListMap<>();
   private final Map<AttemptId, CommitRecord> commits = new ConcurrentHashMap<>();
   private final Set<AttemptId> decidedInWindow = ConcurrentHashMap.newKeySet();
-private final Map<Integer, Long> fastestCallNanos = new ConcurrentHashMap<>();
+  private final Map<Integer, Long> fastestCallNanos = new ConcurrentHashMap<>();
   private final AtomicLong backoffNanos = new AtomicLong();
   private final AtomicInteger users;
 
@@ -76,7 +76,7 @@ private final Map<Integer, Long> fastestCallNanos = new ConcurrentHashMap<>();
 
   private CompletionStage<?> open(
       int shard, String node, SnapshotCommand.Open.Builder open, long deadlineNanos) {
-return timed(
+    return timed(
             shard, SnapshotCommand.newBuilder().setNode(node).setOpen(open).build(), deadlineNanos)
         .thenAccept(
             pin -> {
@@ -112,10 +112,14 @@ return timed(
     return timed(shard, toPin(shard, command), deadlineNanos);
   }
 
-  private CompletionStage<SnapshotReply> timed(int shard, SnapshotCommand command, long deadlineNanos) {
+  private CompletionStage<SnapshotReply> timed(
+      int shard, SnapshotCommand command, long deadlineNanos) {
     long startNanos = calls.ticker().nanos();
-    return calls.send(shard, command, deadlineNanos)
-        .whenComplete((reply, failure) -> fastestCallNanos.merge(shard, calls.ticker().nanos() - startNanos, Math::min));
+    return calls
+        .send(shard, command, deadlineNanos)
+        .whenComplete(
+            (reply, failure) ->
+                fastestCallNanos.merge(shard, calls.ticker().nanos() - startNanos, Math::min));
   }
 
   /** Returns the longest useful pause of these shards, which must outlast a round trip to each. */

@@ -3,7 +3,6 @@ package io.capstan.server.coordinator.snapshot;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.log.v1.SnapshotReply;
-import io.capstan.server.strong.apply.Pins;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.Set;
@@ -114,7 +113,7 @@ final class CutSearch<T> {
     return paused
         .next(
             failed.leaders(),
-            Duration.ofNanos(Math.min(limitNanos, Pins.PAUSE_MAX.toNanos())),
+            Duration.ofNanos(Math.min(limitNanos, failed.pauseNanosMax())),
             deadlineNanos)
         .thenCompose(
             cut ->

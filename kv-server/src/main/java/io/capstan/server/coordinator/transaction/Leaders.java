@@ -1,8 +1,8 @@
 package io.capstan.server.coordinator.transaction;
 
-import io.capstan.runtime.RoundTrips;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
+import io.capstan.runtime.RoundTrips;
 import java.util.function.IntFunction;
 
 /**

@@ -1,18 +1,18 @@
 package io.capstan.server.coordinator.transaction;
 
-import java.time.Duration;
-import io.capstan.runtime.RoundTrips;
 import io.capstan.log.v1.Command;
 import io.capstan.log.v1.TransactionCommand;
 import io.capstan.log.v1.TransactionStep;
 import io.capstan.log.v1.WriteOutcome;
 import io.capstan.runtime.Futures;
+import io.capstan.runtime.RoundTrips;
 import io.capstan.runtime.Ticker;
 import io.capstan.server.core.transaction.Plan;
 import io.capstan.server.core.transaction.Steps;
 import io.capstan.server.strong.request.Reservations;
 import io.capstan.server.strong.shard.ShardCalls;
 import io.capstan.v1.Reserve;
+import java.time.Duration;
 import java.util.Collection;
 import java.util.HashSet;
 import java.util.List;
@@ -49,12 +49,12 @@ final class LockingRead {
   private final ShardCalls shards;
   private final Ticker ticker;
   private final long startNanos;
-private final long laterShardMillis;
+  private final long laterShardMillis;
   private final List<Integer> order;
   private final Set<Integer> exclusive;
 
   LockingRead(Plan plan, Reserve request, ShardCalls shards, RoundTrips roundTrips, Ticker ticker) {
-this.laterShardMillis = roundTrips.extend(LEASE_PER_LATER_SHARD, 2).toMillis();
+    this.laterShardMillis = roundTrips.extend(LEASE_PER_LATER_SHARD, 2).toMillis();
     this.plan = plan;
     this.request = request;
     this.shards = shards;

@@ -1,6 +1,5 @@
 package io.capstan.server.coordinator.transaction;
 
-import io.capstan.server.strong.request.LockWaits;
 import io.capstan.log.v1.AttemptId;
 import io.capstan.log.v1.Command;
 import io.capstan.log.v1.TransactionCommand;
@@ -12,6 +11,7 @@ import io.capstan.server.coordinator.strong.ShardReplica;
 import io.capstan.server.core.transaction.CommitRun;
 import io.capstan.server.core.transaction.Steps;
 import io.capstan.server.strong.apply.PendingTransactions;
+import io.capstan.server.strong.request.LockWaits;
 import io.capstan.server.strong.shard.ShardCalls;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -105,7 +105,7 @@ public final class Resolver {
                     .map(intent -> CommitRun.recover(intent.getAttempt(), shard)),
                 pending.commits().stream().map(CommitRun::recover))
             .toList();
-long distance = LockWaits.INTENT_ROUND_TRIPS * leaders.roundTrips().longestNanos();
+    long distance = LockWaits.INTENT_ROUND_TRIPS * leaders.roundTrips().longestNanos();
     for (CommitRun run : unfinished) {
       long now = ticker.nanos();
       long age = now - firstSeen.getOrDefault(run, now);

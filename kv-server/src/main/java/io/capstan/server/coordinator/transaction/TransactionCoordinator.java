@@ -98,7 +98,10 @@ public final class TransactionCoordinator implements TransactionRunner {
     long deadline = callDeadline(deadlineNanos);
     return unreachable
         .awaitReachable(plan, deadline)
-        .thenCompose(reached -> new LockingRead(plan, request, observed, leaders.roundTrips(), ticker).run(deadline));
+        .thenCompose(
+            reached ->
+                new LockingRead(plan, request, observed, leaders.roundTrips(), ticker)
+                    .run(deadline));
   }
 
   /** Leaves time to tell the client that nothing was written. */

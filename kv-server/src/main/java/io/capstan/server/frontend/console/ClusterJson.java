@@ -1,5 +1,6 @@
 package io.capstan.server.frontend.console;
 
+import io.capstan.ring.RegionPair;
 import io.capstan.ring.ShardUsages;
 import io.capstan.ring.SliceRanges;
 import io.capstan.server.frontend.console.ClusterAnswers.Member;
@@ -24,7 +25,8 @@ final class ClusterJson {
         .field("answered_by", answers.askedNode())
         .field("moves_left", answers.state().movesLeft())
         .array("alarms", ClusterProblems.of(answers, shards))
-        .objects("nodes", answers.members(), ClusterJson::member);
+        .objects("nodes", answers.members(), ClusterJson::member)
+        .objects("region_links", answers.regionPairs(), ClusterJson::regionPair);
     Map<Integer, ShardUsage> usages =
         ShardUsages.of(answers.members().stream().flatMap(each -> each.status().stream()).toList());
     json.objects("shards", shards, (item, shard) -> shard(item, shard, usages));
@@ -40,6 +42,7 @@ final class ClusterJson {
 
   private static void member(JsonWriter json, Member member) {
     json.field("id", member.id())
+        .field("region", member.node().getRegion())
         .field("zone", member.node().getZone())
         .field("weight", member.node().getWeight())
         .field("address", member.node().getAddress())
@@ -64,6 +67,16 @@ final class ClusterJson {
             status.getHintsList(),
             (item, hint) -> item.field("node", hint.getNode()).field("rows", hint.getRows()));
     RequestsJson.samples(json, status);
+  }
+
+  private static void regionPair(JsonWriter json, RegionPair pair) {
+    json.field("from", pair.from())
+        .field("to", pair.to())
+        .field("reachable", pair.reachable())
+        .field("round_trip_micros", pair.roundTripMicros())
+        .field("strong_lag_millis", pair.strongLagMillis())
+        .field("eventual_lag_millis", pair.eventualLagMillis())
+        .field("bytes", pair.bytes());
   }
 
   private static void migrations(JsonWriter json, List<Migration> migrations) {

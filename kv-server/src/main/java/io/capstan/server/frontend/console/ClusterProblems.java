@@ -16,6 +16,11 @@ final class ClusterProblems {
       return List.of("Node %s has not joined a cluster yet.".formatted(answers.askedNode()));
     }
     List<String> alarms = new ArrayList<>();
+    answers.regionPairs().stream()
+        .filter(pair -> !pair.reachable())
+        .forEach(
+            pair ->
+                alarms.add("Region %s cannot reach region %s.".formatted(pair.from(), pair.to())));
     for (Member member : answers.members()) {
       member
           .status()

@@ -18,7 +18,6 @@ import io.capstan.server.frontend.rest.rows.TransactRoute;
 import io.capstan.server.frontend.rest.watch.WatchRoute;
 import io.capstan.server.node.config.HttpConfig;
 import io.capstan.server.security.KeyspaceAdministration;
-import java.time.Duration;
 import java.util.concurrent.CompletionStage;
 
 /** The code behind each route. Thread-safe; never blocks. */

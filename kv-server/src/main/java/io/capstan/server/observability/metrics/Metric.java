@@ -620,7 +620,32 @@ public enum Metric {
       "capstan_jvm_compilation_seconds_total",
       Kind.COUNTER,
       Labels.NONE,
-      "time spent in JIT compilation; requests are slower while it grows quickly after a start");
+      "time spent in JIT compilation; requests are slower while it grows quickly after a start"),
+  REGION_REACHABLE(
+      "capstan_region_reachable_boolean",
+      Kind.GAUGE,
+      Labels.REGIONS,
+      "1 if a node of the other region has responded in the last 7 s, else 0"),
+  REGION_ROUND_TRIP(
+      "capstan_region_round_trip_seconds",
+      Kind.GAUGE,
+      Labels.REGIONS,
+      "round trip to the other region's nearest node; 0 if it is unreachable"),
+  REGION_STRONG_LAG(
+      "capstan_region_strong_lag_seconds",
+      Kind.GAUGE,
+      Labels.REGIONS,
+      "time that the other region's slowest follower takes to acknowledge this node's entries"),
+  REGION_EVENTUAL_LAG(
+      "capstan_region_eventual_lag_seconds",
+      Kind.GAUGE,
+      Labels.REGIONS,
+      "time for which a replica in the other region may have lacked this node's EVENTUAL writes"),
+  REGION_TRAFFIC(
+      "capstan_region_traffic_bytes_total",
+      Kind.COUNTER,
+      Labels.TRAFFIC,
+      "message bytes between regions on the connections that this node opened; kind is replica, raft, bulk or other");
 
   public enum Kind {
     /** A monotonic count that is 0 when the node starts. */
@@ -648,7 +673,11 @@ public enum Metric {
     /** The method label and the gRPC status code. */
     METHOD_AND_CODE,
     /** The release, version and commit labels. */
-    BUILD
+    BUILD,
+    /** The from and to labels, which name regions. */
+    REGIONS,
+    /** The from, to and kind labels. */
+    TRAFFIC
   }
 
   private final String fullName;

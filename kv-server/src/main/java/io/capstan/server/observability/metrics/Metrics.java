@@ -22,6 +22,7 @@ import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.LongAdder;
 import java.util.function.BinaryOperator;
 import java.util.function.DoubleSupplier;
 import java.util.function.LongSupplier;
@@ -155,6 +156,31 @@ public final class Metrics implements AutoCloseable {
               .forEach((name, value) -> sums.merge(own.of(name), value, combine));
           return rows("keyspace", sums);
         });
+  }
+
+  /** Registers the source of a gauge that has one value for each region but this node's. */
+  public void watchByRegion(
+      Metric gauge, Supplier<String> own, Supplier<Map<String, Double>> values) {
+    labeled.put(
+        multiGauge(gauge),
+        () ->
+            values.get().entrySet().stream()
+                .<MultiGauge.Row<?>>map(
+                    each ->
+                        MultiGauge.Row.of(
+                            Tags.of("from", own.get(), "to", each.getKey()), each.getValue()))
+                .toList());
+  }
+
+  /** Registers a counter of bytes between regions, once for each set of labels. */
+  public LongAdder newTrafficCounter(String from, String to, String kind) {
+    LongAdder bytes = new LongAdder();
+    counted.add(bytes);
+    FunctionCounter.builder(Metric.REGION_TRAFFIC.fullName(), bytes, LongAdder::sum)
+        .description(Metric.REGION_TRAFFIC.doc())
+        .tags("from", from, "to", to, "kind", kind)
+        .register(registry);
+    return bytes;
   }
 
   private MultiGauge multiGauge(Metric gauge) {

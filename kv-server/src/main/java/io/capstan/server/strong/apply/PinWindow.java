@@ -1,12 +1,12 @@
 package io.capstan.server.strong.apply;
 
-import java.time.Duration;
-import io.capstan.runtime.Timers;
 import io.capstan.log.v1.AttemptId;
 import io.capstan.log.v1.CommitRecord;
 import io.capstan.log.v1.Intent;
+import io.capstan.runtime.Timers;
 import io.capstan.server.core.TransactionTable;
 import io.capstan.server.core.transaction.Claim;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
@@ -30,7 +30,7 @@ public final class PinWindow {
   private boolean allChanged;
   private boolean delayed;
   private long timeMillis;
-private volatile long pauseNanos;
+  private volatile long pauseNanos;
 
   /**
    * The effects of one entry.

@@ -129,12 +129,12 @@ public final class Pins {
 
   /** Ending a pause early is safe, because the entry then counts as a change in the window. */
   private void awaitResumed() {
-long waitedNanos = 0;
+    long waitedNanos = 0;
     try {
       while (!pausing.isEmpty() && waitedNanos < pauseNanosMax()) {
         pausing.forEach(PinWindow::markDelayed);
         long limitNanos = pauseNanosMax();
-waitedNanos = limitNanos - resumed.awaitNanos(limitNanos - waitedNanos);
+        waitedNanos = limitNanos - resumed.awaitNanos(limitNanos - waitedNanos);
       }
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
@@ -143,7 +143,8 @@ waitedNanos = limitNanos - resumed.awaitNanos(limitNanos - waitedNanos);
   }
 
   private long pauseNanosMax() {
-    long asked = pausing.stream().mapToLong(PinWindow::pauseNanos).reduce(PAUSE_MAX.toNanos(), Math::max);
+    long asked =
+        pausing.stream().mapToLong(PinWindow::pauseNanos).reduce(PAUSE_MAX.toNanos(), Math::max);
     return Math.min(asked, DISTANT_PAUSE_MAX.toNanos());
   }
 

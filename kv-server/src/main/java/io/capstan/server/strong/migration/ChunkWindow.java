@@ -1,12 +1,12 @@
 package io.capstan.server.strong.migration;
 
-import io.capstan.server.core.migration.MigrationRun;
 import io.capstan.log.v1.MigrationStep;
-import java.util.ArrayDeque;
 import io.capstan.log.v1.WriteOutcome;
+import io.capstan.server.core.migration.MigrationRun;
+import java.util.ArrayDeque;
 import java.util.Queue;
-import java.util.function.Supplier;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
 
 /**
  * The chunks that a distant target has yet to acknowledge. The target refuses a chunk that has

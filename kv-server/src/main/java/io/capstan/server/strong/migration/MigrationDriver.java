@@ -1,6 +1,5 @@
 package io.capstan.server.strong.migration;
 
-import java.util.function.Supplier;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.log.v1.AppliedRecord;
@@ -29,6 +28,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -78,7 +78,7 @@ final class MigrationDriver {
   private final Migration migration;
   private final RecentChanges source;
   private final Environment environment;
-private final ChunkWindow window;
+  private final ChunkWindow window;
   private final List<Item> pending = new ArrayList<>();
   private final Map<Integer, Optional<Keyspace>> keyspaces = new HashMap<>();
   private ClusterState state;
@@ -98,7 +98,7 @@ private final ChunkWindow window;
     this.state = state;
     this.source = source;
     this.environment = environment;
-this.window = new ChunkWindow(environment, migration.getTarget());
+    this.window = new ChunkWindow(environment, migration.getTarget());
     this.run = MigrationRun.start(migration);
     this.mayResume = hasBookmarks(state);
   }
@@ -141,9 +141,9 @@ this.window = new ChunkWindow(environment, migration.getTarget());
         catchUp(export);
       } while (!tryFreeze());
       AppliedRecord frozen = export.exportRest();
-flush();
-window.drain();
-run = run.completed();
+      flush();
+      window.drain();
+      run = run.completed();
       activate(frozen, live);
     }
   }
@@ -176,9 +176,9 @@ run = run.completed();
       long before = run.chunks();
       export.exportFeeds(() -> {});
       export.exportChanges();
-flush();
-window.drain();
-long chunks = run.chunks() - before;
+      flush();
+      window.drain();
+      long chunks = run.chunks() - before;
       growing = chunks > previous ? growing + 1 : 0;
       if (chunks <= window.size() || growing == GROWING_ROUNDS_MAX) {
         return;
@@ -203,8 +203,8 @@ long chunks = run.chunks() - before;
     }
     pending.clear();
     pendingBytes = 0;
-window.send(checked(step));
-run = run.accepted(reported);
+    window.send(checked(step));
+    run = run.accepted(reported);
   }
 
   private void activate(AppliedRecord frozen, List<Shard> live) {
@@ -271,8 +271,10 @@ run = run.accepted(reported);
   }
 
   static CapstanException superseded(int shard, Stage stage) {
-    return CapstanException.of(Failure.UNAVAILABLE,
-        "shard %d refused the step %s, which a later attempt has superseded".formatted(shard, stage));
+    return CapstanException.of(
+        Failure.UNAVAILABLE,
+        "shard %d refused the step %s, which a later attempt has superseded"
+            .formatted(shard, stage));
   }
 
   private void write(MigrationStep.Builder step) {
@@ -281,7 +283,9 @@ run = run.accepted(reported);
     if (outcome.getConflict()) {
       return; // the source has unfinished transactions, so the run stays at this stage
     }
-if (!outcome.getApplied()) { throw superseded(shard, run.stage()); }
+    if (!outcome.getApplied()) {
+      throw superseded(shard, run.stage());
+    }
     reported = outcome.getOwnership();
     run = run.accepted(reported);
   }

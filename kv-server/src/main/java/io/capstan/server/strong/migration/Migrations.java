@@ -1,6 +1,5 @@
 package io.capstan.server.strong.migration;
 
-import io.capstan.server.cluster.metadata.MembershipView;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.log.v1.Command;
@@ -13,6 +12,7 @@ import io.capstan.runtime.Blocking;
 import io.capstan.runtime.Ticker;
 import io.capstan.runtime.Timers;
 import io.capstan.server.cluster.metadata.ClusterState;
+import io.capstan.server.cluster.metadata.MembershipView;
 import io.capstan.server.core.migration.MigrationRun;
 import io.capstan.server.node.scheduling.WorkerLagProbe;
 import io.capstan.server.storage.RowKey;

@@ -1,12 +1,12 @@
 package io.capstan.server.strong.request;
 
-import io.capstan.runtime.RoundTrips;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.log.v1.AttemptId;
 import io.capstan.log.v1.Command;
 import io.capstan.runtime.Flushes;
 import io.capstan.runtime.Futures;
+import io.capstan.runtime.RoundTrips;
 import io.capstan.runtime.Ticker;
 import io.capstan.runtime.Timers;
 import io.capstan.server.core.transaction.Claim;
@@ -44,7 +44,7 @@ public final class LockWaits {
   private final Ticker ticker;
   private final Timers timers;
   private final Executor workers;
-private final RoundTrips roundTrips;
+  private final RoundTrips roundTrips;
   private final Reservations reservations;
   private final LongAdder waits = new LongAdder();
 

@@ -1,10 +1,10 @@
 package io.capstan.server.strong.request;
 
-import io.capstan.runtime.RoundTrips;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.log.v1.Command;
 import io.capstan.log.v1.TransactionCommand;
+import io.capstan.runtime.RoundTrips;
 import io.capstan.runtime.Ticker;
 import io.capstan.runtime.Timers;
 import io.capstan.server.core.transaction.Claim;
@@ -53,7 +53,7 @@ public final class Reservations {
 
   private final Ticker ticker;
   private final Timers timers;
-private final RoundTrips roundTrips;
+  private final RoundTrips roundTrips;
 
   // Guarded by this.
   private final Map<LockQueue, ReservationQueue<Reservation>> queues = new HashMap<>();
@@ -95,7 +95,7 @@ private final RoundTrips roundTrips;
   }
 
   Reservations(Ticker ticker, Timers timers, RoundTrips roundTrips) {
-this.roundTrips = roundTrips;
+    this.roundTrips = roundTrips;
     this.ticker = ticker;
     this.timers = timers;
   }
@@ -215,7 +215,10 @@ this.roundTrips = roundTrips;
   }
 
   private void expireAfter(Duration lease, Reservation holder, boolean extensible) {
-    holder.timer = timers.schedule(roundTrips.extend(lease, LockWaits.INTENT_ROUND_TRIPS), () -> endIf(holder, () -> expires(holder, extensible)));
+    holder.timer =
+        timers.schedule(
+            roundTrips.extend(lease, LockWaits.INTENT_ROUND_TRIPS),
+            () -> endIf(holder, () -> expires(holder, extensible)));
   }
 
   private boolean expires(Reservation holder, boolean extensible) {

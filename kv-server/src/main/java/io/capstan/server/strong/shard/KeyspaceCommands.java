@@ -25,7 +25,9 @@ public record KeyspaceCommands(
       return local.call(shard, command, deadlineNanos);
     }
     return timers
-        .failAfter(view.plusRoundTrips(FETCH_WAIT, 1), view.fetched(state.epoch() + 1).toCompletableFuture())
+        .failAfter(
+            view.plusRoundTrips(FETCH_WAIT, 1),
+            view.fetched(state.epoch() + 1).toCompletableFuture())
         .exceptionally(late -> state)
         .thenComposeAsync(fetched -> local.call(shard, command, deadlineNanos), workers);
   }

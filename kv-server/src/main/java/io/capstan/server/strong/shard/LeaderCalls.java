@@ -295,7 +295,10 @@ public final class LeaderCalls implements ShardCalls {
       private void setAlarm() {
         long now = runtime.ticker().nanos();
         alarm.setNoLaterThan(
-            now + Math.min(TimeUnit.MILLISECONDS.toNanos(HEDGE_MILLIS) + distanceNanos(), deadlineNanos - now));
+            now
+                + Math.min(
+                    TimeUnit.MILLISECONDS.toNanos(HEDGE_MILLIS) + distanceNanos(),
+                    deadlineNanos - now));
       }
 
       private void overdue() {

@@ -17,7 +17,7 @@ class AdaptiveLimitTest {
   private static final long QUICK = TARGET.toNanos() / 2;
   private static final int CONCURRENCY = 5_000;
 
-private long distance;
+  private long distance;
   private final AdaptiveLimit limit = new AdaptiveLimit(TARGET, () -> distance);
   private long now = -1_000_000_000; // a ticker has no origin
 

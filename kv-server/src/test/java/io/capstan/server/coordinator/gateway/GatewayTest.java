@@ -1,6 +1,5 @@
 package io.capstan.server.coordinator.gateway;
 
-import io.capstan.server.cluster.metadata.MembershipView;
 import static io.capstan.error.Failure.NOT_LEADER;
 import static io.capstan.error.Failure.OUTCOME_UNKNOWN;
 import static io.capstan.error.Failure.OVERLOADED;
@@ -13,6 +12,7 @@ import com.google.protobuf.ByteString;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.server.cluster.metadata.ClusterState;
+import io.capstan.server.cluster.metadata.MembershipView;
 import io.capstan.server.coordinator.request.OperationRequest;
 import io.capstan.server.coordinator.request.OperationResponse;
 import io.capstan.server.security.Caller;
@@ -257,7 +257,8 @@ class GatewayTest {
 
   private Gateway gateway(Executor workers) {
     Dispatcher dispatcher =
-        new Dispatcher("n1", nodes, workers, nodes, new LeaderCache(shard -> leader), new MembershipView());
+        new Dispatcher(
+            "n1", nodes, workers, nodes, new LeaderCache(shard -> leader), new MembershipView());
     return new Gateway(
         () -> state,
         dispatcher,

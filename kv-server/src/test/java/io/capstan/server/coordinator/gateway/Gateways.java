@@ -1,11 +1,11 @@
 package io.capstan.server.coordinator.gateway;
 
-import io.capstan.server.cluster.metadata.MembershipView;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.runtime.Threads;
 import io.capstan.runtime.Ticker;
 import io.capstan.server.cluster.metadata.ClusterState;
+import io.capstan.server.cluster.metadata.MembershipView;
 import io.capstan.server.coordinator.OneNode;
 import io.capstan.server.node.config.ServerConfig;
 import io.capstan.server.node.config.Timeouts;
@@ -39,7 +39,13 @@ public final class Gateways {
   public static Gateway isolated(
       Supplier<ClusterState> cluster, LocalOperations local, Executor workers, Ticker ticker) {
     Dispatcher nodes =
-        new Dispatcher("n1", local, workers, new Unreachable(), new LeaderCache(shard -> "n1"), new MembershipView());
+        new Dispatcher(
+            "n1",
+            local,
+            workers,
+            new Unreachable(),
+            new LeaderCache(shard -> "n1"),
+            new MembershipView());
     return new Gateway(cluster, nodes, NO_MIGRATIONS, TIMEOUTS, 64 << 20, ticker, TIMER);
   }
 

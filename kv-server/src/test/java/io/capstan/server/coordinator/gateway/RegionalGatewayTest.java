@@ -1,42 +1,45 @@
 package io.capstan.server.coordinator.gateway;
 
-import io.capstan.server.testing.Await;
-import java.time.Duration;
-import io.capstan.server.transport.Forwarder;
-import java.util.Set;
-import java.util.HashSet;
-import org.junit.jupiter.api.Test;
-import io.capstan.server.security.Caller;
-import io.capstan.v1.Operation;
-import io.capstan.v1.Scan;
-import java.util.List;
-import java.util.concurrent.CompletionStage;
-import io.capstan.server.cluster.metadata.MembershipView;
-import java.util.ArrayList;
-import io.capstan.server.strong.shard.LeaderCache;
-import io.capstan.v1.OperationHeader;
-import io.capstan.v1.ResponseFrame;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+
+import com.google.protobuf.ByteString;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
-import io.capstan.v1.Outcome;
-import io.capstan.v1.Level;
-import io.capstan.server.coordinator.request.OperationRequest;
-import io.capstan.v1.Get;
-import io.capstan.server.coordinator.request.OperationResponse;
-import io.capstan.v1.RequestFrame;
-import static org.junit.jupiter.api.Assertions.assertFalse;
-import java.util.concurrent.CompletableFuture;
 import io.capstan.protocol.Feature;
-import static org.junit.jupiter.api.Assertions.assertEquals;
-import org.junit.jupiter.api.BeforeEach;
+import io.capstan.server.cluster.metadata.MembershipView;
+import io.capstan.server.coordinator.request.OperationRequest;
+import io.capstan.server.coordinator.request.OperationResponse;
+import io.capstan.server.security.Caller;
+import io.capstan.server.strong.shard.LeaderCache;
+import io.capstan.server.testing.Await;
+import io.capstan.server.transport.Forwarder;
+import io.capstan.v1.Get;
+import io.capstan.v1.Level;
+import io.capstan.v1.Operation;
+import io.capstan.v1.OperationHeader;
+import io.capstan.v1.Outcome;
 import io.capstan.v1.Put;
-import com.google.protobuf.ByteString;
+import io.capstan.v1.RequestFrame;
+import io.capstan.v1.ResponseFrame;
+import io.capstan.v1.Scan;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
 
 /** Routing at the node eu0, which has no replicas. Those are on ap1, us1 and eu1. */
 class RegionalGatewayTest implements LocalOperations, Forwarder {
   private static final ByteString KEY = ByteString.copyFromUtf8("k");
-  private static final Operation GET = Operation.newBuilder().setGet(Get.newBuilder().setKey(KEY)).build();
-  private static final Operation PUT = Operation.newBuilder().setPut(Put.newBuilder().setKey(KEY)).build();
+  private static final Operation GET =
+      Operation.newBuilder().setGet(Get.newBuilder().setKey(KEY)).build();
+  private static final Operation PUT =
+      Operation.newBuilder().setPut(Put.newBuilder().setKey(KEY)).build();
   private static final Duration TIMEOUT = Duration.ofSeconds(4);
 
   private final OperationHeader.Builder header = OperationHeader.newBuilder().setKeyspace("strong");
@@ -98,13 +101,18 @@ class RegionalGatewayTest implements LocalOperations, Forwarder {
   @Test
   void allPartsOfAScanKeepTheRegionAndAppearInTheReceipt() {
     header.setKeyspace("eventual").setRegion("ap");
-    var page = Await.result(gateway().scan(Caller.current(), header.build(), Scan.getDefaultInstance(), false, TIMEOUT));
+    var page =
+        Await.result(
+            gateway()
+                .scan(Caller.current(), header.build(), Scan.getDefaultInstance(), false, TIMEOUT));
     assertEquals(List.of("us1 for ap", "ap1 for ap"), visited);
     assertEquals(List.of("ap", "us"), page.header().getReceipt().getRegionsList());
   }
 
   private void run(Operation operation) {
-    Outcome outcome = Await.result(gateway().execute(Caller.current(), header.build(), operation, TIMEOUT)).outcome();
+    Outcome outcome =
+        Await.result(gateway().execute(Caller.current(), header.build(), operation, TIMEOUT))
+            .outcome();
     assertFalse(outcome.hasError(), outcome::toString);
   }
 
@@ -114,15 +122,20 @@ class RegionalGatewayTest implements LocalOperations, Forwarder {
     for (String node : List.of("ap1", "eu0", "eu1", "us1")) {
       metadata.addNodesBuilder().setId(node).setRegion(node.substring(0, 2)).setWeight(1);
     }
-    metadata.getShardsBuilderList().forEach(shard -> shard.clearReplicas().addAllReplicas(replicas));
-    metadata.getSlicesBuilderList().forEach(slice -> slice.clearReplicas().addAllReplicas(replicas));
+    metadata
+        .getShardsBuilderList()
+        .forEach(shard -> shard.clearReplicas().addAllReplicas(replicas));
+    metadata
+        .getSlicesBuilderList()
+        .forEach(slice -> slice.clearReplicas().addAllReplicas(replicas));
     metadata.getSlicesBuilder(0).clearReplicas().addReplicas("us1");
     var view = new MembershipView();
     view.advance(metadata.build());
     view.roundTrips().record("us1", Duration.ofMillis(70).toNanos());
     view.roundTrips().record("ap1", Duration.ofMillis(180).toNanos());
     var nodes = new Dispatcher("eu0", this, Runnable::run, this, leaders, view);
-    return new Gateway(view, nodes, Gateways.NO_MIGRATIONS, Gateways.TIMEOUTS, 1 << 20, () -> 0, Gateways.TIMER);
+    return new Gateway(
+        view, nodes, Gateways.NO_MIGRATIONS, Gateways.TIMEOUTS, 1 << 20, () -> 0, Gateways.TIMER);
   }
 
   @Override
@@ -134,13 +147,19 @@ class RegionalGatewayTest implements LocalOperations, Forwarder {
   }
 
   @Override
-  public CompletionStage<ResponseFrame.Item> forward(String node, RequestFrame.Item.Builder item, long deadlineNanos) {
+  public CompletionStage<ResponseFrame.Item> forward(
+      String node, RequestFrame.Item.Builder item, long deadlineNanos) {
     OperationHeader sent = item.getHeader();
-    visited.add(node + (sent.getFollowerRead() ? " as follower" : "") + (sent.getRegion().isEmpty() ? "" : " for " + sent.getRegion()));
+    visited.add(
+        node
+            + (sent.getFollowerRead() ? " as follower" : "")
+            + (sent.getRegion().isEmpty() ? "" : " for " + sent.getRegion()));
     var response = ResponseFrame.Item.newBuilder();
     response.getHeaderBuilder().getReceiptBuilder().addRegions(node.substring(0, 2));
     if (followerRefuses && sent.getFollowerRead()) {
-      response.getOutcomeBuilder().setError(CapstanException.of(Failure.NOT_LEADER, "it lags").error());
+      response
+          .getOutcomeBuilder()
+          .setError(CapstanException.of(Failure.NOT_LEADER, "it lags").error());
     }
     return CompletableFuture.completedFuture(response.build());
   }

@@ -1,18 +1,19 @@
 package io.capstan.server.coordinator.snapshot;
 
-import org.junit.jupiter.params.ParameterizedTest;
-import java.time.Duration;
-import io.capstan.server.testing.FakeTimers;
-import java.util.Set;
 import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.capstan.log.v1.SnapshotCommand;
 import io.capstan.log.v1.SnapshotReply;
 import io.capstan.log.v1.WriteOutcome;
-import org.junit.jupiter.params.provider.ValueSource;
-import java.util.HashMap;
-import java.util.concurrent.TimeUnit;
-import io.capstan.log.v1.SnapshotCommand;
-import java.util.Map;
 import io.capstan.server.strong.shard.ShardCalls;
+import io.capstan.server.testing.FakeTimers;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Cuts of two distant shards that apply entries whenever they are not paused. */
 class CutSearchTest {
@@ -24,13 +25,27 @@ class CutSearchTest {
   @ValueSource(ints = {2, 300, 600, 1000})
   void busyShardsGetACutAtAnyRoundTrip(int millis) {
     Duration oneWay = Duration.ofMillis(millis / 2);
-    ShardCalls shards = (shard, command, deadline) -> time.delay(oneWay)
-        .thenApply(arrived -> WriteOutcome.newBuilder().setSnapshot(reply(shard, command.getSnapshot())).build())
-        .thenCompose(outcome -> time.delay(oneWay).thenApply(returned -> outcome));
+    ShardCalls shards =
+        (shard, command, deadline) ->
+            time.delay(oneWay)
+                .thenApply(
+                    arrived ->
+                        WriteOutcome.newBuilder()
+                            .setSnapshot(reply(shard, command.getSnapshot()))
+                            .build())
+                .thenCompose(outcome -> time.delay(oneWay).thenApply(returned -> outcome));
     var calls = new PinCalls(shards, time, time);
     Set<Integer> both = Set.of(0, 1);
-    var search = new CutSearch<>(calls, new PausedCuts(calls), both, 0, time.nanos() + Duration.ofSeconds(20).toNanos(),
-        (cut, pins) -> PinCalls.each(both, shard -> pins.send(shard, SnapshotCommand.newBuilder())).thenApply(valid -> true));
+    var search =
+        new CutSearch<>(
+            calls,
+            new PausedCuts(calls),
+            both,
+            0,
+            time.nanos() + Duration.ofSeconds(20).toNanos(),
+            (cut, pins) ->
+                PinCalls.each(both, shard -> pins.send(shard, SnapshotCommand.newBuilder()))
+                    .thenApply(valid -> true));
 
     var found = search.run().toCompletableFuture();
     for (int step = 0; step < 100; step++) {
@@ -42,7 +57,8 @@ class CutSearchTest {
 
   private SnapshotReply reply(int shard, SnapshotCommand command) {
     if (command.hasOpen()) {
-      pausedUntilNanos.put(shard, time.nanos() + TimeUnit.MILLISECONDS.toNanos(command.getOpen().getPauseMillis()));
+      pausedUntilNanos.put(
+          shard, time.nanos() + TimeUnit.MILLISECONDS.toNanos(command.getOpen().getPauseMillis()));
       changed.put(shard, false);
     } else if (command.hasConfirm()) {
       changed.put(shard, time.nanos() > pausedUntilNanos.getOrDefault(shard, 0L));

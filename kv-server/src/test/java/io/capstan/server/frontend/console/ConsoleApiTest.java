@@ -13,6 +13,7 @@ import io.capstan.v1.GetNodeStatusRequest;
 import io.capstan.v1.GetNodeStatusResponse;
 import io.capstan.v1.HintStatus;
 import io.capstan.v1.Node;
+import io.capstan.v1.RegionLink;
 import io.capstan.v1.RequestSample;
 import io.capstan.v1.RequestTotals;
 import io.capstan.v1.RequestsWithin;
@@ -73,6 +74,14 @@ class ConsoleApiTest {
     assertShows(
         "\"slices\":[{\"replicas\":[\"n1\",\"n2\"],\"next_replicas\":[],"
             + "\"planned_replicas\":[\"n3\",\"n2\"]}]");
+  }
+
+  @Test
+  void anUnreachableRegionIsAnAlarm() {
+    nodes.put(
+        "n3", ready().setRegion("ap").addRegionLinks(RegionLink.newBuilder().setRegion("eu")));
+    assertShows("Region ap cannot reach region eu.");
+    assertShows("\"region_links\":[{\"from\":\"ap\",\"to\":\"eu\",\"reachable\":false,");
   }
 
   @Test

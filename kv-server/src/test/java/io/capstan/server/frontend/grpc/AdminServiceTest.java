@@ -1,6 +1,5 @@
 package io.capstan.server.frontend.grpc;
 
-import io.capstan.runtime.RoundTrips;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -10,6 +9,7 @@ import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.error.GrpcErrors;
 import io.capstan.log.v1.ClusterMetadata;
+import io.capstan.runtime.RoundTrips;
 import io.capstan.runtime.Timers;
 import io.capstan.server.cluster.metadata.FakePeers;
 import io.capstan.server.cluster.metadata.KeyspaceRollout;
@@ -89,7 +89,10 @@ class AdminServiceTest {
         view,
         metadata,
         new KeyspaceRollout(
-            metadata, (shard, command) -> new CompletableFuture<>(), new RoundTrips(), Timers.system()),
+            metadata,
+            (shard, command) -> new CompletableFuture<>(),
+            new RoundTrips(),
+            Timers.system()),
         members,
         new ShardChanges(view, metadata, peers, Runnable::run),
         new EarlierClientDetector(view, metadata::propose, InstantSource.system()),

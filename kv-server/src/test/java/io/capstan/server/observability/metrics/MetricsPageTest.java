@@ -59,6 +59,8 @@ class MetricsPageTest {
       case KEYSPACE -> "keyspace";
       case SHARD -> "shard";
       case BUILD -> "release, version, commit";
+      case REGIONS -> "from, to";
+      case TRAFFIC -> "from, to, kind";
       case PEER -> "peer";
       case METHOD -> "method";
       case METHOD_AND_CODE -> "method, code";

@@ -68,6 +68,9 @@ class MetricsTest {
             "release",
             "version",
             "commit",
+            "from",
+            "to",
+            "kind",
             "le");
     assertEquals(new TreeSet<>(allowedAndTheBucketBound), found(LABEL));
   }
@@ -266,6 +269,7 @@ class MetricsTest {
     metrics.count(Metric.EVENTUAL_READS_UNCONFIRMED, () -> 1);
     metrics.count(Metric.CLOCK_SKEW_REFUSED, () -> 1);
     metrics.count(Metric.LEASE_EXPIRATIONS, () -> 1);
+    metrics.newTrafficCounter("eu", "us", "raft").increment();
     metrics.count(Metric.TUNNELS_REFUSED, () -> 1);
     metrics.count(Metric.FRAMES_DROPPED, () -> 1);
     metrics.etcd().completed("Range", "OK");

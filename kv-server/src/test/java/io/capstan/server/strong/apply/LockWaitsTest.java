@@ -1,6 +1,5 @@
 package io.capstan.server.strong.apply;
 
-import io.capstan.runtime.RoundTrips;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
@@ -13,6 +12,7 @@ import io.capstan.log.v1.AttemptId;
 import io.capstan.log.v1.Command;
 import io.capstan.log.v1.Intent;
 import io.capstan.log.v1.TransactionCommand;
+import io.capstan.runtime.RoundTrips;
 import io.capstan.server.core.transaction.Claim;
 import io.capstan.server.core.transaction.Plans;
 import io.capstan.server.core.transaction.Steps;
@@ -39,7 +39,7 @@ class LockWaitsTest {
       command(TransactionCommand.newBuilder().setAttempt(attempt(1)).setResolve(0));
 
   private final FakeTimers time = new FakeTimers();
-private final RoundTrips roundTrips = new RoundTrips();
+  private final RoundTrips roundTrips = new RoundTrips();
   private final LockWaits waits = new LockWaits(time, time, Runnable::run, roundTrips);
   private final LockQueue locks = new LockQueue();
   private final ManualLog log = new ManualLog();

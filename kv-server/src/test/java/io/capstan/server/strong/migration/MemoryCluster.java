@@ -1,7 +1,5 @@
 package io.capstan.server.strong.migration;
 
-import java.util.function.Supplier;
-import java.util.function.Predicate;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.capstan.error.CapstanException;
@@ -38,6 +36,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.Function;
+import java.util.function.Predicate;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /** Real shard and metadata state machines without Raft, as the environment of a driver. */

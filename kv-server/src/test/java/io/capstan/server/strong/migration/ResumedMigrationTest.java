@@ -1,7 +1,5 @@
 package io.capstan.server.strong.migration;
 
-import java.time.Duration;
-import java.util.List;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -12,7 +10,9 @@ import io.capstan.ring.SliceRanges;
 import io.capstan.server.core.Commands;
 import io.capstan.server.core.Row;
 import io.capstan.v1.SliceRange;
+import java.time.Duration;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Random;
@@ -53,8 +53,13 @@ class ResumedMigrationTest {
     changeSomeRows();
     finish();
 
-    assertEquals(List.of(1L, 3L, 3L, 4L, 5L, 2L, 3L, 4L, 5L, 6L),
-        cluster.steps.stream().filter(MigrationStep::hasChunk).map(step -> step.getChunk().getNumber()).limit(10).toList());
+    assertEquals(
+        List.of(1L, 3L, 3L, 4L, 5L, 2L, 6L, 3L, 4L, 5L),
+        cluster.steps.stream()
+            .filter(MigrationStep::hasChunk)
+            .map(step -> step.getChunk().getNumber())
+            .limit(10)
+            .toList());
   }
 
   @Test

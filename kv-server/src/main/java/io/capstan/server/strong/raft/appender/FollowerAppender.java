@@ -75,6 +75,7 @@ final class FollowerAppender {
   private final ReplicationLag lag = new ReplicationLag();
   private boolean unfitToLead;
   private volatile boolean promptSuccessor;
+  private volatile long lagNanos;
 
   FollowerAppender(FollowerLog log, GroupAppenders group) {
     this.log = log;
@@ -87,6 +88,11 @@ final class FollowerAppender {
 
   FollowerLog log() {
     return log;
+  }
+
+  /** Returns the last {@link ReplicationLag}. Any thread may call this. */
+  long lagNanos() {
+    return lagNanos;
   }
 
   AppendWindow window() {
@@ -133,10 +139,8 @@ final class FollowerAppender {
     if (follower.getCommitIndex() < log.getServer().getRaftConf().getLogEntryIndex()) {
       heartbeats.readersReported(now); // the next membership change waits for this commit
     }
-    promptSuccessor =
-        lag.update(follower.getMatchIndex(), logEnd - 1, now)
-                < TAKEOVER_LAG_NANOS + group.spareDelayNanos()
-            && !unfitToLead;
+    lagNanos = lag.update(follower.getMatchIndex(), logEnd - 1, now);
+    promptSuccessor = lagNanos < TAKEOVER_LAG_NANOS + group.spareDelayNanos() && !unfitToLead;
     long due = replicate(now, logEnd, spareUntil);
     notifyDistantReaders(now);
     if (now >= heartbeats.periodicDueNanos()) {

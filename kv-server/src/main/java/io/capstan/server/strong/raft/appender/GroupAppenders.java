@@ -3,6 +3,7 @@ package io.capstan.server.strong.raft.appender;
 import io.capstan.runtime.Futures;
 import io.capstan.server.strong.raft.transport.RaftLinks;
 import io.capstan.server.strong.raft.transport.RaftLoop;
+import io.capstan.server.strong.raft.transport.RaftPeerSpec;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -120,6 +121,17 @@ public final class GroupAppenders {
   /** Returns the network's round-trip time to the fastest majority, or 0 if unknown. */
   public long roundTripNanos() {
     return roundTripNanos;
+  }
+
+  /** Returns the lag of the voter on a node, or zero if this replica does not lead one there. */
+  public Duration lag(String node) {
+    return Duration.ofNanos(
+        appenders.stream()
+            .filter(each -> each.log().isRunning() && !each.log().isNewcomer())
+            .filter(
+                each -> RaftPeerSpec.nodeIdOf(each.log().getFollowerId().toString()).equals(node))
+            .mapToLong(FollowerAppender::lagNanos)
+            .reduce(0, Math::max));
   }
 
   List<FollowerAppender> appenders() {

@@ -6,6 +6,7 @@ import io.capstan.server.transport.budget.BoundedParser;
 import io.capstan.transport.PeerCertificates;
 import io.capstan.transport.SystemNameResolverProvider;
 import io.grpc.ChannelCredentials;
+import io.grpc.ClientInterceptor;
 import io.grpc.Grpc;
 import io.grpc.InsecureChannelCredentials;
 import io.grpc.InsecureServerCredentials;
@@ -28,6 +29,7 @@ import io.grpc.netty.shaded.io.netty.channel.socket.nio.NioServerSocketChannel;
 import io.grpc.netty.shaded.io.netty.channel.socket.nio.NioSocketChannel;
 import java.io.IOException;
 import java.net.InetSocketAddress;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -47,7 +49,8 @@ public record RaftTransport(
     ChannelCredentials outbound,
     Consumer<Channel> accepted,
     Function<String, Optional<String>> addresses,
-    Interceptor interceptor) {
+    Interceptor interceptor,
+    List<ClientInterceptor> outboundCalls) {
   /** Holds a nearly full frame followed by the largest entry. */
   private static final int MESSAGE_BYTES_MAX = 8 << 20;
 
@@ -85,15 +88,19 @@ public record RaftTransport(
   public static RaftTransport of(
       ServerCredentials inbound, ChannelCredentials outbound, Consumer<Channel> accepted) {
     return new RaftTransport(
-        inbound, outbound, accepted, peerId -> Optional.empty(), Interceptor.NONE);
+        inbound, outbound, accepted, peerId -> Optional.empty(), Interceptor.NONE, List.of());
   }
 
   public RaftTransport withAddresses(Function<String, Optional<String>> other) {
-    return new RaftTransport(inbound, outbound, accepted, other, interceptor);
+    return new RaftTransport(inbound, outbound, accepted, other, interceptor, outboundCalls);
   }
 
   public RaftTransport withInterceptor(Interceptor other) {
-    return new RaftTransport(inbound, outbound, accepted, addresses, other);
+    return new RaftTransport(inbound, outbound, accepted, addresses, other, outboundCalls);
+  }
+
+  public RaftTransport withOutboundCalls(List<ClientInterceptor> other) {
+    return new RaftTransport(inbound, outbound, accepted, addresses, interceptor, other);
   }
 
   /** Creates a channel whose callbacks run as tasks of the loop. */
@@ -103,6 +110,7 @@ public record RaftTransport(
         .channelType(NioSocketChannel.class)
         .withOption(ChannelOption.CONNECT_TIMEOUT_MILLIS, CONNECT_MILLIS)
         .executor(loop)
+        .intercept(outboundCalls)
         .disableRetry()
         .flowControlWindow(WINDOW_BYTES)
         .build();

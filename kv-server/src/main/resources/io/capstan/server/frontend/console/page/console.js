@@ -7,7 +7,7 @@ import {Colors, each, html, show, showName} from './dom.js';
 import {KeyspaceTable} from './keyspaces.js';
 import {showDisconnected, showOverview} from './overview.js';
 import {Ring} from './ring.js';
-import {showNodes, showShards} from './tables.js';
+import {showNodes, showRegions, showShards} from './tables.js';
 import {Traffic} from './traffic.js';
 
 const PAUSE_MILLIS = 1500;
@@ -63,6 +63,7 @@ function update(cluster) {
   show(find('#summary'), `Cluster as seen by ${cluster.answered_by}`);
   cluster.nodes.forEach(node => nodeColors.of(node.id));
   showOverview(find('#overview'), cluster, nodeColors);
+  showRegions(find('#regions'), cluster.region_links ?? []);
   ring.update(cluster.slices, cluster.nodes, cluster.moves_left);
   showNodes(find('#members tbody'), cluster.nodes, nodeColors);
   showShards(find('#shards tbody'), cluster, nodeColors);

@@ -18,7 +18,7 @@ export function showOverview(section, cluster, colors) {
     const [name, state, role, address] = item.children;
     const led = shards.filter(shard => shard.leader === node.id).map(shard => shard.name);
     set(item, {class: isHealthy(node) ? null : 'down'});
-    showName(name, node.id, colors.of(node.id));
+    showName(name, [node.id, node.region].filter(Boolean).join(' · '), colors.of(node.id));
     show(state, stateOf(node));
     show(role, roleOf(node, led, shards));
     role.classList.toggle('leader', node.answers && led.length > 0);

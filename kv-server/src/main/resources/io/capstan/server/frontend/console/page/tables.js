@@ -14,13 +14,32 @@ export function showNodes(body, nodes, colors) {
     showName(id, node.id, colors.of(node.id));
     show(state, stateOf(node));
     set(state, {title: node.silent_because || null});
-    show(zone, node.zone || '–');
+    show(zone, [node.region, node.zone].filter(Boolean).join(' / ') || '–');
     show(weight, String(node.weight));
     show(address, node.address);
     show(disk, node.answers ? diskOf(node) : '–');
     show(copied, node.answers ? bytes(node.copied_bytes) : '–');
     show(hints, node.answers ? hintsOf(node) : '–');
   });
+}
+
+/** Renders one row per direction between two regions, or hides the section if there is none. */
+export function showRegions(section, links) {
+  section.hidden = links.length === 0;
+  const body = section.querySelector('tbody');
+  each(body, links, () => row(titlesOf(body)), (line, link) => {
+    const [name, roundTrip, strong, eventual, sent] = line.children;
+    set(line, {class: link.reachable ? null : 'bad'});
+    show(name, `${link.from} → ${link.to}`);
+    show(roundTrip, link.reachable ? time(link.round_trip_micros / 1000) : 'unreachable');
+    show(strong, time(link.strong_lag_millis));
+    show(eventual, time(link.eventual_lag_millis));
+    show(sent, bytes(link.bytes));
+  });
+}
+
+function time(millis) {
+  return millis < 2000 ? `${Math.round(millis)} ms` : `${Math.floor(millis / 1000).toLocaleString('en')} s`;
 }
 
 /** Renders one row per shard. */

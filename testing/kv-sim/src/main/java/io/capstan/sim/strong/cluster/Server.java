@@ -112,6 +112,7 @@ final class Server {
             seams.clock(),
             seams.ticker(),
             process);
+    view.measureBy(clocks.roundTrips());
     return new ReplicaRuntime(
         seams.ticker(),
         seams.clock(),
