@@ -66,6 +66,11 @@ public final class Threads {
     return new ResilientScheduler(unblocked(name));
   }
 
+  /** Creates a pool whose threads end when idle. The caller must limit the concurrent tasks. */
+  public static ExecutorService onDemand(String name) {
+    return Executors.newCachedThreadPool(daemon(name));
+  }
+
   /** Creates a fixed thread pool. Its queue is unbounded, so the caller must limit submissions. */
   public static ExecutorService fixed(String name, int threads) {
     return Executors.newFixedThreadPool(threads, daemon(name));

@@ -36,6 +36,7 @@ import io.capstan.v1.Keyspace;
 import io.capstan.v1.OperationHeader;
 import io.capstan.v1.PackedPuts;
 import java.io.IOException;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -114,6 +115,7 @@ public final class EventualNode {
             Tracing.OFF,
             new EventualThreads(
                 new WriterThreads(threads, machine.writers()),
+                threads,
                 threads,
                 threads,
                 threads,
@@ -214,6 +216,11 @@ public final class EventualNode {
   /** Returns the number of pending hints for each target node. */
   public Map<String, Long> hints() {
     return shards.status().hints();
+  }
+
+  /** Returns the replication lag of each other region. */
+  public Map<String, Duration> regionLag() {
+    return shards.status().regionLag();
   }
 
   /** Returns the reason why the node is not ready for requests, or empty if it is ready. */

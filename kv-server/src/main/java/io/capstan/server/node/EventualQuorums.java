@@ -3,7 +3,9 @@ package io.capstan.server.node;
 import io.capstan.server.eventual.crdt.CrdtHints;
 import io.capstan.server.eventual.hints.HintDelivery;
 import io.capstan.server.eventual.hints.HintStore;
+import io.capstan.server.eventual.quorum.HintKeeper;
 import io.capstan.server.eventual.quorum.QuorumOperations;
+import io.capstan.server.eventual.slice.RegionHints;
 import io.capstan.server.node.config.EventualConfig;
 import io.capstan.server.observability.metrics.Metric;
 import io.capstan.server.observability.metrics.Metrics;
@@ -25,10 +27,13 @@ record EventualQuorums(QuorumOperations operations, HintStore hints, HintDeliver
             StorageSizes.hintRows(eventual, replicas.storage.diskBytes()),
             StorageSizes.hintBytes(eventual, replicas.storage.diskBytes()),
             () -> replicas.storage.full().get().isEmpty());
+    HintKeeper keeper = CrdtHints.keeper(substitutes.hintKeeper(hints));
+    RegionHints regions =
+        new RegionHints(replicas.view, replicas.routes, replicas.byNode::of, keeper);
     QuorumOperations quorum =
         new QuorumOperations(
             replicas.byNode::of,
-            CrdtHints.keeper(substitutes.hintKeeper(hints)),
+            keeper,
             runtime.ticker(),
             runtime.timers(),
             eventual.hedgeAfter(),
@@ -42,11 +47,11 @@ record EventualQuorums(QuorumOperations operations, HintStore hints, HintDeliver
     HintDelivery delivery =
         new HintDelivery(
             hints,
-            node -> replicas.byNode.of(node).map(crdtHints::target),
+            target -> regions.receiver(target).map(crdtHints::target),
             runtime.clock()::millis,
             runtime.replies(),
             runtime.timers());
-    return new EventualQuorums(quorum, hints, delivery);
+    return new EventualQuorums(quorum.routedBy(replicas.routes::route), hints, delivery);
   }
 
   void watch(Metrics metrics) {

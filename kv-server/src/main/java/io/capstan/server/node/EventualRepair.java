@@ -3,9 +3,11 @@ package io.capstan.server.node;
 import io.capstan.server.eventual.antientropy.AntiEntropy;
 import io.capstan.server.eventual.antientropy.Rebuild;
 import io.capstan.server.eventual.antientropy.RepairBudget;
+import io.capstan.server.eventual.hints.HintDelivery;
 import io.capstan.server.eventual.ingest.SliceCopier;
 import io.capstan.server.eventual.ingest.SliceSource;
 import io.capstan.server.eventual.replica.HeldReplica;
+import io.capstan.server.eventual.slice.RegionRepair;
 import io.capstan.server.node.config.EventualConfig;
 import io.capstan.server.observability.metrics.Metric;
 import io.capstan.server.observability.metrics.Metrics;
@@ -18,6 +20,7 @@ record EventualRepair(AntiEntropy antiEntropy, Rebuild rebuild) implements AutoC
   static EventualRepair start(
       EventualConfig eventual,
       EventualReplicas replicas,
+      HintDelivery hints,
       ReplicaRuntime runtime,
       Substitutes substitutes) {
     RepairBudget budget =
@@ -32,6 +35,8 @@ record EventualRepair(AntiEntropy antiEntropy, Rebuild rebuild) implements AutoC
             replicas.remotes::forComparison,
             node -> substitutes.comparedSlices(replicas.slices.compared(node)),
             () -> comparedMembers(replicas),
+            new RegionRepair(
+                replicas.self, replicas.view, replicas.remotes, replicas.routes, hints),
             eventual.compareInterval(),
             replicas.timeout,
             budget,

@@ -16,6 +16,7 @@ import io.capstan.server.eventual.replica.LocalReplica;
 import io.capstan.server.eventual.replica.ReplicaWriter;
 import io.capstan.server.eventual.replica.SliceRows;
 import io.capstan.server.eventual.slice.EventualSlices;
+import io.capstan.server.eventual.slice.RegionRoutes;
 import io.capstan.server.eventual.slice.RemoteReplicas;
 import io.capstan.server.eventual.slice.SliceArrivals;
 import io.capstan.server.eventual.slice.SliceReplicas;
@@ -49,6 +50,7 @@ final class EventualReplicas {
   final LocalReplica own;
   final FileRepair fileRepair;
   final SliceReplicas byNode;
+  final RegionRoutes routes;
   final ArrivingRows arriving;
   final SliceArrivals arrivals;
   final SliceCopier.Receiver receiver;
@@ -66,10 +68,20 @@ final class EventualReplicas {
     this.storage = storage;
     this.links = links;
     this.threads = threads;
-    timeout = new PeerTimeout(config.timeouts().requestDeadlineMax(), threads.waiting());
+    timeout =
+        new PeerTimeout(
+            config.timeouts().requestDeadlineMax(), threads.waiting(), threads.distant());
     placements =
         new Placements(view, runtime.replies(), runtime.diskStalls(), Timers.on(runtime.timers()));
-    remotes = new RemoteReplicas(links, view, placements, runtime.ticker(), runtime.replies());
+    remotes =
+        new RemoteReplicas(
+            self,
+            runtime.roundTrips(),
+            links,
+            view,
+            placements,
+            runtime.ticker(),
+            runtime.replies());
     writer =
         new ReplicaWriter(
             threads.writing(),
@@ -118,6 +130,7 @@ final class EventualReplicas {
             fileRepair,
             remotes,
             this::deferring);
+    routes = new RegionRoutes(self, view, remotes, byNode::of, runtime.ticker(), runtime.random());
     arriving = new ArrivingRows(byNode.copying());
     SliceIngestion ingestion =
         new SliceIngestion(
@@ -126,6 +139,7 @@ final class EventualReplicas {
         new SliceCopier.Receiver(
             source,
             links::isReachable,
+            remotes::distanceNanos,
             ingestion,
             byNode.local(),
             storage.operations(),

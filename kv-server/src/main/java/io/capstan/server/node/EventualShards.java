@@ -1,5 +1,6 @@
 package io.capstan.server.node;
 
+import io.capstan.peer.v1.RepairRequest;
 import io.capstan.runtime.Stamper;
 import io.capstan.runtime.Ticker;
 import io.capstan.runtime.Timers;
@@ -24,11 +25,14 @@ import io.capstan.server.eventual.merkle.MerkleTree;
 import io.capstan.server.eventual.quorum.PeerTimeout;
 import io.capstan.server.eventual.quorum.ReplicaTimes;
 import io.capstan.server.eventual.remote.ReplicaRequests;
+import io.capstan.server.eventual.remote.WriteRelay;
 import io.capstan.server.eventual.replica.ConflictPages;
 import io.capstan.server.eventual.slice.Decisions;
 import io.capstan.server.eventual.slice.EventualInspection;
 import io.capstan.server.eventual.slice.EventualStatus;
 import io.capstan.server.eventual.slice.KnownEpochs;
+import io.capstan.server.eventual.slice.RegionHints;
+import io.capstan.server.eventual.slice.RegionLag;
 import io.capstan.server.eventual.slice.SliceArrivals;
 import io.capstan.server.eventual.slice.SliceDigests;
 import io.capstan.server.eventual.slice.TombstoneGcTask;
@@ -41,6 +45,7 @@ import io.capstan.server.observability.metrics.Metrics;
 import io.capstan.server.observability.tracing.Tracing;
 import io.capstan.server.strong.log.ReplicaRuntime;
 import io.capstan.server.transport.ReplicaPeers;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.RejectedExecutionException;
@@ -88,7 +93,19 @@ final class EventualShards implements AutoCloseable {
     replicas = new EventualReplicas(config, storage, view, links, source, runtime, threads);
     trees = EventualTrees.start(replicas, runtime);
     quorums = EventualQuorums.start(eventual, replicas, runtime, substitutes);
-    repair = EventualRepair.start(eventual, replicas, runtime, substitutes);
+    repair = EventualRepair.start(eventual, replicas, quorums.delivery(), runtime, substitutes);
+    Timers timers = Timers.on(runtime.timers());
+    RegionLag lag =
+        new RegionLag(
+            replicas.self,
+            view,
+            replicas.remotes,
+            quorums.hints(),
+            quorums.operations(),
+            this::repair,
+            ticker,
+            timers);
+    quorums.hints().observe(lag);
     clocks.onFirstReading(runtime.events()::availabilityChanged);
     skew = new ClockSkew(clocks, eventual.clockSkewMax(), config.timeouts().requestDeadlineMax());
     checks =
@@ -123,6 +140,7 @@ final class EventualShards implements AutoCloseable {
             quorums.hints(),
             storage.completeness(),
             repair.rebuild(),
+            lag,
             quorums.operations(),
             clocks);
     EventualGc gc = new EventualGc(config, replicas, skew, clocks, runtime);
@@ -131,7 +149,9 @@ final class EventualShards implements AutoCloseable {
             substitutes.answeringReplica(replicas.byNode.counted()),
             substitutes.fence(replicas.slices::check),
             tracing,
-            gc.participant());
+            gc.participant(),
+            new WriteRelay(links::replicate, timers),
+            this::repair);
     purges = gc.start(decisions, requests);
     indexing = new EventualIndexing(replicas, runtime.timers());
     view.listen(this::follow);
@@ -144,7 +164,16 @@ final class EventualShards implements AutoCloseable {
       return; // The metadata group outlives this object when the node stops.
     }
     replicas.writer.removeDropped();
-    quorums.hints().keepFor(replicas.view.addresses().keySet());
+    quorums.hints().keepFor(RegionHints.targets(replicas.view));
+  }
+
+  private boolean repair(RepairRequest request) {
+    List<String> nodes = request.getNodesList();
+    return repair
+        .antiEntropy()
+        .repairWithin(
+            Duration.ofMillis(request.getAgeMillis()),
+            peer -> nodes.contains(peer) || nodes.contains(replicas.self));
   }
 
   SliceArrivals arrivals() {

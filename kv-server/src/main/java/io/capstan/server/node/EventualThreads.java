@@ -24,6 +24,7 @@ import java.util.concurrent.ExecutorService;
  * @param transferring transfers slices to and from this node
  * @param merging has one thread for each concurrent incoming slice
  * @param purging runs tombstone GC
+ * @param distant runs the comparisons that wait for other regions
  * @param waiting how these threads wait for other nodes
  */
 record EventualThreads(
@@ -38,6 +39,7 @@ record EventualThreads(
     ExecutorService transferring,
     ExecutorService merging,
     ExecutorService purging,
+    ExecutorService distant,
     Blocking waiting)
     implements AutoCloseable {
 
@@ -55,6 +57,7 @@ record EventualThreads(
         NodeThreads.fixed("capstan-slices", 1),
         Threads.fixed("capstan-merge", ArrivingSlices.AT_ONCE),
         NodeThreads.fixed("capstan-eventual-purge", 1),
+        Threads.onDemand("capstan-distant"),
         Blocking.THREAD);
   }
 
@@ -67,6 +70,7 @@ record EventualThreads(
             transferring,
             merging,
             purging,
+            distant,
             reading,
             summing,
             bookkeeping,

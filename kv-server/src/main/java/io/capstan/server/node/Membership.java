@@ -112,6 +112,7 @@ record Membership(
             () -> view.get().epoch(),
             greeting,
             config.timeouts(),
+            runtime.roundTrips(),
             runtime.ticker(),
             runtime.timers());
     view.listen(state -> links.refresh());

@@ -31,6 +31,15 @@ final class ReplicaLink implements PeerLinks.Link {
   /** A probe is sent after a silence of the timeout divided by this. */
   private static final int PROBE_DIVISOR = 10;
 
+  /**
+   * The round trip from which even an idle link is probed. Relays leave most distant links idle,
+   * and anti-entropy must still notice their outages.
+   */
+  private static final long DISTANT_NANOS = Duration.ofMillis(10).toNanos();
+
+  /** The round trips of TCP, TLS and the first call. */
+  private static final int HANDSHAKE_ROUND_TRIPS = 4;
+
   private static final long MARK_INTERVAL_NANOS = Duration.ofSeconds(1).toNanos();
 
   private final PeerConnection connection;
@@ -45,6 +54,7 @@ final class ReplicaLink implements PeerLinks.Link {
   private long progressSeen;
   private long silentSinceNanos;
   private boolean probed;
+  private long roundTripNanos;
   private final Deque<Mark> marks = new ArrayDeque<>();
 
   /** The latest request ID at some time. Marks date requests without a clock read for each. */
@@ -112,6 +122,11 @@ final class ReplicaLink implements PeerLinks.Link {
     return now.send(request);
   }
 
+  /** Sets the measured round trip, by which the timeouts of probes and handshakes grow. */
+  synchronized void setRoundTrip(long nanos) {
+    roundTripNanos = nanos < DISTANT_NANOS ? 0 : nanos;
+  }
+
   /** Opens the stream if it is not open, and aborts it if it makes no progress. */
   void maintain() {
     ReplicaStream now = stream;
@@ -149,16 +164,20 @@ final class ReplicaLink implements PeerLinks.Link {
   private synchronized Health health(ReplicaStream now) {
     long frames = now.framesReceived();
     long nanos = ticker.nanos();
-    if (!now.isWaiting() || frames != progressSeen) {
+    boolean isWaiting = now.isWaiting();
+    long probeAfterNanos = isWaiting ? timeoutNanos / PROBE_DIVISOR + roundTripNanos : timeoutNanos;
+    if ((!isWaiting && roundTripNanos == 0) || frames != progressSeen) {
       progressSeen = frames;
       silentSinceNanos = nanos;
       probed = false;
-    } else if (!probed && nanos - silentSinceNanos >= timeoutNanos / PROBE_DIVISOR) {
+    } else if (!probed && nanos - silentSinceNanos >= probeAfterNanos) {
       silentSinceNanos = nanos;
       probed = true;
       return Health.NEEDS_PROBE;
     }
-    return nanos - silentSinceNanos < timeoutNanos / 2 ? Health.RESPONSIVE : Health.SILENT;
+    return probed && nanos - silentSinceNanos >= timeoutNanos / 2 + 2 * roundTripNanos
+        ? Health.SILENT
+        : Health.RESPONSIVE;
   }
 
   /** Returns the ID up to which requests have become overdue since the last call, or 0. */
@@ -187,7 +206,10 @@ final class ReplicaLink implements PeerLinks.Link {
     silentSinceNanos = ticker.nanos();
     probed = false;
     marks.clear();
-    opening.connect(connection, PeerGrpc.getReplicateMethod(), helloTimeout);
+    opening.connect(
+        connection,
+        PeerGrpc.getReplicateMethod(),
+        helloTimeout.plusNanos(HANDSHAKE_ROUND_TRIPS * roundTripNanos));
     stream = opening;
   }
 }

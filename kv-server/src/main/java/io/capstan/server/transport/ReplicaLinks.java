@@ -5,6 +5,7 @@ import io.capstan.error.Failure;
 import io.capstan.peer.v1.ReplicaAnswer;
 import io.capstan.peer.v1.ReplicaFrame;
 import io.capstan.peer.v1.ReplicaRequest;
+import io.capstan.runtime.RoundTrips;
 import io.capstan.runtime.Sweeper;
 import io.capstan.runtime.Ticker;
 import io.capstan.server.node.config.Timeouts;
@@ -39,6 +40,7 @@ public final class ReplicaLinks implements ReplicaPeers {
   private final LongSupplier epoch;
   private final Greeting greeting;
   private final Timeouts timeouts;
+  private final RoundTrips roundTrips;
   private final Ticker ticker;
   private final PeerLinks<ReplicaLink> links;
   // Members whose link failure has already been logged.
@@ -61,6 +63,7 @@ public final class ReplicaLinks implements ReplicaPeers {
       LongSupplier epoch,
       Greeting greeting,
       Timeouts timeouts,
+      RoundTrips roundTrips,
       Ticker ticker,
       ScheduledExecutorService timers) {
     this.channels = channels;
@@ -68,6 +71,7 @@ public final class ReplicaLinks implements ReplicaPeers {
     this.epoch = epoch;
     this.greeting = greeting;
     this.timeouts = timeouts;
+    this.roundTrips = roundTrips;
     this.ticker = ticker;
     this.links = new PeerLinks<>(addresses, this::connect);
     this.whileBusy = new Sweeper(timers, BUSY_INTERVAL_MILLIS, this::isBusy, this::maintain);
@@ -134,6 +138,7 @@ public final class ReplicaLinks implements ReplicaPeers {
     try {
       ReplicaLink link = links.getOrCreate(id);
       if (link != null) {
+        link.setRoundTrip(roundTrips.nanos(id));
         link.maintain();
       }
       failing.remove(id);

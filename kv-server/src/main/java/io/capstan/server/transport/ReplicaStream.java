@@ -65,6 +65,9 @@ final class ReplicaStream
   }
 
   private static int footprint(ReplicaRequest request) {
+    if (request.hasRelayOutcome()) {
+      return Footprints.REQUEST_BYTES / 4; // The relayed request accounts for the operation.
+    }
     int rows = request.getMutations().getMutationsCount() + request.getReadKeys().getKeysCount();
     return request.getSerializedSize() + Footprints.REQUEST_BYTES + rows * Footprints.ROW_BYTES;
   }

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.capstan.runtime.Clocks;
 import io.capstan.runtime.Randoms;
+import io.capstan.runtime.RoundTrips;
 import io.capstan.runtime.Threads;
 import io.capstan.server.cluster.clock.PeerClocks;
 import io.capstan.server.cluster.metadata.MembershipView;
@@ -89,6 +90,7 @@ class EventualShardsTest {
                 () -> 0,
                 new Greeting("demo", node("n1"), FormatRanges.OURS),
                 config.timeouts(),
+                new RoundTrips(),
                 nanos::get,
                 timers),
             SliceSource.NONE,

@@ -2,6 +2,7 @@ package io.capstan.server.transport;
 
 import static org.junit.jupiter.api.Assertions.assertFalse;
 
+import io.capstan.runtime.RoundTrips;
 import io.capstan.runtime.Threads;
 import io.capstan.runtime.Ticker;
 import io.capstan.server.node.config.HostPort;
@@ -43,6 +44,7 @@ class ReplicaLinksTest {
               () -> 1,
               greeting("n1"),
               TIMEOUTS,
+              new RoundTrips(),
               Ticker.system(),
               timers)) {
         Await.until("n2 is reached", () -> links.isReachable("n2"));

@@ -7,6 +7,7 @@ import io.capstan.error.Failure;
 import io.capstan.runtime.Ticker;
 import io.capstan.server.cluster.metadata.ClusterState;
 import io.capstan.server.cluster.metadata.MembershipView;
+import io.capstan.server.eventual.antientropy.NearestFirst;
 import io.capstan.server.eventual.antientropy.SliceComparison;
 import io.capstan.server.eventual.crdt.StaleStates;
 import io.capstan.server.eventual.ingest.BulkCopy;
@@ -23,6 +24,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Function;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -106,16 +108,22 @@ public final class SliceMerger {
 
   /** Merges likewise, but trims no CRDTs in slices whose rows were all copied during this move. */
   List<String> merge(ClusterState state, int slice, List<String> nodes, Set<KeyspaceSlice> fresh) {
-    List<String> merged = new ArrayList<>();
-    boolean trimmed = isEstablished(state, slice);
-    for (String node : nodes) {
-      Optional<Replica> remote = replicas.apply(node).filter(Replica::isReachable);
-      trimmed = trimmed || (remote.isPresent() && trimCrdts(state, slice, remote.get(), fresh));
-      if (trimmed && remote.isPresent() && merge(state, slice, node, remote.get())) {
-        merged.add(node);
-      }
+    // Merges run concurrently only after one has succeeded, and therefore after the trimming.
+    AtomicBoolean trimmed = new AtomicBoolean(isEstablished(state, slice));
+    PeerTimeout.Attempt<String> merge =
+        node -> {
+          Optional<Replica> remote = replicas.apply(node).filter(Replica::isReachable);
+          if (remote.isPresent() && !trimmed.get()) {
+            trimmed.set(trimCrdts(state, slice, remote.get(), fresh));
+          }
+          return trimmed.get() && remote.isPresent() && merge(state, slice, node, remote.get());
+        };
+    try {
+      return new NearestFirst(replicas, timeout).merge(nodes, merge);
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt(); // The node is shutting down.
+      return List.of();
     }
-    return merged;
   }
 
   private boolean trimCrdts(

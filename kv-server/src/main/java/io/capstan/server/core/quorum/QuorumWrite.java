@@ -90,6 +90,10 @@ public final class QuorumWrite {
     return effects;
   }
 
+  public boolean isStoredOn(String node) {
+    return stored.contains(node);
+  }
+
   /** Returns true if no responses are pending. */
   public boolean isOver() {
     return pending.isEmpty();

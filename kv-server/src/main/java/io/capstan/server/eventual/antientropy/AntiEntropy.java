@@ -9,7 +9,6 @@ import io.capstan.server.eventual.quorum.Replica;
 import io.capstan.server.eventual.quorum.ReplicaLostException;
 import java.time.Duration;
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -19,9 +18,9 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.ScheduledFuture;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.function.ToLongFunction;
 import org.slf4j.Logger;
@@ -37,6 +36,7 @@ import org.slf4j.LoggerFactory;
 public final class AntiEntropy implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(AntiEntropy.class);
   private static final long ROUND_MILLIS = 500;
+  private static final int DISTANT_SLICES_AT_ONCE = 8;
 
   /** The errors returned by a node that has a different placement for the slice. */
   private static final Set<Failure> MOVED = Set.of(Failure.EPOCH_STALE, Failure.NOT_A_REPLICA);
@@ -45,19 +45,21 @@ public final class AntiEntropy implements AutoCloseable {
   private final Function<String, Optional<Replica>> replicas;
   private final Function<String, List<KeyspaceSlice>> shared;
   private final Supplier<List<String>> others;
+  private final DistantPeers distant;
   private final Duration interval;
   private final PeerTimeout timeout;
   private final SliceComparison.Pace pace;
   private final Ticker ticker;
   private final Executor background;
   private final ScheduledFuture<?> rounds;
-  private final AtomicBoolean busy = new AtomicBoolean();
+  // The regions with a running pass. The empty name stands for the near peers.
+  private final Set<String> busy = ConcurrentHashMap.newKeySet();
   private final AtomicLong repaired = new AtomicLong();
   private final AtomicLong failed = new AtomicLong();
   // Keyed by node id.
   private final Map<String, AntiEntropySchedule> schedules = new ConcurrentHashMap<>();
   // Nodes for which a warning was logged and no comparison has succeeded since.
-  private final Set<String> failing = new HashSet<>();
+  private final Set<String> failing = ConcurrentHashMap.newKeySet();
 
   /**
    * Creates and starts the service.
@@ -72,6 +74,7 @@ public final class AntiEntropy implements AutoCloseable {
       Function<String, Optional<Replica>> replicas,
       Function<String, List<KeyspaceSlice>> shared,
       Supplier<List<String>> others,
+      DistantPeers distant,
       Duration interval,
       PeerTimeout timeout,
       SliceComparison.Pace pace,
@@ -82,6 +85,7 @@ public final class AntiEntropy implements AutoCloseable {
     this.replicas = replicas;
     this.shared = shared;
     this.others = others;
+    this.distant = distant;
     this.interval = interval;
     this.timeout = timeout;
     this.pace = pace;
@@ -123,16 +127,44 @@ public final class AntiEntropy implements AutoCloseable {
     return values;
   }
 
+  /**
+   * Ensures that all slices are compared with the selected distant peers, in a pass that starts no
+   * earlier than {@code age} ago. Returns true if that has happened for all that are reachable.
+   */
+  public boolean repairWithin(Duration age, Predicate<String> selected) {
+    boolean done = true;
+    for (String node : others.get()) {
+      if (!distant.region(node).isEmpty() && selected.test(node)) {
+        done &=
+            schedule(node).requirePassSince(ticker.nanos() - age.toNanos())
+                || replicas.apply(node).filter(Replica::isReachable).isEmpty();
+      }
+    }
+    return done;
+  }
+
+  private AntiEntropySchedule schedule(String node) {
+    return schedules.computeIfAbsent(node, unused -> new AntiEntropySchedule(interval));
+  }
+
+  /** Gives each region its own thread, so that a slow or silent one delays no other. */
   private void round() {
-    if (others.get().stream().anyMatch(this::needsAttention) && busy.compareAndSet(false, true)) {
-      background.execute(
-          () -> {
-            try {
-              others.get().forEach(this::compareIfDue);
-            } finally {
-              busy.set(false);
-            }
-          });
+    List<String> regions =
+        others.get().stream().filter(this::needsAttention).map(distant::region).distinct().toList();
+    for (String region : regions) {
+      if (busy.add(region)) {
+        (region.isEmpty() ? background : timeout.distant()).execute(() -> compareWith(region));
+      }
+    }
+  }
+
+  private void compareWith(String region) {
+    try {
+      others.get().stream()
+          .filter(node -> distant.region(node).equals(region))
+          .forEach(this::compareIfDue);
+    } finally {
+      busy.remove(region);
     }
   }
 
@@ -144,41 +176,100 @@ public final class AntiEntropy implements AutoCloseable {
   }
 
   private void compareIfDue(String node) {
-    AntiEntropySchedule schedule =
-        schedules.computeIfAbsent(node, unused -> new AntiEntropySchedule(interval));
+    AntiEntropySchedule schedule = schedule(node);
     Optional<Replica> replica = replicas.apply(node).filter(Replica::isReachable);
     if (replica.isEmpty()) {
       schedule.markUnreachable();
     } else if (schedule.isDue(ticker.nanos())) {
-      long before = repaired.get();
       compare(node, replica.get(), schedule);
-      long rows = repaired.get() - before;
-      if (rows > 0) {
-        LOG.info(
-            "Anti-entropy repaired {} rows that differed between this node and {}", rows, node);
-      }
     }
   }
 
   private void compare(String node, Replica remote, AntiEntropySchedule schedule) {
-    SliceComparison comparison = SliceComparison.forRepair(local, remote, timeout, pace);
-    for (KeyspaceSlice each : schedule.due(shared.apply(node), ticker.nanos())) {
-      try {
-        repaired.addAndGet(comparison.compare(each.keyspaceIncarnation(), each.slice()));
-        schedule.compared(each, ticker.nanos());
-        failing.remove(node);
-        pace.afterPage();
-      } catch (ReplicaLostException | RuntimeException e) {
-        failed.incrementAndGet();
-        boolean first = schedule.failed(each, ticker.nanos()) == 1;
-        if (first && !hasMoved(e) && remote.isReachable() && failing.add(node)) {
-          warn(each, node, e);
+    List<KeyspaceSlice> due =
+        schedule.due(
+            shared.apply(node), each -> distant.isFirstPair(node, each.slice()), ticker.nanos());
+    try {
+      new Pass(node, remote, schedule).run(due);
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+    }
+  }
+
+  /** The comparison of the due slices with one peer, until one of them fails. */
+  private final class Pass {
+    private final String node;
+    private final Replica remote;
+    private final AntiEntropySchedule schedule;
+    private final AtomicLong rows = new AtomicLong();
+    private volatile boolean hasFailed;
+
+    Pass(String node, Replica remote, AntiEntropySchedule schedule) {
+      this.node = node;
+      this.remote = remote;
+      this.schedule = schedule;
+    }
+
+    void run(List<KeyspaceSlice> due) throws InterruptedException {
+      if (remote.isDistant()) {
+        for (int from = 0; from < due.size() && mayContinue(); from += EqualSlices.AT_ONCE) {
+          compareTogether(due.subList(from, Math.min(due.size(), from + EqualSlices.AT_ONCE)));
         }
-        return;
-      } catch (InterruptedException e) {
-        Thread.currentThread().interrupt();
-        return;
+      } else {
+        for (KeyspaceSlice slice : due) {
+          if (!compare(slice, local, remote)) {
+            break;
+          }
+        }
       }
+      if (rows.get() > 0) {
+        LOG.info(
+            "Anti-entropy repaired {} rows that differed between this node and {}", rows, node);
+      }
+    }
+
+    private boolean mayContinue() {
+      return !hasFailed && !distant.receivesHints(node);
+    }
+
+    private void compareTogether(List<KeyspaceSlice> slices) throws InterruptedException {
+      Set<KeyspaceSlice> equal =
+          EqualSlices.among(slices, slice -> List.of(remote, local), timeout);
+      equal.forEach(this::compared);
+      Replica here = distant.withNeighbors(local);
+      Replica there = distant.withNeighbors(node, remote);
+      var unused =
+          timeout.inParallel(
+              slices.stream().filter(slice -> !equal.contains(slice)).toList(),
+              DISTANT_SLICES_AT_ONCE,
+              slice -> mayContinue() && compare(slice, here, there));
+    }
+
+    private boolean compare(KeyspaceSlice slice, Replica here, Replica there)
+        throws InterruptedException {
+      try {
+        int copied =
+            SliceComparison.forRepair(here, there, timeout, pace)
+                .compare(slice.keyspaceIncarnation(), slice.slice());
+        rows.addAndGet(copied);
+        repaired.addAndGet(copied);
+        compared(slice);
+        pace.afterPage();
+        return true;
+      } catch (ReplicaLostException | RuntimeException e) {
+        hasFailed = true;
+        failed.incrementAndGet();
+        boolean first = schedule.failed(slice, ticker.nanos()) == 1;
+        if (first && !hasMoved(e) && remote.isReachable() && failing.add(node)) {
+          warn(slice, node, e);
+        }
+        return false;
+      }
+    }
+
+    private void compared(KeyspaceSlice slice) {
+      schedule.compared(slice, ticker.nanos());
+      failing.remove(node);
     }
   }
 

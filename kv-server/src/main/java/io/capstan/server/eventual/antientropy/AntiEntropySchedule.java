@@ -8,6 +8,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -18,10 +19,14 @@ import org.jspecify.annotations.Nullable;
 final class AntiEntropySchedule {
   private static final long RETRY_NANOS_MIN = TimeUnit.SECONDS.toNanos(1);
   private static final int DOUBLINGS_MAX = 9;
+  private static final long SECOND_PAIR_NANOS = TimeUnit.SECONDS.toNanos(15);
 
   private final long intervalNanos;
   private final Map<KeyspaceSlice, Turn> turns = new HashMap<>();
   private boolean peerWasUnreachable = true;
+  private boolean isPassRequested;
+  // When all slices were last made due.
+  private long passNanos;
   // When to refresh the set of shared slices.
   private long refreshAtNanos;
   // The earliest of the refresh and all turns, or null if one has changed since it was computed.
@@ -33,10 +38,14 @@ final class AntiEntropySchedule {
    * @param comparedNanos the time of the last successful comparison, or initially the time the
    *     slice was added
    */
-  private record Turn(long dueNanos, int failures, long comparedNanos) {
+  private record Turn(long dueNanos, int failures, long comparedNanos, boolean isCompared) {
     /** Moves the due time up to {@code nanos}, unless the slice is backing off after a failure. */
     Turn by(long nanos) {
-      return failures == 0 && dueNanos - nanos > 0 ? new Turn(nanos, 0, comparedNanos) : this;
+      return failures == 0 && dueNanos - nanos > 0 ? at(nanos) : this;
+    }
+
+    Turn at(long nanos) {
+      return new Turn(nanos, failures, comparedNanos, isCompared);
     }
   }
 
@@ -57,18 +66,43 @@ final class AntiEntropySchedule {
               .mapToLong(Turn::dueNanos)
               .reduce(refreshAtNanos, (a, b) -> a - b <= 0 ? a : b);
     }
-    return peerWasUnreachable || nextNanos - nowNanos <= 0;
+    return peerWasUnreachable || isPassRequested || nextNanos - nowNanos <= 0;
   }
 
-  /** Returns the due slices among those that both nodes now hold, the most overdue first. */
-  synchronized List<KeyspaceSlice> due(List<KeyspaceSlice> shared, long nowNanos) {
+  /**
+   * Makes all slices due unless that has happened since a time, and returns true once they are
+   * compared.
+   */
+  synchronized boolean requirePassSince(long nanos) {
+    isPassRequested |= passNanos - nanos < 0;
+    return !isPassRequested
+        && !peerWasUnreachable
+        && turns.values().stream()
+            .allMatch(turn -> turn.isCompared && turn.comparedNanos - nanos >= 0);
+  }
+
+  /**
+   * Returns the due slices among those that both nodes now hold, the most overdue first.
+   *
+   * @param isFirst tests whether a slice is due at once after an outage, instead of giving another
+   *     pair of nodes time to repair it
+   */
+  synchronized List<KeyspaceSlice> due(
+      List<KeyspaceSlice> shared, Predicate<KeyspaceSlice> isFirst, long nowNanos) {
     nextNanos = null;
     refreshAtNanos = nowNanos + intervalNanos;
     turns.keySet().retainAll(Set.copyOf(shared));
-    shared.forEach(each -> turns.putIfAbsent(each, new Turn(nowNanos, 0, nowNanos)));
-    if (peerWasUnreachable) {
-      turns.replaceAll((slice, turn) -> turn.by(nowNanos));
+    shared.forEach(each -> turns.putIfAbsent(each, new Turn(nowNanos, 0, nowNanos, false)));
+    if (peerWasUnreachable || isPassRequested) {
+      long later = nowNanos + Math.min(intervalNanos, SECOND_PAIR_NANOS);
+      turns.replaceAll(
+          (slice, turn) ->
+              isFirst.test(slice)
+                  ? turn.by(nowNanos)
+                  : peerWasUnreachable ? turn.at(later) : turn.by(later));
       peerWasUnreachable = false;
+      isPassRequested = false;
+      passNanos = nowNanos;
     }
     return shared.stream()
         .filter(each -> waitedNanos(each, nowNanos) >= 0)
@@ -83,7 +117,7 @@ final class AntiEntropySchedule {
 
   synchronized void compared(KeyspaceSlice slice, long nowNanos) {
     nextNanos = null;
-    turns.put(slice, new Turn(nowNanos + intervalNanos, 0, nowNanos));
+    turns.put(slice, new Turn(nowNanos + intervalNanos, 0, nowNanos, true));
   }
 
   /** Schedules the retry of a failed comparison, and returns the consecutive failure count. */
@@ -93,7 +127,8 @@ final class AntiEntropySchedule {
     long pause = RETRY_NANOS_MIN << Math.min(before, DOUBLINGS_MAX);
     long compared = turn == null ? nowNanos : turn.comparedNanos;
     nextNanos = null;
-    turns.put(slice, new Turn(nowNanos + Math.min(pause, intervalNanos), before + 1, compared));
+    turns.put(
+        slice, new Turn(nowNanos + Math.min(pause, intervalNanos), before + 1, compared, false));
     return before + 1;
   }
 

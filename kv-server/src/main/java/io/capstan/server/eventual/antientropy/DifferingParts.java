@@ -7,15 +7,20 @@ import io.capstan.server.eventual.merkle.SliceParts;
 import io.capstan.server.eventual.quorum.PeerTimeout;
 import io.capstan.server.eventual.quorum.Replica;
 import io.capstan.server.eventual.quorum.ReplicaLostException;
+import java.util.ArrayList;
+import java.util.BitSet;
+import java.util.List;
 import java.util.concurrent.CompletionStage;
 
 /**
- * A top-down Merkle tree comparison that finds the parts of a slice in which two replicas differ
- * (DeCandia et al., <em>Dynamo</em>, 2007, section 4.7). Confined to one thread, which it blocks.
+ * A top-down Merkle tree comparison that finds the parts of a slice in which any replica differs
+ * from the first (DeCandia et al., <em>Dynamo</em>, 2007, section 4.7). Confined to one thread,
+ * which it blocks.
  *
  * @param isProof whether to use long digests, so that equal digests can be relied on
  */
-public record DifferingParts(Replica here, Replica there, PeerTimeout timeout, boolean isProof) {
+public record DifferingParts(
+    Replica here, List<Replica> others, PeerTimeout timeout, boolean isProof) {
   private static final int STEP_BITS = 4;
 
   /**
@@ -23,8 +28,8 @@ public record DifferingParts(Replica here, Replica there, PeerTimeout timeout, b
    * in-flight writes.
    *
    * @param salt the digest salt, which should differ between attempts
-   * @return the differing parts, or {@link SliceParts#ALL} if either replica does not support
-   *     Merkle trees
+   * @return the differing parts, or {@link SliceParts#ALL} if a replica does not support Merkle
+   *     trees
    */
   public SliceParts find(int keyspaceIncarnation, int slice, long salt)
       throws ReplicaLostException, InterruptedException {
@@ -37,7 +42,10 @@ public record DifferingParts(Replica here, Replica there, PeerTimeout timeout, b
             new MerkleRequest(keyspaceIncarnation, slice, parts, below, salt, isProof);
         Answers answers = fetchDigests(request);
         parts = answers.differing(request);
-        leafBits = Math.min(answers.mine().leafBits(), answers.theirs().leafBits());
+        leafBits =
+            answers.theirs().stream()
+                .mapToInt(MerkleResponse::leafBits)
+                .reduce(answers.mine().leafBits(), Math::min);
       }
       if (!parts.isEmpty()) {
         MerkleRequest recheck =
@@ -56,13 +64,21 @@ public record DifferingParts(Replica here, Replica there, PeerTimeout timeout, b
   private Answers fetchDigests(MerkleRequest request)
       throws ReplicaLostException, InterruptedException {
     CompletionStage<MerkleResponse> ours = here.tree(request);
-    MerkleResponse theirs = timeout.answer(there.tree(request));
+    List<MerkleResponse> theirs = new ArrayList<>();
+    for (var response : others.stream().map(other -> other.tree(request)).toList()) {
+      theirs.add(timeout.answer(response));
+    }
     return new Answers(timeout.answer(ours), theirs);
   }
 
-  private record Answers(MerkleResponse mine, MerkleResponse theirs) {
+  private record Answers(MerkleResponse mine, List<MerkleResponse> theirs) {
     SliceParts differing(MerkleRequest request) {
-      return request.parts().differing(request.below(), mine.sums(), theirs.sums());
+      BitSet differing = new BitSet();
+      for (MerkleResponse other : theirs) {
+        differing.or(
+            request.parts().differing(request.below(), mine.sums(), other.sums()).numbers());
+      }
+      return new SliceParts(request.parts().bits() + request.below(), differing);
     }
   }
 }

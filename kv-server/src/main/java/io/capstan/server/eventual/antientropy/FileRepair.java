@@ -19,7 +19,10 @@ import io.capstan.server.storage.RowStore.KeyRange;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -234,27 +237,40 @@ public final class FileRepair implements AutoCloseable {
     if (slices.isEmpty()) {
       return Optional.of("the node does not know its cluster yet");
     }
+    Map<String, List<KeyspaceSlice>> shared = new LinkedHashMap<>();
     for (Held slice : slices.get()) {
       if (slice.others().size() < OTHERS_MIN) {
         return Optional.of("a slice has fewer than three replicas, so a majority needs this one");
       }
-      for (String node : slice.others()) {
-        if (!isIntactOn(node, slice.slice())) {
-          return Optional.of(
-              node + " is not responding, has lost rows, or also has a corrupt file");
-        }
+      slice
+          .others()
+          .forEach(
+              node -> shared.computeIfAbsent(node, unused -> new ArrayList<>()).add(slice.slice()));
+    }
+    for (Map.Entry<String, List<KeyspaceSlice>> each : shared.entrySet()) {
+      if (!areIntactOn(each.getKey(), each.getValue())) {
+        return Optional.of(
+            each.getKey() + " is not responding, has lost rows, or also has a corrupt file");
       }
     }
     return Optional.empty();
   }
 
-  private boolean isIntactOn(String node, KeyspaceSlice slice) throws InterruptedException {
+  private boolean areIntactOn(String node, List<KeyspaceSlice> slices) throws InterruptedException {
     Optional<Replica> remote = replicas.apply(node).filter(Replica::isReachable);
     if (remote.isEmpty()) {
       return false;
     }
     try {
-      var unused = timeout.answer(remote.get().sum(slice.keyspaceIncarnation(), slice.slice()));
+      int width = remote.get().isDistant() ? EqualSlices.AT_ONCE : 1;
+      for (int from = 0; from < slices.size(); from += width) {
+        for (CompletionStage<SliceSum> sum :
+            slices.subList(from, Math.min(slices.size(), from + width)).stream()
+                .map(slice -> remote.get().sum(slice.keyspaceIncarnation(), slice.slice()))
+                .toList()) {
+          var unused = timeout.answer(sum);
+        }
+      }
       return true;
     } catch (ReplicaLostException e) {
       return false;

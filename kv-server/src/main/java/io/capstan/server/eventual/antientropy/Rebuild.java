@@ -234,13 +234,14 @@ public final class Rebuild implements AutoCloseable {
    */
   private boolean merge(Held slice, Set<String> mergedPeers, Set<String> skippedPeers) {
     try {
-      for (String node : slice.others()) {
-        if (!mergedPeers.contains(node)
-            && !skippedPeers.contains(node)
-            && merge(slice.slice(), node, skippedPeers)) {
-          mergedPeers.add(node);
-        }
-      }
+      mergedPeers.addAll(
+          new NearestFirst(replicas, timeout)
+              .merge(
+                  slice.others(),
+                  node ->
+                      mergedPeers.contains(node)
+                          || (!skippedPeers.contains(node)
+                              && merge(slice.slice(), node, skippedPeers))));
       return slice.sources().isMetBy(mergedPeers::contains);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt(); // the node is shutting down

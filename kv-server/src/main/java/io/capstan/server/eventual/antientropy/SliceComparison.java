@@ -1,8 +1,6 @@
 package io.capstan.server.eventual.antientropy;
 
 import com.google.protobuf.ByteString;
-import io.capstan.error.CapstanException;
-import io.capstan.error.Failure;
 import io.capstan.limits.Limits;
 import io.capstan.ring.CrdtKey;
 import io.capstan.server.core.Row;
@@ -23,7 +21,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
 import java.util.TreeMap;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
 
@@ -56,6 +53,8 @@ public final class SliceComparison {
   private final PeerTimeout timeout;
   private final Purpose purpose;
   private final Pace pace;
+  private final RowCopies pushes;
+  private final RowCopies pulls;
 
   private enum Purpose {
     REPAIR,
@@ -81,6 +80,8 @@ public final class SliceComparison {
     this.timeout = timeout;
     this.purpose = purpose;
     this.pace = pace;
+    this.pushes = new RowCopies(local, remote, purpose == Purpose.REBUILD, timeout);
+    this.pulls = new RowCopies(remote, local, false, timeout);
   }
 
   /** Returns a comparison for routine anti-entropy. */
@@ -137,7 +138,8 @@ public final class SliceComparison {
    */
   private boolean needsAll(Sums sums) {
     long rows = sums.mine().rows();
-    return 2 * rows < sums.theirs().rows() && (rows == 0 || purpose != Purpose.REPAIR);
+    return 2 * rows < sums.theirs().rows()
+        && (purpose != Purpose.REPAIR || (rows == 0 && !remote.isDistant()));
   }
 
   /** Finds the differing rows with the Merkle trees and copies them individually. */
@@ -149,7 +151,7 @@ public final class SliceComparison {
     // Only routine repair runs again, and can afford to miss a difference now and then.
     if (purpose == Purpose.REPAIR) {
       SliceParts parts =
-          new DifferingParts(local, remote, timeout, false)
+          new DifferingParts(local, List.of(remote), timeout, false)
               .find(keyspaceIncarnation, slice, sums.salt());
       if (parts.equals(SliceParts.ALL)) {
         return walk(keyspaceIncarnation, slice, parts);
@@ -161,7 +163,7 @@ public final class SliceComparison {
       // Short hashes have collided, or one replica has purged rows that the other is about to.
     }
     SliceParts parts =
-        new DifferingParts(local, remote, timeout, true)
+        new DifferingParts(local, List.of(remote), timeout, true)
             .find(keyspaceIncarnation, slice, sums.salt());
     if (parts.isEmpty() && sums.equals(sums(keyspaceIncarnation, slice))) {
       parts = SliceParts.ALL; // the roots are unchanged, so the digests collided
@@ -195,9 +197,9 @@ public final class SliceComparison {
       List<CompletionStage<Boolean>> copies = new ArrayList<>();
       for (RowPage.Entry row : page.rows()) {
         ReplicaKey key = new ReplicaKey(keyspaceIncarnation, slice, row.key());
-        copies.add(stored(key, row.row(), remote, local));
+        copies.add(pulls.store(key, row.row()));
       }
-      taken += awaitAll(copies);
+      taken += pulls.awaitAll(copies);
       from = page.next();
       if (from != null || page.rows().size() >= FEW_ROWS) {
         pace.afterPage();
@@ -314,6 +316,10 @@ public final class SliceComparison {
       NavigableMap<ByteString, Row> mine,
       NavigableMap<ByteString, Row> other)
       throws ReplicaLostException, InterruptedException {
+    if (remote.isDistant()) {
+      return pushes.copyInBatches(newer(incarnation, slice, mine, other), this::throttle)
+          + pulls.copyInBatches(newer(incarnation, slice, other, mine), this::throttle);
+    }
     int repaired = 0;
     TreeMap<ByteString, Row> all = new TreeMap<>(mine);
     all.putAll(other);
@@ -322,18 +328,18 @@ public final class SliceComparison {
       int order = order(key, mine.get(key), other.get(key));
       ReplicaKey at = new ReplicaKey(incarnation, slice, key);
       if (order >= 0) {
-        copies.add(copyToRemote(at));
+        copies.add(pushes.copy(at));
       }
       if (order <= 0) {
-        copies.add(copy(at, remote, local));
+        copies.add(pulls.copy(at));
       }
       boolean many = purpose == Purpose.REPAIR && CrdtKey.parse(key).isEmpty();
       if (copies.size() >= (many ? COPIES_AT_ONCE : COPIES_AT_ONCE_PARALLEL)) {
-        repaired += awaitAll(copies);
+        repaired += pulls.awaitAll(copies);
         throttle();
       }
     }
-    repaired += awaitAll(copies);
+    repaired += pulls.awaitAll(copies);
     throttle();
     return repaired;
   }
@@ -348,6 +354,15 @@ public final class SliceComparison {
     }
   }
 
+  /** Returns the keys of the rows that the other side may lack. */
+  private static List<ReplicaKey> newer(
+      int incarnation, int slice, Map<ByteString, Row> rows, Map<ByteString, Row> others) {
+    return rows.keySet().stream()
+        .filter(key -> order(key, rows.get(key), others.get(key)) >= 0)
+        .map(key -> new ReplicaKey(incarnation, slice, key))
+        .toList();
+  }
+
   /** Returns 0 if each side may lack something, which is always so for two states of a CRDT. */
   private static int order(ByteString key, @Nullable Row a, @Nullable Row b) {
     if (a == null || b == null) {
@@ -356,58 +371,6 @@ public final class SliceComparison {
     return CrdtKey.parse(key).isPresent()
         ? 0
         : LastWriteWins.stamp(a).time().compareTo(LastWriteWins.stamp(b).time());
-  }
-
-  private CompletionStage<Boolean> copyToRemote(ReplicaKey key) {
-    CompletionStage<Boolean> copy = copy(key, local, remote);
-    return purpose == Purpose.REBUILD
-        ? copy.exceptionallyCompose(
-            refusal ->
-                CapstanException.from(refusal).failure() == Failure.UNAVAILABLE
-                    ? CompletableFuture.failedFuture(refusal)
-                    : CompletableFuture.completedFuture(false))
-        : copy;
-  }
-
-  /**
-   * Copies a key's current row, which may no longer exist if its keyspace was dropped. If the
-   * target rejects the row as too old, most replicas have purged it, so it is deleted at the source
-   * too (tombstones.md Q4).
-   *
-   * @return whether anything changed
-   */
-  private static CompletionStage<Boolean> copy(ReplicaKey key, Replica from, Replica to) {
-    return from.read(key)
-        .thenCompose(
-            row ->
-                row.isPresent()
-                    ? stored(key, row.get(), from, to)
-                    : CompletableFuture.completedFuture(false));
-  }
-
-  private static CompletionStage<Boolean> stored(
-      ReplicaKey key, Row row, Replica from, Replica to) {
-    return to.store(key, row)
-        .thenApply(stored -> !stored.superseded())
-        .exceptionallyCompose(refusal -> refused(key, row, from, refusal));
-  }
-
-  private static CompletionStage<Boolean> refused(
-      ReplicaKey key, Row row, Replica from, Throwable refusal) {
-    return CapstanException.from(refusal).failure() == Failure.STAMP_TOO_OLD
-        ? from.store(key, LastWriteWins.deletionOf(row)).thenApply(stored -> true)
-        : CompletableFuture.failedFuture(refusal);
-  }
-
-  /** Waits for the copies, clears the list, and returns how many of them changed a row. */
-  private int awaitAll(List<CompletionStage<Boolean>> copies)
-      throws ReplicaLostException, InterruptedException {
-    int changed = 0;
-    for (CompletionStage<Boolean> copy : copies) {
-      changed += timeout.answer(copy) ? 1 : 0;
-    }
-    copies.clear();
-    return changed;
   }
 
   private static @Nullable ByteString earlier(@Nullable ByteString a, @Nullable ByteString b) {

@@ -75,6 +75,11 @@ public final class CrdtFolder {
     return !replicas.apply(slice).isEmpty();
   }
 
+  /** Returns true if the folds of a slice wait for another region. */
+  public boolean isDistant(int slice) {
+    return replicas.apply(slice).stream().anyMatch(Replica::isDistant);
+  }
+
   /** Folds a CRDT up to its slice's GC horizon. The stage fails if any replica does. */
   public CompletionStage<Void> fold(int incarnation, CrdtKey crdt, long horizonMillis) {
     ReplicaKey key = new ReplicaKey(incarnation, KeySlices.of(incarnation, crdt), crdt.row());

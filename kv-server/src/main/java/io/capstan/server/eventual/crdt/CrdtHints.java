@@ -1,5 +1,6 @@
 package io.capstan.server.eventual.crdt;
 
+import io.capstan.runtime.Futures;
 import io.capstan.server.core.Row;
 import io.capstan.server.core.crdt.CrdtRows;
 import io.capstan.server.core.quorum.LastWriteWins;
@@ -26,6 +27,9 @@ public record CrdtHints(Replica local, ToLongFunction<ReplicaKey> horizons, Exec
   /** Hints are small whatever the size of their states, so a page of them must be throttled. */
   private static final int STATES_AT_ONCE = 4;
 
+  /** States up to this size travel to another region without waiting for each other. */
+  private static final int SMALL_BYTES = 2 << 10;
+
   /** Returns a keeper that stores hints for CRDTs without their content. */
   public static HintKeeper keeper(HintKeeper hints) {
     return (node, key, row) ->
@@ -46,24 +50,37 @@ public record CrdtHints(Replica local, ToLongFunction<ReplicaKey> horizons, Exec
             inFlight.size() < STATES_AT_ONCE
                 ? CompletableFuture.completedFuture(null)
                 : inFlight.remove();
-        CompletionStage<Stored> sent = turn.thenComposeAsync(done -> send(key, target), workers);
-        inFlight.add(sent.exceptionally(failure -> null));
+        CompletableFuture<Void> released = new CompletableFuture<>();
+        CompletionStage<Stored> sent =
+            turn.thenComposeAsync(done -> send(key, target, released), workers);
+        Futures.onCompletion(sent, (stored, failure) -> released.complete(null));
+        inFlight.add(released);
         return sent;
       }
     };
   }
 
-  private CompletionStage<Stored> send(ReplicaKey key, Replica target) {
+  private CompletionStage<Stored> send(
+      ReplicaKey key, Replica target, CompletableFuture<Void> released) {
     return local
         .read(key)
         .thenCompose(
             state ->
                 state
                     .filter(Row::isCrdt)
-                    .map(row -> target.store(key, CrdtRows.since(row, horizons.applyAsLong(key))))
+                    .map(row -> CrdtRows.since(row, horizons.applyAsLong(key)))
+                    .map(row -> send(key, row, target, released))
                     .orElseGet(
                         () ->
                             CompletableFuture.completedFuture(
                                 new Stored(LastWriteWins.Fate.KNOWN, false))));
+  }
+
+  private static CompletionStage<Stored> send(
+      ReplicaKey key, Row state, Replica target, CompletableFuture<Void> released) {
+    if (target.isDistant() && state.payload().size() <= SMALL_BYTES) {
+      released.complete(null);
+    }
+    return target.store(key, state);
   }
 }

@@ -32,6 +32,11 @@ import org.slf4j.LoggerFactory;
 public final class HintDelivery implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(HintDelivery.class);
   private static final int PAGE_ROWS = 512;
+
+  // A page takes a round trip. A distant one leaves two thirds of its link to new writes.
+  private static final int DISTANT_PAGE_ROWS = 2048;
+  private static final long DISTANT_PAGE_BYTES = 4 << 20;
+
   private static final long INTERVAL_MILLIS = 200;
 
   /** The interval of the check for hints that reappear when a failed store is reopened. */
@@ -46,6 +51,7 @@ public final class HintDelivery implements AutoCloseable {
   private final Set<String> warned = ConcurrentHashMap.newKeySet();
   // The position at which each node's delivery resumes.
   private final Map<String, byte[]> positions = new ConcurrentHashMap<>();
+  private final Set<String> streaming = ConcurrentHashMap.newKeySet();
   private final HintExpiry expiry;
   private final Sweeper rounds;
   private final ScheduledFuture<?> rechecks;
@@ -76,6 +82,11 @@ public final class HintDelivery implements AutoCloseable {
     rounds.soon();
   }
 
+  /** Returns true while a target accepts one page of hints after another. */
+  public boolean isStreaming(String target) {
+    return streaming.contains(target) && busy.contains(target);
+  }
+
   private void round() {
     if (closed || !hints.isHealthy()) {
       return;
@@ -93,8 +104,11 @@ public final class HintDelivery implements AutoCloseable {
 
   private void deliver(String node, Replica replica) {
     try {
+      byte[] from = positions.getOrDefault(node, HintStore.START);
       HintStore.Page page =
-          hints.page(node, positions.getOrDefault(node, HintStore.START), PAGE_ROWS);
+          replica.isDistant()
+              ? hints.page(node, from, DISTANT_PAGE_ROWS, DISTANT_PAGE_BYTES)
+              : hints.page(node, from, PAGE_ROWS);
       warned.remove(node);
       CompletableFuture<?>[] all =
           page.hints().stream()
@@ -129,7 +143,7 @@ public final class HintDelivery implements AutoCloseable {
 
   private CompletableFuture<?> deliver(String node, Replica replica, HintStore.Hint hint) {
     if (expiry.isExpired(hint)) {
-      return hints.delivered(node, hint).toCompletableFuture();
+      return hints.expired(node, hint).toCompletableFuture();
     }
     if (!replica.hasRoomFor(hint.row())) {
       return retryLater(node).toCompletableFuture();
@@ -146,7 +160,7 @@ public final class HintDelivery implements AutoCloseable {
    * has moved off the node, it is older than the purge time, or the node stored it without counting
    * toward quorums.
    */
-  private static boolean isObsolete(Throwable failure) {
+  public static boolean isObsolete(Throwable failure) {
     Failure refusal = CapstanException.from(failure).failure();
     return refusal == Failure.KEYSPACE_GONE
         || refusal == Failure.NOT_A_REPLICA
@@ -165,8 +179,10 @@ public final class HintDelivery implements AutoCloseable {
       positions.put(node, page.next());
     }
     if (failure == null && !page.isLast()) {
+      streaming.add(node);
       background.execute(() -> deliver(node, replica));
     } else {
+      streaming.remove(node);
       busy.remove(node);
     }
   }

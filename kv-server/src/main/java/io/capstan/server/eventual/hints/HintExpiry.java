@@ -73,7 +73,7 @@ final class HintExpiry {
 
   private CompletableFuture<?> visit(String node, HintStore.Hint hint) {
     if (isExpired(hint)) {
-      return hints.delivered(node, hint).toCompletableFuture();
+      return hints.expired(node, hint).toCompletableFuture();
     }
     hints.noteExpiry(node, HintStore.expiryMillis(hint.row()));
     return CompletableFuture.completedFuture(null);

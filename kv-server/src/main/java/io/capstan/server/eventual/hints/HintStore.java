@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import com.google.protobuf.ByteString;
 import io.capstan.runtime.Futures;
 import io.capstan.server.core.Row;
+import io.capstan.server.core.quorum.Footprints;
 import io.capstan.server.eventual.quorum.HintKeeper;
 import io.capstan.server.eventual.quorum.ReplicaKey;
 import io.capstan.server.eventual.replica.HintTotals;
@@ -42,6 +43,11 @@ public final class HintStore implements HintKeeper {
   private static final Duration SYNC_WITHIN = Duration.ofMillis(100);
   private static final long PAGE_BYTES = 1 << 20;
 
+  /**
+   * Hints for other regions fill at most the writer's queue divided by this, sparing local writes.
+   */
+  private static final int DISTANT_SHARE = 4;
+
   /** The position before a node's first hint. */
   static final byte[] START = {};
 
@@ -53,6 +59,8 @@ public final class HintStore implements HintKeeper {
   private final BooleanSupplier hasRoom;
   private final AtomicLong dropped = new AtomicLong();
   private final Map<String, Long> earliestExpiries = new ConcurrentHashMap<>();
+  private final AtomicLong distantBytes = new AtomicLong();
+  private volatile DistantHints distant = DistantHints.NONE;
   private volatile Runnable listener = () -> {};
 
   /** A row awaiting delivery. */
@@ -97,21 +105,52 @@ public final class HintStore implements HintKeeper {
   public void keep(String node, ReplicaKey key, Row row) {
     HintTotals.Total kept = totals.of(node);
     boolean fits = kept.rows() < rowsMax && kept.bytes() + row.payload().size() <= bytesMax;
-    if (!fits || !(row.isDeleted() || hasRoom.getAsBoolean())) {
-      dropped.incrementAndGet();
-      return;
+    long charged = 0;
+    if (distant.isDistant(node)) {
+      distant.missed(node);
+      charged = Footprints.REQUEST_BYTES + 2L * key.key().size() + row.payload().size();
+      fits &= distantBytes.get() < writer.queuedBytesMax() / DISTANT_SHARE;
     }
-    Futures.reportFailure(
-        writer
-            .store(diskKey(node, key, row), row, SYNC_WITHIN)
-            .thenRun(() -> noteExpiry(node, expiryMillis(row)))
-            .thenRun(() -> listener.run())
-            .exceptionally(
-                failure -> {
-                  dropped.incrementAndGet();
-                  LOG.debug("Cannot store a hint for {}", node, failure);
-                  return null;
-                }));
+    if (fits && (row.isDeleted() || hasRoom.getAsBoolean())) {
+      write(node, key, row, charged);
+    } else {
+      dropped.incrementAndGet();
+      reportDropped(node);
+    }
+  }
+
+  private void write(String node, ReplicaKey key, Row row, long charged) {
+    byte[] diskKey = diskKey(node, key, row);
+    distantBytes.addAndGet(charged);
+    Futures.onCompletion(
+        writer.store(diskKey, row, SYNC_WITHIN),
+        (stored, failure) -> {
+          distantBytes.addAndGet(-charged);
+          if (failure == null) {
+            noteExpiry(node, expiryMillis(row));
+            listener.run();
+          } else {
+            dropped.incrementAndGet();
+            reportDropped(node);
+            LOG.debug("Cannot store a hint for {}", node, failure);
+          }
+        });
+  }
+
+  private void reportDropped(String node) {
+    if (distant.isDistant(node)) {
+      distant.dropped(node);
+    }
+  }
+
+  public void observe(DistantHints observer) {
+    distant = observer;
+  }
+
+  /** Deletes an expired hint. Its target may still have an older value, until anti-entropy. */
+  CompletionStage<Void> expired(String node, Hint hint) {
+    reportDropped(node);
+    return delivered(node, hint);
   }
 
   /** Sets the listener that is called after a hint is stored. It must not block. */
@@ -119,7 +158,7 @@ public final class HintStore implements HintKeeper {
     this.listener = listener;
   }
 
-  /** Deletes a delivered or expired hint, unless a newer row has replaced it. */
+  /** Deletes a delivered hint, unless a newer row has replaced it. */
   public CompletionStage<Void> delivered(String node, Hint hint) {
     return writer
         .remove(hint.diskKey(), hint.row().version(), SYNC_WITHIN)
@@ -133,6 +172,7 @@ public final class HintStore implements HintKeeper {
 
   /** Deletes all hints for a node without reading them. */
   CompletionStage<Void> discard(String node) {
+    reportDropped(node);
     return writer.removeHints(prefix(node).toBytes(), SYNC_WITHIN).thenAccept(removed -> {});
   }
 
@@ -162,18 +202,22 @@ public final class HintStore implements HintKeeper {
    * over the RocksDB tombstones of the hints that were already deleted.
    */
   Page page(String node, byte[] from, int rowLimit) {
+    return page(node, from, rowLimit, PAGE_BYTES);
+  }
+
+  Page page(String node, byte[] from, int rowLimit, long byteLimit) {
     RowKey prefix = prefix(node);
     List<Hint> hints = new ArrayList<>();
     long bytes = 0;
     try (RowStore.View view = store.snapshot()) {
       byte[] first = from.length == 0 ? prefix.toBytes() : from;
-      PageLimit limit = new PageLimit(rowLimit, PAGE_BYTES);
+      PageLimit limit = new PageLimit(rowLimit, byteLimit);
       for (var entry : view.scan(first, prefix.toPrefixEndBytes(), limit)) {
         hints.add(hint(prefix, entry));
         bytes += entry.key().length + entry.value().length;
       }
     }
-    boolean isFull = hints.size() == rowLimit || bytes >= PAGE_BYTES;
+    boolean isFull = hints.size() == rowLimit || bytes >= byteLimit;
     return new Page(
         hints, isFull ? RowKey.successor(hints.get(hints.size() - 1).diskKey()) : START);
   }

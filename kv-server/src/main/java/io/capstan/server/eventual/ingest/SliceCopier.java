@@ -27,12 +27,13 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
+import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The {@link BulkCopy} of a node's rebuilds or of its moves. Each slice is read from one other
+ * The {@link BulkCopy} of a node's rebuilds or of its moves. Each slice is read from the nearest
  * replica and ingested, and then gets its deferred writes. Thread-safe.
  */
 public final class SliceCopier implements BulkCopy {
@@ -55,6 +56,7 @@ public final class SliceCopier implements BulkCopy {
   public record Receiver(
       SliceSource source,
       Predicate<String> isReachable,
+      ToLongFunction<String> distanceNanos,
       SliceIngestion ingestion,
       DeferredWrites deferred,
       LongOperations operations,
@@ -104,8 +106,7 @@ public final class SliceCopier implements BulkCopy {
     }
 
     Result run(List<Wanted> slices) throws InterruptedException {
-      for (String source :
-          slices.stream().flatMap(each -> each.sources().stream()).distinct().toList()) {
+      for (String source : nearestFirst(slices)) {
         List<KeyspaceSlice> offered =
             slices.stream()
                 .filter(each -> each.sources().contains(source))
@@ -122,6 +123,16 @@ public final class SliceCopier implements BulkCopy {
       boolean failed = !failedSources.isEmpty() && ingested.get() == 0 && !awaited.isEmpty();
       failedPasses = failed ? (failedPasses + 1) % FAILED_PASSES_MAX : 0;
       return new Result(failed && failedPasses == 0 ? Set.of() : awaited.keySet(), fresh);
+    }
+
+    private List<String> nearestFirst(List<Wanted> slices) {
+      return slices.stream()
+          .flatMap(each -> each.sources().stream())
+          .distinct()
+          .map(source -> Map.entry(source, node.distanceNanos().applyAsLong(source)))
+          .sorted(Map.Entry.comparingByValue())
+          .map(Map.Entry::getKey)
+          .toList();
     }
 
     private boolean mayUse(String source) {

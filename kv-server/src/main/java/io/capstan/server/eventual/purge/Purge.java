@@ -54,6 +54,7 @@ public final class Purge {
   private static final long REST_NANOS_MAX = Duration.ofMinutes(1).toNanos();
 
   private static final int FOLDS_AT_ONCE = 32;
+  private static final int DISTANT_FOLDS_AT_ONCE = 128;
 
   /** The size of states at which no further fold starts. A fold holds every replica's copy. */
   private static final long FOLD_BYTES_MAX = 1 << 20;
@@ -73,6 +74,8 @@ public final class Purge {
   // Confined to the thread that calls run().
   private final Lane indexed;
   private final Lane scanned;
+  private final List<CompletionStage<?>> folds = new ArrayList<>();
+  private long foldBytes;
 
   /**
    * Creates an instance.
@@ -160,6 +163,7 @@ public final class Purge {
     try {
       awaitAll(changes);
       swept.forEach(MerkleTree::endSweep); // A change that failed has kept its row by now.
+      awaitFolds();
     } catch (ReplicaLostException e) {
       LOG.debug("Tombstone GC is still waiting for the disk", e);
     }
@@ -274,11 +278,11 @@ public final class Purge {
   /** Folds CRDTs a few at a time. One that fails is folded by a later pass. */
   private void fold(KeyspaceSlice slice, Set<CrdtKey> crdts, long purgedMillis)
       throws ReplicaLostException, InterruptedException {
-    List<CompletionStage<?>> folds = new ArrayList<>();
-    long bytes = 0;
+    boolean isDistant = folder.isDistant(slice.slice());
     for (CrdtKey crdt : crdts) {
       ReplicaKey key = new ReplicaKey(slice.keyspaceIncarnation(), slice.slice(), crdt.row());
-      bytes += timeout.answer(local.readUnsynced(key)).map(row -> row.payload().size()).orElse(0);
+      foldBytes +=
+          timeout.answer(local.readUnsynced(key)).map(row -> row.payload().size()).orElse(0);
       folds.add(
           folder
               .fold(slice.keyspaceIncarnation(), crdt, purgedMillis)
@@ -287,12 +291,21 @@ public final class Purge {
                     LOG.debug("Cannot fold a CRDT now; will retry", failure);
                     return null;
                   }));
-      if (folds.size() == FOLDS_AT_ONCE || bytes >= FOLD_BYTES_MAX) {
-        awaitAll(folds);
-        bytes = 0;
+      if (folds.size() >= (isDistant ? DISTANT_FOLDS_AT_ONCE : FOLDS_AT_ONCE)
+          || foldBytes >= FOLD_BYTES_MAX) {
+        awaitFolds();
       }
     }
-    awaitAll(folds);
+    if (!isDistant) { // Otherwise the next slices share the round trips.
+      awaitFolds();
+    }
+  }
+
+  private void awaitFolds() throws ReplicaLostException, InterruptedException {
+    List<CompletionStage<?>> started = new ArrayList<>(folds);
+    folds.clear();
+    foldBytes = 0;
+    awaitAll(started);
   }
 
   private void awaitAll(List<CompletionStage<?>> stages)

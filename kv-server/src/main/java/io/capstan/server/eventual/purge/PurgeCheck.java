@@ -6,7 +6,6 @@ import io.capstan.server.core.Row;
 import io.capstan.server.core.quorum.ExpiryMark;
 import io.capstan.server.core.quorum.LastWriteWins;
 import io.capstan.server.eventual.antientropy.DifferingParts;
-import io.capstan.server.eventual.merkle.MerkleTree;
 import io.capstan.server.eventual.merkle.SliceParts;
 import io.capstan.server.eventual.merkle.SliceSum;
 import io.capstan.server.eventual.quorum.PageRequest;
@@ -19,14 +18,16 @@ import io.capstan.server.eventual.quorum.Stored;
 import io.capstan.server.storage.ScanOrder;
 import io.capstan.version.Stamp;
 import java.util.ArrayList;
-import java.util.BitSet;
-import java.util.HashMap;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
+import java.util.NavigableMap;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.concurrent.CompletionStage;
 import java.util.random.RandomGenerator;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The tombstone GC check that all replicas of a slice have the same rows up to a time, once they
@@ -49,6 +50,12 @@ public record PurgeCheck(PeerTimeout timeout, RandomGenerator random) {
   /** If more rows than this differ, the replicas are out of date and the check fails for now. */
   private static final int ROWS_MAX = 10_000;
 
+  /** Across regions, many slices are checked at once, and each has more replicas. */
+  private static final int DISTANT_PAGE_ROWS = 250;
+
+  private static final Comparator<ByteString> ORDER =
+      ByteString.unsignedLexicographicalComparator();
+
   /**
    * Returns true if the replicas agree on all old rows.
    *
@@ -61,13 +68,30 @@ public record PurgeCheck(PeerTimeout timeout, RandomGenerator random) {
     if (haveSameDigests(keyspaceIncarnation, slice, replicas)) {
       return true;
     }
-    SliceParts parts = differing(keyspaceIncarnation, slice, replicas);
-    Map<ByteString, List<Found>> found = new HashMap<>();
-    for (Replica replica : replicas) {
-      if (!read(keyspaceIncarnation, slice, parts, replica, found)) {
+    SliceParts parts =
+        new DifferingParts(replicas.get(0), replicas.subList(1, replicas.size()), timeout, true)
+            .find(keyspaceIncarnation, slice, random.nextLong());
+    int pageRows =
+        replicas.stream().anyMatch(Replica::isDistant) ? DISTANT_PAGE_ROWS : Limits.SCAN_ROWS_MAX;
+    ByteString from = parts.isEmpty() ? null : ByteString.EMPTY;
+    for (int keys = 0; from != null && keys <= ROWS_MAX; ) {
+      NavigableMap<ByteString, List<Found>> found = new TreeMap<>(ORDER);
+      from = read(page(keyspaceIncarnation, slice, from, pageRows).of(parts), replicas, found);
+      keys += found.size();
+      if (!agree(keyspaceIncarnation, slice, replicas, found, throughMillis)) {
         return false;
       }
     }
+    return from == null;
+  }
+
+  private boolean agree(
+      int keyspaceIncarnation,
+      int slice,
+      List<Replica> replicas,
+      Map<ByteString, List<Found>> found,
+      long throughMillis)
+      throws ReplicaLostException, InterruptedException {
     for (Map.Entry<ByteString, List<Found>> each : found.entrySet()) {
       List<Found> versions = each.getValue();
       // Rows that would all be purged need not be copied to the replicas that lack them.
@@ -122,45 +146,29 @@ public record PurgeCheck(PeerTimeout timeout, RandomGenerator random) {
     return same;
   }
 
-  /** Returns the parts in which any replica differs from the first. All others are equal. */
-  private SliceParts differing(int keyspaceIncarnation, int slice, List<Replica> replicas)
-      throws ReplicaLostException, InterruptedException {
-    int bits = MerkleTree.BITS_MAX;
-    BitSet differing = new BitSet();
-    for (Replica other : replicas.subList(1, replicas.size())) {
-      SliceParts parts =
-          new DifferingParts(replicas.get(0), other, timeout, true)
-              .find(keyspaceIncarnation, slice, random.nextLong());
-      // Each pair of trees may have a different depth, so expand to the maximum.
-      int spread = 1 << (bits - parts.bits());
-      parts.numbers().stream().forEach(part -> differing.set(part * spread, (part + 1) * spread));
-    }
-    return new SliceParts(bits, differing);
+  private static PageRequest page(int keyspaceIncarnation, int slice, ByteString from, int rows) {
+    return new PageRequest(
+        keyspaceIncarnation,
+        List.of(slice),
+        ByteString.EMPTY,
+        from,
+        ByteString.EMPTY,
+        ScanOrder.FORWARD,
+        rows,
+        Limits.SCAN_BYTES_MAX,
+        true);
   }
 
-  /** Adds a replica's rows in the given parts to {@code found}. Returns false if too many. */
-  private boolean read(
-      int keyspaceIncarnation,
-      int slice,
-      SliceParts parts,
-      Replica replica,
-      Map<ByteString, List<Found>> found)
+  /**
+   * Reads a page from all replicas at once, and fills {@code found} with the keys that every page
+   * covers. Returns the start of the next page, or null after the last.
+   */
+  private @Nullable ByteString read(
+      PageRequest request, List<Replica> replicas, NavigableMap<ByteString, List<Found>> found)
       throws ReplicaLostException, InterruptedException {
-    ByteString from = parts.isEmpty() ? null : ByteString.EMPTY;
-    while (from != null && found.size() <= ROWS_MAX) {
-      PageRequest request =
-          new PageRequest(
-                  keyspaceIncarnation,
-                  List.of(slice),
-                  ByteString.EMPTY,
-                  from,
-                  ByteString.EMPTY,
-                  ScanOrder.FORWARD,
-                  Limits.SCAN_ROWS_MAX,
-                  Limits.SCAN_BYTES_MAX,
-                  true)
-              .of(parts);
-      RowPage page = timeout.answer(replica.page(request));
+    ByteString end = null;
+    for (var response : replicas.stream().map(replica -> replica.page(request)).toList()) {
+      RowPage page = timeout.answer(response);
       for (RowPage.Entry entry : page.rows()) {
         Row row = entry.row();
         found
@@ -172,9 +180,15 @@ public record PurgeCheck(PeerTimeout timeout, RandomGenerator random) {
                     LastWriteWins.removableFromMillis(row),
                     row.isCrdt()));
       }
-      from = page.next();
+      ByteString next = page.next();
+      if (next != null && (end == null || ORDER.compare(next, end) < 0)) {
+        end = next;
+      }
     }
-    return from == null;
+    if (end != null) {
+      found.tailMap(end).clear();
+    }
+    return end;
   }
 
   /**

@@ -9,6 +9,7 @@ import io.capstan.server.eventual.replica.ReplicaWriter;
 import java.io.IOException;
 import java.util.Map;
 import java.util.Optional;
+import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
@@ -53,6 +54,18 @@ public final class PurgeParticipant {
   /** Returns a lower bound on when a row becomes removable, for each scanned slice that has one. */
   public Map<KeyspaceSlice, Long> removableFromMillis() {
     return writer.trees().removableFromMillis();
+  }
+
+  /** Returns a digest of the scanned slices of each keyspace, which shows whether it is idle. */
+  public Map<Integer, Long> digests() {
+    Map<Integer, Long> digests = new TreeMap<>();
+    writer
+        .trees()
+        .present()
+        .forEach(
+            (slice, tree) ->
+                digests.merge(slice.keyspaceIncarnation(), tree.total().high(), Long::sum));
+    return digests;
   }
 
   /**

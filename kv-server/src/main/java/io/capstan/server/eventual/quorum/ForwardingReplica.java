@@ -28,6 +28,11 @@ public abstract class ForwardingReplica implements Replica {
   }
 
   @Override
+  public long distanceNanos() {
+    return delegate.distanceNanos();
+  }
+
+  @Override
   public boolean hasRoomFor(Row row) {
     return delegate.hasRoomFor(row);
   }

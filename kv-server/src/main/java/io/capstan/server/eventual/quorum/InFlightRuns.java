@@ -6,6 +6,7 @@ import io.capstan.runtime.Ticker;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.ScheduledExecutorService;
+import java.util.function.Consumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -42,6 +43,10 @@ public final class InFlightRuns implements AutoCloseable {
   public void add(Run run) {
     runs.add(run);
     sweeper.soon();
+  }
+
+  void forEach(Consumer<Run> action) {
+    runs.forEach(action);
   }
 
   private void sweep() {

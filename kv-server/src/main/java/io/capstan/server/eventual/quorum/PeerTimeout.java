@@ -2,9 +2,17 @@ package io.capstan.server.eventual.quorum;
 
 import io.capstan.runtime.Blocking;
 import java.time.Duration;
+import java.util.List;
+import java.util.Queue;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Executor;
+import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeoutException;
 
 /**
@@ -12,9 +20,15 @@ import java.util.concurrent.TimeoutException;
  *
  * @param limit the timeout of each response
  * @param waiting the wait strategy, which blocks the thread or, in a simulation, runs other events
+ * @param distant runs work that mostly waits for other regions, without queuing it
  */
-public record PeerTimeout(Duration limit, Blocking waiting) {
+public record PeerTimeout(Duration limit, Blocking waiting, Executor distant) {
   private static final Duration FOREVER = Duration.ofDays(10_000);
+
+  /** Creates an instance that runs all work on the calling thread. */
+  public PeerTimeout(Duration limit, Blocking waiting) {
+    this(limit, waiting, Runnable::run);
+  }
 
   /** Returns an instance that blocks the calling thread. */
   public static PeerTimeout of(Duration limit) {
@@ -55,6 +69,48 @@ public record PeerTimeout(Duration limit, Blocking waiting) {
       waiting.await(new CompletableFuture<Void>(), time);
     } catch (ExecutionException | TimeoutException expected) {
       // The future never completes, so the wait always times out.
+    }
+  }
+
+  /** A blocking operation that returns true if it succeeded. */
+  public interface Attempt<T> {
+    boolean on(T item) throws InterruptedException;
+  }
+
+  /** Attempts up to {@code width} items at a time, and returns those that succeeded, in order. */
+  public <T> List<T> inParallel(List<T> items, int width, Attempt<T> attempt)
+      throws InterruptedException {
+    Queue<T> queue = new ConcurrentLinkedQueue<>(items);
+    Set<T> succeeded = ConcurrentHashMap.newKeySet();
+    CompletableFuture<?>[] workers = new CompletableFuture<?>[Math.min(width, items.size())];
+    try {
+      for (int i = 0; i < workers.length; i++) {
+        workers[i] =
+            CompletableFuture.runAsync(
+                () -> drain(queue, attempt, succeeded),
+                workers.length == 1 ? Runnable::run : distant);
+      }
+      awaitEnd(CompletableFuture.allOf(workers));
+    } catch (RejectedExecutionException e) {
+      throw new InterruptedException("the node is shutting down");
+    } catch (ExecutionException e) {
+      if (e.getCause() instanceof InterruptedException interrupted) {
+        throw interrupted;
+      }
+      throw e.getCause() instanceof RuntimeException cause ? cause : new CompletionException(e);
+    }
+    return items.stream().filter(succeeded::contains).toList();
+  }
+
+  private static <T> void drain(Queue<T> queue, Attempt<T> attempt, Set<T> succeeded) {
+    try {
+      for (T item = queue.poll(); item != null; item = queue.poll()) {
+        if (attempt.on(item)) {
+          succeeded.add(item);
+        }
+      }
+    } catch (InterruptedException e) {
+      throw new CompletionException(e);
     }
   }
 }

@@ -26,6 +26,7 @@ import java.util.function.BiFunction;
 import java.util.function.Function;
 import java.util.function.IntPredicate;
 import java.util.function.LongPredicate;
+import java.util.function.ObjLongConsumer;
 import java.util.function.ToLongFunction;
 
 /**
@@ -35,6 +36,7 @@ import java.util.function.ToLongFunction;
  */
 public final class QuorumOperations implements SliceQuorums, AutoCloseable {
   private final Function<String, Optional<Replica>> replicas;
+  private final Access access;
   private final HintKeeper hints;
   private final Ticker ticker;
   private final RoundTrips roundTrips;
@@ -65,6 +67,7 @@ public final class QuorumOperations implements SliceQuorums, AutoCloseable {
       IntPredicate hasRegisters) {
     this.hasRegisters = hasRegisters;
     this.replicas = replicas;
+    this.access = Access.DIRECT;
     this.hints = hints;
     this.ticker = ticker;
     this.roundTrips = roundTrips;
@@ -76,21 +79,35 @@ public final class QuorumOperations implements SliceQuorums, AutoCloseable {
     this.memory = bytes -> true;
   }
 
+  /**
+   * The way in which a view reaches replicas.
+   *
+   * @param sharesResponses whether another quorum of the same write may await a response
+   */
+  private record Access(
+      BiFunction<String, Replica, Replica> decorator,
+      Function<List<String>, Optional<WriteRoute>> routes,
+      boolean sharesResponses) {
+    static final Access DIRECT =
+        new Access((node, replica) -> replica, nodes -> Optional.empty(), false);
+
+    Access wrapped(BiFunction<String, Replica, Replica> wrapper, boolean shares) {
+      return new Access(
+          (node, replica) -> wrapper.apply(node, decorator.apply(node, replica)),
+          routes,
+          sharesResponses || shares);
+    }
+  }
+
   /** Creates a per-request view of a coordinator that wraps each node's replica. */
   private QuorumOperations(QuorumOperations all, BiFunction<String, Replica, Replica> wrapper) {
-    this(
-        all,
-        node -> all.replicas.apply(node).map(replica -> wrapper.apply(node, replica)),
-        all.memory,
-        all.hedgeDelay);
+    this(all, all.access.wrapped(wrapper, false), all.memory, all.hedgeDelay);
   }
 
   private QuorumOperations(
-      QuorumOperations all,
-      Function<String, Optional<Replica>> replicas,
-      LongPredicate memory,
-      HedgeDelay hedgeDelay) {
-    this.replicas = replicas;
+      QuorumOperations all, Access access, LongPredicate memory, HedgeDelay hedgeDelay) {
+    this.replicas = all.replicas;
+    this.access = access;
     this.memory = memory;
     this.hints = all.hints;
     this.ticker = all.ticker;
@@ -113,15 +130,31 @@ public final class QuorumOperations implements SliceQuorums, AutoCloseable {
 
   @Override
   public SliceQuorums storingOnce() {
-    Map<String, Replica> once = new HashMap<>();
+    Map<String, StoreOnceReplica.Sent> sent = new HashMap<>();
+    Access once =
+        access.wrapped((node, replica) -> new StoreOnceReplica(replica, node, sent), true);
+    return new QuorumOperations(this, once, memory, hedgeDelay);
+  }
+
+  /** Returns a view whose writes take the route for their replicas, if there is one. */
+  public QuorumOperations routedBy(Function<List<String>, Optional<WriteRoute>> routes) {
     return new QuorumOperations(
-        this,
-        (node, replica) -> once.computeIfAbsent(node, unused -> new StoreOnceReplica(replica)));
+        this, new Access(access.decorator(), routes, false), memory, hedgeDelay);
+  }
+
+  /** Reports the replicas that routed writes still await, with the ticker time of each write. */
+  public void forEachUnacknowledged(ObjLongConsumer<String> action) {
+    runs.forEach(
+        run -> {
+          if (run instanceof RoutedWriteRun write) {
+            write.forEachUnacknowledged(action);
+          }
+        });
   }
 
   @Override
   public SliceQuorums charging(LongPredicate memory) {
-    return new QuorumOperations(this, replicas, memory, hedgeDelay);
+    return new QuorumOperations(this, access, memory, hedgeDelay);
   }
 
   @Override
@@ -174,7 +207,11 @@ public final class QuorumOperations implements SliceQuorums, AutoCloseable {
   @Override
   public CompletionStage<PackedWriteResult> writeAll(
       List<ReplicaWrite> rows, QuorumRule needed, long deadlineNanos) {
-    WriteRun run = new WriteRun(this, rows, new QuorumWrite(needed), deadlineNanos);
+    Optional<WriteRoute> route = access.routes().apply(needed.replicas());
+    WriteRun run =
+        route.isPresent()
+            ? new RoutedWriteRun(this, rows, needed, route.get(), deadlineNanos)
+            : new WriteRun(this, rows, new QuorumWrite(needed), deadlineNanos);
     runs.add(run);
     run.begin(needed.replicas());
     return run.result();
@@ -200,7 +237,7 @@ public final class QuorumOperations implements SliceQuorums, AutoCloseable {
       PageRequest request, Collection<QuorumRule> needs, long deadlineNanos) {
     long millis = Math.max(1, Duration.ofNanos(deadlineNanos - ticker.nanos()).toMillis());
     PageRequest limited = request.within(millis);
-    QuorumOperations scans = new QuorumOperations(this, replicas, memory, pageHedgeDelay);
+    QuorumOperations scans = new QuorumOperations(this, access, memory, pageHedgeDelay);
     return request.inline() && needs.size() == 1 && needs.iterator().next().isAnyOne()
         ? scans.nearestPage(limited, needs.iterator().next(), deadlineNanos)
         : scans.readInBulk(
@@ -298,11 +335,22 @@ public final class QuorumOperations implements SliceQuorums, AutoCloseable {
     return times;
   }
 
+  boolean sharesResponses() {
+    return access.sharesResponses();
+  }
+
+  Replica decorate(String node, Replica replica) {
+    return access.decorator().apply(node, replica);
+  }
+
   Replica replica(String node) {
-    return replicas
-        .apply(node)
-        .orElseThrow(
-            () -> CapstanException.of(Failure.UNAVAILABLE, "node " + node + " is not a member"));
+    Replica replica =
+        replicas
+            .apply(node)
+            .orElseThrow(
+                () ->
+                    CapstanException.of(Failure.UNAVAILABLE, "node " + node + " is not a member"));
+    return decorate(node, replica);
   }
 
   /**

@@ -38,6 +38,9 @@ abstract class QuorumRun<E> implements InFlightRuns.Run {
 
   abstract void execute(E effect);
 
+  /** Runs outside the lock, at least once, after the machine has ended. */
+  void onEnd() {}
+
   /** Sends a request, and postpones hedging by the round trip to a distant replica. */
   final <T> CompletionStage<T> ask(String node, Function<Replica, CompletionStage<T>> request) {
     long roundTrip = owner.roundTripNanos(node);
@@ -56,7 +59,7 @@ abstract class QuorumRun<E> implements InFlightRuns.Run {
   }
 
   @Override
-  public final void sweep(long nowNanos) {
+  public void sweep(long nowNanos) {
     if (deadlineNanos - nowNanos <= 0) {
       step(this::expired);
     } else if (hedgeAtNanos - nowNanos <= 0) {
@@ -75,6 +78,7 @@ abstract class QuorumRun<E> implements InFlightRuns.Run {
     effects.forEach(this::execute);
     if (finished) {
       ended = true;
+      onEnd();
     }
   }
 }

@@ -26,6 +26,16 @@ public interface Replica {
   /** Returns true if the replica currently appears able to respond. */
   boolean isReachable();
 
+  /** Returns 0 in this node's region, and otherwise the round trip, which is at least 1. */
+  default long distanceNanos() {
+    return 0;
+  }
+
+  /** Returns true if the replica is in another region, so that requests should overlap. */
+  default boolean isDistant() {
+    return distanceNanos() > 0;
+  }
+
   /** Returns true if the replica, reachable or not, appears to have disk space for the row. */
   default boolean hasRoomFor(Row row) {
     return true;

@@ -17,7 +17,7 @@ import java.util.concurrent.CompletionStage;
  * none. After responding, the write stays active until every replica has either stored the rows or
  * has hints. Thread-safe.
  */
-final class WriteRun extends QuorumRun<WriteEffect> {
+class WriteRun extends QuorumRun<WriteEffect> {
   private final List<ReplicaWrite> rows;
   // The first key, which error messages describe.
   private final ReplicaKey key;
@@ -76,7 +76,7 @@ final class WriteRun extends QuorumRun<WriteEffect> {
     if (effect instanceof WriteEffect.Send send) {
       send(send.node());
     } else if (effect instanceof WriteEffect.Hint hint) {
-      rows.forEach(each -> owner.keep(hint.node(), each.key(), each.row()));
+      hint(hint.node());
     } else if (effect instanceof WriteEffect.Done done) {
       result.complete(resultOf(done));
     } else if (effect instanceof WriteEffect.Refused refused) {
@@ -88,6 +88,22 @@ final class WriteRun extends QuorumRun<WriteEffect> {
               "the write needs %s of slice %d, but only %s acknowledged it in time"
                   .formatted(write.needed(), key.slice(), new TreeSet<>(unknown.stored()))));
     }
+  }
+
+  Replica replica(String node) {
+    return owner.replica(node);
+  }
+
+  void hint(String target) {
+    rows.forEach(each -> owner.keep(target, each.key(), each.row()));
+  }
+
+  final synchronized Set<String> hinted() {
+    return Set.copyOf(hinted);
+  }
+
+  final synchronized boolean isStoredOn(String node) {
+    return write.isStoredOn(node);
   }
 
   private CapstanException refusal(Set<String> storing) {
@@ -113,7 +129,7 @@ final class WriteRun extends QuorumRun<WriteEffect> {
     long sentNanos = owner.now();
     CompletionStage<List<Stored>> sent;
     try {
-      sent = owner.replica(node).storeAll(rows);
+      sent = replica(node).storeAll(rows);
     } catch (RuntimeException e) {
       sent = CompletableFuture.failedFuture(e);
     }

@@ -35,12 +35,14 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
+import java.util.function.LongSupplier;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /** A {@link Replica} on another node, accessed over the stream to that node. Thread-safe. */
 public final class RemoteReplica implements Replica {
   private final BooleanSupplier reachable;
+  private final LongSupplier distanceNanos;
   private final Room room;
   private final Function<ReplicaRequest.Builder, CompletionStage<ReplicaAnswer>> peer;
 
@@ -54,15 +56,26 @@ public final class RemoteReplica implements Replica {
       BooleanSupplier reachable,
       Function<ReplicaRequest.Builder, CompletionStage<ReplicaAnswer>> peer,
       Ticker ticker) {
-    this(reachable, peer, new Room(ticker));
+    this(reachable, () -> 0, peer, ticker);
+  }
+
+  /** Creates a client for a replica that may be in another region. */
+  public RemoteReplica(
+      BooleanSupplier reachable,
+      LongSupplier distanceNanos,
+      Function<ReplicaRequest.Builder, CompletionStage<ReplicaAnswer>> peer,
+      Ticker ticker) {
+    this(reachable, distanceNanos, peer, new Room(ticker));
   }
 
   private RemoteReplica(
       BooleanSupplier reachable,
+      LongSupplier distanceNanos,
       Function<ReplicaRequest.Builder, CompletionStage<ReplicaAnswer>> peer,
       Room room) {
     this.reachable = reachable;
     this.peer = peer;
+    this.distanceNanos = distanceNanos;
     this.room = room;
   }
 
@@ -71,8 +84,17 @@ public final class RemoteReplica implements Replica {
     String traceparent = parent.traceparent();
     return traceparent.isEmpty()
         ? this
-        : new RemoteReplica(
-            reachable, request -> peer.apply(request.setTraceparent(traceparent)), room);
+        : through(request -> peer.apply(request.setTraceparent(traceparent)));
+  }
+
+  /** Returns a view that sends its requests with another function. */
+  public Replica through(Function<ReplicaRequest.Builder, CompletionStage<ReplicaAnswer>> sender) {
+    return new RemoteReplica(reachable, distanceNanos, sender, room);
+  }
+
+  @Override
+  public long distanceNanos() {
+    return distanceNanos.getAsLong();
   }
 
   @Override

@@ -7,6 +7,7 @@ import io.capstan.limits.Limits;
 import io.capstan.peer.v1.CloseStamps;
 import io.capstan.peer.v1.Mutation;
 import io.capstan.peer.v1.RemovableAnswer;
+import io.capstan.peer.v1.RepairRequest;
 import io.capstan.peer.v1.ReplicaAnswer;
 import io.capstan.peer.v1.ReplicaRequest;
 import io.capstan.peer.v1.RowPage;
@@ -40,6 +41,8 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The handler for other coordinators' requests to this node's replicas.
@@ -52,6 +55,8 @@ public final class ReplicaRequests {
   private final Fence fence;
   private final Tracing tracing;
   private final PurgeParticipant purge;
+  private final @Nullable WriteRelay relay;
+  private final Predicate<RepairRequest> repair;
 
   /** A check that rejects requests based on outdated metadata. */
   public interface Fence {
@@ -65,8 +70,22 @@ public final class ReplicaRequests {
     void check(int keyspaceIncarnation, int slice, long epoch);
   }
 
+  /** Creates a handler that serves no other regions. */
   public ReplicaRequests(
       Replica localReplica, Fence fence, Tracing tracing, PurgeParticipant purge) {
+    this(localReplica, fence, tracing, purge, null, request -> true);
+  }
+
+  /** Creates a handler. {@code repair} starts anti-entropy, and returns true once it is done. */
+  public ReplicaRequests(
+      Replica localReplica,
+      Fence fence,
+      Tracing tracing,
+      PurgeParticipant purge,
+      @Nullable WriteRelay relay,
+      Predicate<RepairRequest> repair) {
+    this.relay = relay;
+    this.repair = repair;
     this.localReplica = localReplica;
     this.fence = fence;
     this.tracing = tracing;
@@ -89,6 +108,9 @@ public final class ReplicaRequests {
   private CompletionStage<ReplicaAnswer.Builder> dispatch(ReplicaRequest request) {
     int incarnation = request.getKeyspaceIncarnation();
     Replica local = localReplica.under(tracing.sender(request.getTraceparent()));
+    if (request.hasRelay()) {
+      relay().forward(request);
+    }
     return switch (request.getKindCase()) {
       case MUTATION ->
           store(local, request, List.of(request.getMutation()))
@@ -128,11 +150,28 @@ public final class ReplicaRequests {
       case CLOSE_STAMPS -> close(incarnation, request.getCloseStamps());
       case REMOVABLE ->
           CompletableFuture.completedFuture(
-              ReplicaAnswer.newBuilder().setRemovable(encode(purge.removableFromMillis())));
-      case SHARD_COMMAND, KIND_NOT_SET ->
-          throw CapstanException.of(
-              Failure.OPERATION_UNSUPPORTED, "this node does not support the request");
+              ReplicaAnswer.newBuilder()
+                  .setRemovable(
+                      encode(purge.removableFromMillis()).putAllDigests(purge.digests())));
+      case RELAY_OUTCOME ->
+          relay().outcome(request.getRelayOutcome()).thenApply(ReplicaAnswer::toBuilder);
+      case REPAIR ->
+          CompletableFuture.completedFuture(
+              ReplicaAnswer.newBuilder().setRepaired(repair.test(request.getRepair())));
+      case SHARD_COMMAND, KIND_NOT_SET -> throw unsupported();
     };
+  }
+
+  private WriteRelay relay() {
+    if (relay == null) {
+      throw unsupported();
+    }
+    return relay;
+  }
+
+  private static CapstanException unsupported() {
+    return CapstanException.of(
+        Failure.OPERATION_UNSUPPORTED, "this node does not support the request");
   }
 
   private CompletionStage<ReplicaAnswer.Builder> read(Replica local, ReplicaRequest request) {
@@ -170,7 +209,7 @@ public final class ReplicaRequests {
         closed -> ReplicaAnswer.newBuilder().setStampsClosed(StampsClosed.getDefaultInstance()));
   }
 
-  private static RemovableAnswer encode(Map<KeyspaceSlice, Long> removableFromMillis) {
+  private static RemovableAnswer.Builder encode(Map<KeyspaceSlice, Long> removableFromMillis) {
     Map<Integer, Map<Integer, Long>> keyspaces = new TreeMap<>();
     removableFromMillis.forEach(
         (slice, millis) ->
@@ -185,7 +224,7 @@ public final class ReplicaRequests {
                 .setIncarnation(keyspace)
                 .setFromMillis(Collections.min(slices.values()))
                 .putAllSliceFromMillis(slices));
-    return answer.build();
+    return answer;
   }
 
   private CompletionStage<StoredRows.Builder> store(

@@ -19,6 +19,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
 import java.util.function.IntFunction;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -54,9 +55,14 @@ public final class RepairingReplica extends ForwardingReplica {
   /**
    * The other replicas of a key.
    *
-   * @param needed how many of them must respond to cover every write that this replica acknowledged
+   * @param suffice tests whether some of them cover every write that this replica acknowledged
    */
-  public record Others(List<Replica> replicas, int needed) {}
+  public record Others(List<Replica> replicas, Predicate<List<Replica>> suffice) {
+    /** Creates a set of which any {@code needed} suffice. */
+    public Others(List<Replica> replicas, int needed) {
+      this(replicas, responders -> responders.size() >= needed);
+    }
+  }
 
   /**
    * Wraps the local replica.
@@ -233,7 +239,7 @@ public final class RepairingReplica extends ForwardingReplica {
     return readFromAll(key, peers)
         .thenCompose(
             found -> {
-              if (found.rows().size() < peers.needed()) {
+              if (!peers.suffice().test(found.responders())) {
                 return CompletableFuture.failedFuture(failure);
               }
               Row latest =
@@ -254,7 +260,7 @@ public final class RepairingReplica extends ForwardingReplica {
    * @param rows the row of each replica that responded
    * @param incomplete the number of replicas that have lost rows and so cannot vote
    */
-  private record Found(List<Optional<Row>> rows, int incomplete) {
+  private record Found(List<Replica> responders, List<Optional<Row>> rows, int incomplete) {
     /** Returns the rows that are at least as recent as the given one. */
     List<Row> asLateAs(Row row) {
       return rows.stream()
@@ -266,12 +272,12 @@ public final class RepairingReplica extends ForwardingReplica {
 
   private static CompletionStage<Found> readFromAll(ReplicaKey key, Others peers) {
     CompletionStage<Found> answers =
-        CompletableFuture.completedFuture(new Found(new ArrayList<>(), 0));
+        CompletableFuture.completedFuture(new Found(List.of(), List.of(), 0));
     for (Replica replica : peers.replicas()) {
       CompletionStage<Found> answer =
           replica
               .read(key)
-              .thenApply(row -> new Found(List.of(row), 0))
+              .thenApply(row -> new Found(List.of(replica), List.of(row), 0))
               .exceptionally(RepairingReplica::nothing);
       answers = answers.thenCombine(answer, RepairingReplica::combine);
     }
@@ -280,12 +286,14 @@ public final class RepairingReplica extends ForwardingReplica {
 
   private static Found nothing(Throwable failure) {
     boolean incomplete = CapstanException.from(failure).failure() == Failure.NOT_CAUGHT_UP;
-    return new Found(List.of(), incomplete ? 1 : 0);
+    return new Found(List.of(), List.of(), incomplete ? 1 : 0);
   }
 
   private static Found combine(Found some, Found more) {
     List<Optional<Row>> rows = new ArrayList<>(some.rows());
     rows.addAll(more.rows());
-    return new Found(rows, some.incomplete() + more.incomplete());
+    List<Replica> responders = new ArrayList<>(some.responders());
+    responders.addAll(more.responders());
+    return new Found(responders, rows, some.incomplete() + more.incomplete());
   }
 }

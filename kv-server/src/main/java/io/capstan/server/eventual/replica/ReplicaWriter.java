@@ -174,6 +174,10 @@ public final class ReplicaWriter implements AutoCloseable {
     state.forgetTrees(ranges);
   }
 
+  public long queuedBytesMax() {
+    return runtime.budget().bytesMax();
+  }
+
   public DiskStalls stalls() {
     return runtime.stalls();
   }

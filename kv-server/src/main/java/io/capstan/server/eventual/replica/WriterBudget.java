@@ -40,4 +40,8 @@ final class WriterBudget {
     }
     bytes.addAndGet(-freed);
   }
+
+  long bytesMax() {
+    return bytesMax;
+  }
 }

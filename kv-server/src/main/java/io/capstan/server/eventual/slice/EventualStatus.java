@@ -10,6 +10,7 @@ import io.capstan.server.eventual.replica.Completeness;
 import io.capstan.server.eventual.replica.ReplicaWriter;
 import io.capstan.server.eventual.replica.SliceRows;
 import io.capstan.server.storage.StoreException;
+import java.time.Duration;
 import java.util.Map;
 import java.util.Optional;
 
@@ -26,6 +27,7 @@ public final class EventualStatus {
   private final HintStore hints;
   private final Completeness completeness;
   private final Rebuild rebuild;
+  private final RegionLag lag;
   private final QuorumOperations quorum;
   private final PeerClocks clocks;
 
@@ -38,6 +40,7 @@ public final class EventualStatus {
       HintStore hints,
       Completeness completeness,
       Rebuild rebuild,
+      RegionLag lag,
       QuorumOperations quorum,
       PeerClocks clocks) {
     this.self = self;
@@ -48,6 +51,7 @@ public final class EventualStatus {
     this.hints = hints;
     this.completeness = completeness;
     this.rebuild = rebuild;
+    this.lag = lag;
     this.quorum = quorum;
     this.clocks = clocks;
   }
@@ -66,7 +70,12 @@ public final class EventualStatus {
     }
   }
 
-  /** Returns the number of pending hints for each target node. */
+  /** Returns, for each other region, the age of the oldest write from this node that it lacks. */
+  public Map<String, Duration> regionLag() {
+    return lag.byRegion();
+  }
+
+  /** Returns the number of pending hints for each target node or region. */
   public Map<String, Long> hints() {
     return hints.pending();
   }

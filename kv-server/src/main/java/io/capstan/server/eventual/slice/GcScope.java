@@ -5,20 +5,20 @@ import io.capstan.server.cluster.metadata.ClusterState;
 import io.capstan.v1.Node;
 import io.capstan.v1.Slice;
 import java.util.Collections;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.IntStream;
 
 /**
  * The slices and nodes that tombstone GC can still cover in one run. A slice drops out if it is
  * moving or one of its replicas has failed. Before metadata format 9, a keyspace has a single
- * cutoff, so a run covers all slices or none. Not thread-safe.
+ * cutoff, so a run covers all slices or none. Thread-safe.
  */
 final class GcScope {
   private final ClusterState state;
   private final List<Integer> all;
-  private final Set<String> failed = new HashSet<>();
+  private final Set<String> failed = ConcurrentHashMap.newKeySet();
 
   GcScope(ClusterState state) {
     this.state = state;
@@ -47,6 +47,10 @@ final class GcScope {
     Slice placed = state.holdersOfSlice(slice).placed();
     return placed.getPlannedReplicasCount() + placed.getNextReplicasCount() == 0
         && Collections.disjoint(placed.getReplicasList(), failed);
+  }
+
+  boolean spansRegions() {
+    return state.nodes().stream().map(Node::getRegion).distinct().count() > 1;
   }
 
   boolean isAll(List<Integer> slices) {

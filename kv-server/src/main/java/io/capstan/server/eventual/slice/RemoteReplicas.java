@@ -4,7 +4,10 @@ import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.peer.v1.ReplicaAnswer;
 import io.capstan.peer.v1.ReplicaRequest;
+import io.capstan.protocol.Feature;
+import io.capstan.runtime.RoundTrips;
 import io.capstan.runtime.Ticker;
+import io.capstan.server.cluster.metadata.ClusterState;
 import io.capstan.server.cluster.metadata.MembershipView;
 import io.capstan.server.coordinator.request.Placements;
 import io.capstan.server.eventual.crdt.LargeStates;
@@ -25,21 +28,28 @@ import org.jspecify.annotations.Nullable;
  * rejection of that epoch is reported to {@link Placements}. Thread-safe.
  */
 public final class RemoteReplicas {
+  private final String self;
+  private final RoundTrips roundTrips;
   private final ReplicaPeers links;
   private final MembershipView view;
   private final Placements placements;
   private final Ticker ticker;
   private final Executor workers;
+  private final Map<String, RemoteReplica> clients = new ConcurrentHashMap<>();
   private final Map<String, Replica> plain = new ConcurrentHashMap<>();
   private final Map<String, Replica> compared = new ConcurrentHashMap<>();
   private final AntiEntropyTraffic comparedBytes = new AntiEntropyTraffic();
 
   public RemoteReplicas(
+      String self,
+      RoundTrips roundTrips,
       ReplicaPeers links,
       MembershipView view,
       Placements placements,
       Ticker ticker,
       Executor workers) {
+    this.self = self;
+    this.roundTrips = roundTrips;
     this.workers = workers;
     this.links = links;
     this.view = view;
@@ -48,8 +58,26 @@ public final class RemoteReplicas {
   }
 
   public Replica of(String node) {
-    return plain.computeIfAbsent(
-        node, each -> new LargeStates(remote(each, request -> send(each, request)), workers));
+    return plain.computeIfAbsent(node, each -> new LargeStates(client(each), workers));
+  }
+
+  RemoteReplica client(String node) {
+    return clients.computeIfAbsent(node, each -> remote(each, request -> send(each, request)));
+  }
+
+  /**
+   * Returns a node's region if both nodes have one and they differ, and otherwise an empty string.
+   */
+  public String distantRegion(String node) {
+    ClusterState state = view.get();
+    String own = state.regionOf(self);
+    String region = state.regionOf(node);
+    return own.isEmpty() || own.equals(region) || !state.supports(Feature.REGIONS) ? "" : region;
+  }
+
+  /** Returns a node's {@link Replica#distanceNanos}. */
+  public long distanceNanos(String node) {
+    return distantRegion(node).isEmpty() ? 0 : Math.max(1, roundTrips.nanos(node));
   }
 
   /** Returns a node's replica for anti-entropy, with its traffic counted. Never empty. */
@@ -64,19 +92,24 @@ public final class RemoteReplicas {
     return comparedBytes.total();
   }
 
-  /** Adds rows that a rebuild has received in bulk to {@link #comparedBytes}. */
+  /** Adds rows that were received in bulk or sent through a relay to {@link #comparedBytes}. */
   public void countCopied(long bytes) {
     comparedBytes.add(bytes);
   }
 
-  private Replica remote(
+  private RemoteReplica remote(
       String node, Function<ReplicaRequest.Builder, CompletionStage<ReplicaAnswer>> peer) {
-    return new RemoteReplica(() -> links.isReachable(node), peer, ticker);
+    return new RemoteReplica(
+        () -> links.isReachable(node), () -> distanceNanos(node), peer, ticker);
   }
 
   private CompletionStage<ReplicaAnswer> send(String node, ReplicaRequest.Builder request) {
+    return sendUnchanged(node, request.setEpoch(view.get().epoch()));
+  }
+
+  CompletionStage<ReplicaAnswer> sendUnchanged(String node, ReplicaRequest.Builder request) {
     return links
-        .replicate(node, request.setEpoch(view.get().epoch()))
+        .replicate(node, request)
         .whenComplete((answer, failure) -> reportStaleEpoch(failure));
   }
 

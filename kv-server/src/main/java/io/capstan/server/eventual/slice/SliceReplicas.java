@@ -101,6 +101,8 @@ public final class SliceReplicas {
             .filter(node -> !holders.awaitRowsAt(node))
             .flatMap(node -> of(node).stream())
             .toList();
-    return new RepairingReplica.Others(replicas, held.sources().size());
+    return new RepairingReplica.Others(
+        replicas,
+        responders -> held.sources().isMetBy(node -> responders.contains(remotes.of(node))));
   }
 }

@@ -13,6 +13,8 @@ import io.capstan.runtime.Futures;
 import io.capstan.runtime.Ticker;
 import io.capstan.server.cluster.metadata.ClusterState;
 import io.capstan.server.cluster.metadata.MembershipView;
+import io.capstan.server.eventual.antientropy.EqualSlices;
+import io.capstan.server.eventual.merkle.KeyspaceSlice;
 import io.capstan.server.eventual.purge.Purge;
 import io.capstan.server.eventual.purge.PurgeCheck;
 import io.capstan.server.eventual.quorum.PeerTimeout;
@@ -67,6 +69,10 @@ public final class TombstoneGc {
   /** Time limit for collecting keyspaces into one decision. */
   private static final long BATCH_NANOS = Duration.ofSeconds(30).toNanos();
 
+  /** The number of slices that are compared concurrently across regions. */
+  private static final int DISTANT_AT_ONCE = 16;
+
+  private final CutoffTargets targets;
   private final MembershipView view;
   private final Decisions decisions;
   private final ClosedStamps closings;
@@ -78,7 +84,7 @@ public final class TombstoneGc {
   private final Ticker ticker;
   private final RandomGenerator random;
   private long restsUntilNanos;
-  private String obstacle = "";
+  private volatile String obstacle = "";
 
   /**
    * Creates the coordinator.
@@ -100,6 +106,7 @@ public final class TombstoneGc {
       PeerTimeout timeout,
       Ticker ticker,
       RandomGenerator random) {
+    this.targets = new CutoffTargets(after);
     this.view = view;
     this.decisions = decisions;
     this.closings = closed;
@@ -158,7 +165,7 @@ public final class TombstoneGc {
     try {
       long throughMillis = youngestMillis.getAsLong();
       GcScope scope = new GcScope(state);
-      NavigableMap<Integer, Set<Integer>> due = due(state, scope, throughMillis - waitMillis);
+      NavigableMap<Integer, Set<Integer>> due = due(state, scope, throughMillis);
       while (!due.isEmpty()) {
         new Round(state, scope, throughMillis).decide(due);
       }
@@ -180,9 +187,10 @@ public final class TombstoneGc {
     return obstacle;
   }
 
-  /** Returns, by keyspace, the slices with rows that have been removable since before a time. */
+  /** Returns, by keyspace, the slices whose garbage or whose cutoff has waited long enough. */
   private NavigableMap<Integer, Set<Integer>> due(
-      ClusterState state, GcScope scope, long beforeMillis) throws InterruptedException {
+      ClusterState state, GcScope scope, long throughMillis) throws InterruptedException {
+    long beforeMillis = throughMillis - waitMillis;
     NavigableMap<Integer, Set<Integer>> due = new TreeMap<>();
     ReplicaRequest message =
         ReplicaRequest.newBuilder().setRemovable(Removable.getDefaultInstance()).build();
@@ -196,6 +204,14 @@ public final class TombstoneGc {
               < beforeMillis) {
             due.computeIfAbsent(keyspace, unused -> new TreeSet<>()).add(slice);
           }
+        }
+      }
+    }
+    targets.observe(state, answers, throughMillis);
+    for (int keyspace : targets.keyspaces()) {
+      for (int slice : isOpen(state, keyspace) ? slices : List.<Integer>of()) {
+        if (targets.isDue(keyspace, state.purgedMillis(keyspace, slice), throughMillis)) {
+          due.computeIfAbsent(keyspace, unused -> new TreeSet<>()).add(slice);
         }
       }
     }
@@ -321,11 +337,16 @@ public final class TombstoneGc {
 
     /** Returns those of the slices whose replicas have the same old rows. */
     private List<Integer> same(int keyspace, List<Integer> slices) throws InterruptedException {
-      List<Integer> same = new ArrayList<>();
-      for (int slice : slices) {
-        if (scope.includes(slice) && isSame(keyspace, slice)) {
-          same.add(slice);
-        } else if (!state.supports(Feature.PARTIAL_TOMBSTONE_GC)) {
+      boolean isWide = scope.spansRegions();
+      Set<Integer> same = new TreeSet<>(isWide ? equal(keyspace, slices) : List.of());
+      List<Integer> others = slices.stream().filter(slice -> !same.contains(slice)).toList();
+      int width = isWide ? DISTANT_AT_ONCE : 1;
+      for (int from = 0; from < others.size(); from += width) {
+        List<Integer> some = others.subList(from, Math.min(others.size(), from + width));
+        same.addAll(
+            timeout.inParallel(
+                some, width, slice -> scope.includes(slice) && isSame(keyspace, slice)));
+        if (!same.containsAll(some) && !state.supports(Feature.PARTIAL_TOMBSTONE_GC)) {
           break;
         }
         if (ticker.nanos() - closedNanos > RENEWED_NANOS) {
@@ -334,7 +355,18 @@ public final class TombstoneGc {
           }
         }
       }
-      return scope.covered(same);
+      return scope.covered(List.copyOf(same));
+    }
+
+    /** Returns the slices with equal digests, which takes one round trip. */
+    private List<Integer> equal(int keyspace, List<Integer> slices) throws InterruptedException {
+      return EqualSlices.among(
+              slices.stream().map(slice -> new KeyspaceSlice(keyspace, slice)).toList(),
+              each -> state.replicasOfSlice(each.slice()).stream().map(replicas).toList(),
+              timeout)
+          .stream()
+          .map(KeyspaceSlice::slice)
+          .toList();
     }
 
     private boolean isSame(int keyspace, int slice) throws InterruptedException {

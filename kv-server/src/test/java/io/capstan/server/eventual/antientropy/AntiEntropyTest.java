@@ -57,6 +57,7 @@ class AntiEntropyTest {
           node -> Optional.of(there),
           node -> SLICES,
           () -> List.of("n2"),
+          DistantPeers.NONE,
           Duration.ofMinutes(10),
           PeerTimeout.of(Duration.ofSeconds(10)),
           pauses::incrementAndGet,

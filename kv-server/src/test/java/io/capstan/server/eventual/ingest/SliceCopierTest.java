@@ -123,7 +123,7 @@ class SliceCopierTest {
     copier =
         new SliceCopier(
             new SliceCopier.Receiver(
-                new Peer(), node -> true, ingestion, replica, operations, () -> 0),
+                new Peer(), node -> true, node -> 0, ingestion, replica, operations, () -> 0),
             SliceSource.Purpose.MOVE,
             IoBudget.UNLIMITED,
             Runnable::run);
