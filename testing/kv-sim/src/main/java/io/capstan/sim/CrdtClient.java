@@ -40,6 +40,7 @@ final class CrdtClient {
   private final SplittableRandom random;
   private final boolean isRelease2;
   private final Map<Integer, Known> session = new HashMap<>();
+  private final Map<Integer, Known> settledInSession = new HashMap<>();
   private final Map<Integer, Long> lastIds = new HashMap<>();
   private final Map<Integer, CrdtUpdate.Contribute> totals = new HashMap<>();
   private long sequence;
@@ -106,7 +107,8 @@ final class CrdtClient {
                   client.token(),
                   client.token().floorOfKey(header.getKeyspaceIncarnation(), crdt.row())));
     }
-    boolean mayNeedAll = sawUnsettled || step.quorum() == Quorum.QUORUM_ALL;
+    boolean mayNeedAll =
+        sawUnsettled || step.quorum() == Quorum.QUORUM_ALL || cluster.plan().hasRegions();
     Operation.Builder get = Operation.newBuilder();
     get.getGetBuilder()
         .setKey(crdt.row())
@@ -136,7 +138,7 @@ final class CrdtClient {
           if (inSession) {
             known(step).add(seen);
             if (isSettled(answer.response().header())) {
-              model.settled().add(seen);
+              settle(step, seen);
             }
           }
           then.accept(new Found(items, value.getContext()));
@@ -155,11 +157,17 @@ final class CrdtClient {
   }
 
   private Known floor(Step.Crdt step, boolean inSession) {
-    Known floor = new Known();
-    if (inSession || step.quorum() != Quorum.QUORUM_ONE) {
-      floor.add(judge.of(step.key()).settled());
-    }
-    return inSession && !cluster.plan().mayLoseUnsettled() ? floor.add(known(step)) : floor;
+    boolean isRaised = inSession && step.quorum() == Quorum.QUORUM_ONE && client.region().isEmpty();
+    Quorum quorum = isRaised ? Quorum.QUORUM_MAJORITY : step.quorum();
+    Known floor =
+        judge.of(step.key()).settledIn(scope -> Regions.finds(quorum, client.region(), scope));
+    Map<Integer, Known> own = cluster.plan().mayLoseUnsettled() ? settledInSession : session;
+    return inSession ? floor.add(own.getOrDefault(step.key(), new Known())) : floor;
+  }
+
+  private void settle(Step.Crdt step, Known updates) {
+    judge.of(step.key()).settle(Regions.scope(step.quorum(), client.region()), updates);
+    settledInSession.computeIfAbsent(step.key(), unused -> new Known()).add(updates);
   }
 
   private void scan(Step.Crdt step, CrdtKey crdt, Consumer<Found> then) {
@@ -343,7 +351,10 @@ final class CrdtClient {
           if (answer != null) {
             // Release 2 can lose a delete to a later stamp, and then repeats it.
             if (!answer.response().outcome().getDelete().getSuperseded()) {
-              model.acknowledged(update, isSettled(answer.response().header()));
+              model.acknowledged(update);
+              if (isSettled(answer.response().header())) {
+                settle(step, new Known().add(adds, removes));
+              }
               known(step).add(adds, removes);
             }
             then.accept(Fate.STORED);

@@ -126,7 +126,7 @@ final class CrdtJudge {
                   ? additions(
                       key, parts.stream().mapToLong(part -> part.amount().longValue()).sum())
                   : parts.stream().map(part -> part.key().id()).collect(Collectors.toSet());
-          CrdtModel.Known floor = new CrdtModel.Known().add(model.settled());
+          CrdtModel.Known floor = model.settledIn(scope -> true);
           check(
               "at the end",
               key,

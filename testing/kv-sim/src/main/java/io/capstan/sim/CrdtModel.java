@@ -7,6 +7,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.function.Predicate;
 
 /**
  * The consistency checker of one CRDT. Every type is modeled as a set of items that are added once
@@ -14,7 +15,7 @@ import java.util.TreeSet;
  */
 final class CrdtModel {
   private final Map<Long, Item> items = new HashMap<>();
-  private final Known settled = new Known();
+  private final Map<String, Known> settled = new HashMap<>();
   private final Known acknowledged = new Known();
   private int unacknowledged;
   private boolean mayBeEmpty;
@@ -60,12 +61,9 @@ final class CrdtModel {
     count(update, -1);
   }
 
-  void acknowledged(Update update, boolean isSettled) {
+  void acknowledged(Update update) {
     unacknowledged--;
     acknowledged.add(update.adds(), update.removes());
-    if (isSettled) {
-      settled.add(update.adds(), update.removes());
-    }
   }
 
   private void count(Update update, int sign) {
@@ -77,9 +75,18 @@ final class CrdtModel {
     return items.computeIfAbsent(id, unused -> new Item());
   }
 
-  /** Returns what every majority read must reflect from now on. */
-  Known settled() {
-    return settled;
+  /** Records that a majority in a {@link Regions#scope} has some updates. */
+  void settle(String scope, Known updates) {
+    settled.computeIfAbsent(scope, unused -> new Known()).add(updates);
+  }
+
+  /** Returns the updates that are settled in some scopes. */
+  Known settledIn(Predicate<String> scopes) {
+    Known all = new Known();
+    settled.entrySet().stream()
+        .filter(each -> scopes.test(each.getKey()))
+        .forEach(each -> all.add(each.getValue()));
+    return all;
   }
 
   Known acknowledged() {

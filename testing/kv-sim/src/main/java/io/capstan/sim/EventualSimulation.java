@@ -8,11 +8,16 @@ import java.util.List;
 /** The runs of EVENTUAL keyspaces, and their coverage. */
 final class EventualSimulation implements Simulation {
   private final CoverageTable coverage = new CoverageTable();
+  private final boolean hasRegions;
   private long reads;
+
+  EventualSimulation(boolean hasRegions) {
+    this.hasRegions = hasRegions;
+  }
 
   @Override
   public Run run(long seed) {
-    Outcome outcome = run(Plan.of(seed));
+    Outcome outcome = run(Plan.of(seed, hasRegions));
     return new Run(seed, outcome.violation().isPresent(), outcome.simulated(), () -> add(outcome));
   }
 
@@ -27,7 +32,7 @@ final class EventualSimulation implements Simulation {
 
   @Override
   public Counterexample shrink(long seed) {
-    Plan plan = Plan.of(seed);
+    Plan plan = Plan.of(seed, hasRegions);
     List<Step> least =
         Shrinker.of(plan.steps(), steps -> run(plan.with(steps)).violation().isPresent());
     return new Counterexample(run(plan.with(least)).violation().orElseThrow(), plan.nodes(), least);

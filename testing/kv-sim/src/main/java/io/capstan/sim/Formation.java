@@ -34,7 +34,7 @@ final class Formation {
   /** All keys fall into this many slices, which limits the work of anti-entropy. */
   private static final int SLICES = 4;
 
-  private static final Map<List<String>, ClusterMetadata> PLACED = new ConcurrentHashMap<>();
+  private static final Map<List<Node>, ClusterMetadata> PLACED = new ConcurrentHashMap<>();
   private static final Map<Size, Formation> MADE = new ConcurrentHashMap<>();
 
   private static final List<ByteString> KEYS =
@@ -51,7 +51,12 @@ final class Formation {
   private final int[] slices = KEYS.stream().mapToInt(Formation::slice).toArray();
 
   private record Size(
-      int nodes, int syncMillis, boolean isUpgraded, boolean hasCrdts, boolean hasTags) {}
+      int nodes,
+      int syncMillis,
+      boolean isUpgraded,
+      boolean hasCrdts,
+      boolean hasTags,
+      boolean hasRegions) {}
 
   private Formation(Size size) {
     nodes = IntStream.rangeClosed(1, size.nodes()).mapToObj(n -> "n" + n).toList();
@@ -74,13 +79,20 @@ final class Formation {
   static Formation of(Plan plan) {
     return MADE.computeIfAbsent(
         new Size(
-            plan.nodes(), plan.syncMillis(), plan.isUpgraded(), plan.hasCrdts(), plan.hasTags()),
+            plan.nodes(),
+            plan.syncMillis(),
+            plan.isUpgraded(),
+            plan.hasCrdts(),
+            plan.hasTags(),
+            plan.hasRegions()),
         Formation::new);
   }
 
   private static ClusterMetadata metadata(List<String> ids, Size size) {
     ClusterMetadata state =
-        PLACED.computeIfAbsent(ids, Formation::placed).toBuilder()
+        PLACED
+            .computeIfAbsent(ids.stream().map(id -> node(id, size)).toList(), Formation::placed)
+            .toBuilder()
             .setFormat(size.isUpgraded() ? Feature.LATEST_FORMAT : 0)
             .build();
     var create =
@@ -102,11 +114,12 @@ final class Formation {
         : state;
   }
 
-  private static ClusterMetadata placed(List<String> ids) {
+  private static ClusterMetadata placed(List<Node> members) {
     Bootstrap bootstrap =
         Bootstrap.newBuilder()
             .setClusterId("simulated")
-            .addAllNodes(ids.stream().map(Formation::node).toList())
+            .addAllNodes(members)
+            .setFormat(members.get(0).getRegion().isEmpty() ? 0 : Feature.LATEST_FORMAT)
             .setStrongShards(1)
             .setReplication(REPLICATION)
             .build();
@@ -124,12 +137,13 @@ final class Formation {
     return MetadataTransition.apply(state, command.build()).getMetadata();
   }
 
-  private static Node node(String id) {
+  private static Node node(String id, Size size) {
     return Node.newBuilder()
         .setId(id)
         .setIncarnation("disk-" + id)
         .setAddress(id + ":1")
         .setZone(id)
+        .setRegion(size.hasRegions() ? Regions.LAYOUT.regionOf(id) : "")
         .setWeight(100)
         .build();
   }

@@ -6,7 +6,6 @@ import io.capstan.server.core.quorum.LastWriteWins;
 import io.capstan.sim.ClientWrite.Fate;
 import io.capstan.sim.environment.ClockSpan;
 import io.capstan.v1.Level;
-import io.capstan.v1.Quorum;
 import io.capstan.version.Stamp;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -33,7 +32,7 @@ import org.jspecify.annotations.Nullable;
 final class Judge {
   private final Map<Integer, List<ClientWrite>> writes = new HashMap<>();
   private final Map<Stamp, ClientWrite> byStamp = new HashMap<>();
-  private final Map<Integer, Stamp> settled = new HashMap<>();
+  private final Map<Integer, Map<String, Stamp>> settled = new HashMap<>();
   private final Map<Level, Long> reads = new EnumMap<>(Level.class);
   private final Set<Stamp> lostOnADisk = new HashSet<>();
   private final IntToLongFunction purgedMillis;
@@ -142,8 +141,10 @@ final class Judge {
   }
 
   /** Records a response stating that a majority of a key's replicas has the row or a later one. */
-  void settled(int key, Stamp stamp) {
-    settled.merge(key, stamp, BinaryOperator.maxBy(Comparator.naturalOrder()));
+  void settled(int key, String scope, Stamp stamp) {
+    settled
+        .computeIfAbsent(key, unused -> new HashMap<>())
+        .merge(scope, stamp, BinaryOperator.maxBy(Comparator.naturalOrder()));
   }
 
   /**
@@ -177,11 +178,13 @@ final class Judge {
    * @param seen the latest stamp that the session has seen for the key, or null
    * @param isEvicted whether that stamp was evicted from the session token
    */
-  Floor floor(Step.Read read, @Nullable Stamp seen, boolean isEvicted) {
+  Floor floor(Step.Read read, String region, @Nullable Stamp seen, boolean isEvicted) {
     Stamp ofSession = read.level() == Level.LEVEL_SESSION ? seen : null;
     Stamp least = isEvicted ? null : ofSession;
-    if (read.quorum() != Quorum.QUORUM_ONE) {
-      least = later(least, settled.get(read.key()));
+    for (Map.Entry<String, Stamp> row : settled.getOrDefault(read.key(), Map.of()).entrySet()) {
+      if (Regions.finds(read.quorum(), region, row.getKey())) {
+        least = later(least, row.getValue());
+      }
     }
     return new Floor(
         least, isEvicted ? ofSession : null, read.level() == Level.LEVEL_BOUNDED ? answers : 0);

@@ -10,6 +10,7 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.SplittableRandom;
+import java.util.function.Supplier;
 
 /**
  * The scenario that a seed generates: the numbers of nodes and clients, the client operations, and
@@ -27,7 +28,8 @@ record Plan(
     int keys,
     int syncMillis,
     List<Step> steps,
-    long lastsMillis) {
+    long lastsMillis,
+    boolean hasRegions) {
   static final int KEYS_MAX = 24;
 
   /** The period in which all requests and faults start. */
@@ -57,19 +59,31 @@ record Plan(
   }
 
   static Plan of(long seed) {
+    return of(seed, false);
+  }
+
+  static Plan of(long seed, boolean hasRegions) {
     SplittableRandom random = new SplittableRandom(seed);
     // Favor the minimum size, at which every node holds every key and each fault affects all keys.
     int nodes = random.nextInt(2) == 0 ? NODES_MIN : random.nextInt(NODES_MIN, NODES_MAX + 1);
-    if (moves(seed)) {
+    if (hasRegions) {
+      nodes = Regions.LAYOUT.nodeCount();
+    } else if (moves(seed)) {
       nodes = Math.max(nodes, NODES_MIN + 1); // a slice needs a node to move to
     }
     int clients = random.nextInt(2, 9);
     int keys = random.nextInt(2, KEYS_MAX + 1);
     int syncMillis = random.nextInt(4) == 0 ? SYNC_MILLIS : 0;
     boolean hasty = random.nextInt(3) == 0;
+    Supplier<Quorum> usual =
+        () ->
+            hasRegions ? RegionSteps.anyQuorum(random, seed) : Quorum.forNumber(random.nextInt(4));
+    // In a hasty run, most requests wait for only one replica.
+    Supplier<Quorum> quorums =
+        () -> hasty && random.nextInt(4) > 0 ? Quorum.QUORUM_ONE : usual.get();
     List<Step> steps = new ArrayList<>();
     for (int i = 0; i < OPERATIONS; i++) {
-      steps.add(operation(random, clients, keys, hasty));
+      steps.add(operation(random, clients, keys, quorums));
     }
     steps.addAll(FaultSteps.of(random, nodes));
     if (moves(seed)) {
@@ -80,7 +94,7 @@ record Plan(
       // Keep a few plain operations, so that sessions span two keyspaces.
       steps.subList(0, OPERATIONS * 3 / 4).clear();
       for (int i = 0; i < OPERATIONS; i++) {
-        steps.add(crdtOperation(random, clients, hasty));
+        steps.add(crdtOperation(random, clients, quorums));
       }
     }
     if (random.nextInt(EXCURSIONS_EVERY) == 0) {
@@ -91,9 +105,14 @@ record Plan(
         steps.add(new Step.SlowDisk(0, node(i), random.nextInt(1, SYNC_TIME_MILLIS_MAX)));
       }
     }
+    if (hasRegions) {
+      steps.addAll(
+          0,
+          RegionSteps.of(random, new Plan(seed, nodes, clients, keys, syncMillis, steps, 0, true)));
+    }
     steps.sort(Comparator.comparingLong(Step::atMillis));
     long last = steps.get(steps.size() - 1).atMillis();
-    return new Plan(seed, nodes, clients, keys, syncMillis, steps, last);
+    return new Plan(seed, nodes, clients, keys, syncMillis, steps, last, hasRegions);
   }
 
   /** Returns true if tombstone GC runs. GC takes a while, so such plans run more slowly. */
@@ -121,21 +140,20 @@ record Plan(
 
   /** Returns the factor by which the time between steps is stretched. */
   int slower() {
-    return purges() ? SLOWER : 1;
+    return purges() ? SLOWER : hasRegions ? 2 : 1;
   }
 
   Plan with(List<Step> others) {
-    return new Plan(seed, nodes, clients, keys, syncMillis, others, lastsMillis);
+    return new Plan(seed, nodes, clients, keys, syncMillis, others, lastsMillis, hasRegions);
   }
 
-  /** Generates a client operation. If {@code hasty}, most wait for only one replica. */
-  private static Step operation(SplittableRandom random, int clients, int keys, boolean hasty) {
+  private static Step operation(
+      SplittableRandom random, int clients, int keys, Supplier<Quorum> quorums) {
     long at = random.nextInt(MILLIS);
     int client = random.nextInt(clients);
     // Half of the requests use the client's own key, so that it reads its own writes.
     int key = random.nextInt(2) == 0 ? client % keys : random.nextInt(keys);
-    Quorum quorum =
-        hasty && random.nextInt(4) > 0 ? Quorum.QUORUM_ONE : Quorum.forNumber(random.nextInt(4));
+    Quorum quorum = quorums.get();
     if (random.nextInt(2) == 0) {
       boolean deletes = random.nextInt(5) == 0;
       boolean expires = !deletes && random.nextInt(5) == 0;
@@ -151,15 +169,15 @@ record Plan(
     return new Step.Read(at, client, key, level, quorum);
   }
 
-  private static Step crdtOperation(SplittableRandom random, int clients, boolean hasty) {
+  private static Step crdtOperation(
+      SplittableRandom random, int clients, Supplier<Quorum> quorums) {
     Step.Crdt.Action action =
         switch (random.nextInt(10)) {
           case 0, 1, 2, 3 -> Step.Crdt.Action.READ;
           case 4 -> Step.Crdt.Action.REMOVE;
           default -> Step.Crdt.Action.ADD;
         };
-    Quorum quorum =
-        hasty && random.nextInt(4) > 0 ? Quorum.QUORUM_ONE : Quorum.forNumber(random.nextInt(4));
+    Quorum quorum = quorums.get();
     Level level = random.nextBoolean() ? Level.LEVEL_SESSION : Level.LEVEL_EVENTUAL;
     return new Step.Crdt(
         random.nextInt(MILLIS),
@@ -204,7 +222,7 @@ record Plan(
 
   /** Returns false if the cluster can still be downgraded to release 2. */
   boolean isUpgraded() {
-    return seed % RELEASE_2_FORMAT_EVERY != 0 || hasCrdts();
+    return seed % RELEASE_2_FORMAT_EVERY != 0 || hasCrdts() || hasRegions;
   }
 
   /** Returns true if the keyspaces have hash tags, as in about a third of the runs. */

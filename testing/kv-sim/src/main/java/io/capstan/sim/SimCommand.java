@@ -32,6 +32,7 @@ import picocli.CommandLine.Option;
       "%nExamples:",
       "  kv sim                               EVENTUAL keyspaces",
       "  kv sim --strong                      STRONG keyspaces and transactions",
+      "  kv sim --regions                     local quorums, and sessions that change region",
       "  kv sim --seeds 1000 --first-seed 5000",
       "  kv sim --seeds 1 --first-seed 17       replay one run",
       "  kv sim --seeds 1000 --table            what nodes did under which faults"
@@ -68,6 +69,11 @@ final class SimCommand implements Callable<Integer> {
       description =
           "Simulates STRONG keyspaces instead of EVENTUAL ones, and counts what happened.")
   private boolean strong;
+
+  @Option(
+      names = "--regions",
+      description = "Simulates EVENTUAL keyspaces in three regions of three nodes.")
+  private boolean regions;
 
   @Option(
       names = "--trace",
@@ -123,9 +129,14 @@ final class SimCommand implements Callable<Integer> {
       throw CommandFailed.usage(
           "--trace prints one STRONG run as text", "give --strong --seeds 1, and omit --json");
     }
+    if (strong && regions) {
+      throw CommandFailed.usage(
+          "--regions simulates EVENTUAL keyspaces",
+          "omit it; --strong already includes reads at followers");
+    }
     return strong
         ? new StrongSimulation(trace ? terminal.out()::println : null)
-        : new EventualSimulation();
+        : new EventualSimulation(regions);
   }
 
   private static Simulation.Run get(Future<Simulation.Run> running) throws InterruptedException {
@@ -167,7 +178,9 @@ final class SimCommand implements Callable<Integer> {
     terminal
         .out()
         .println(
-            "  again: kv sim --seeds 1 --first-seed " + seed + (strong ? " --strong --trace" : ""));
+            "  again: kv sim --seeds 1 --first-seed "
+                + seed
+                + (strong ? " --strong --trace" : regions ? " --regions" : ""));
   }
 
   private void print(Simulation simulation, Totals totals, double seconds) {

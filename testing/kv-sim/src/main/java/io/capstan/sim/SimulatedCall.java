@@ -96,6 +96,10 @@ final class SimulatedCall {
       nodes.set(i, nodes.set(random.nextInt(i + 1), nodes.get(i)));
     }
     long now = cluster.events().nowNanos();
+    // Some requests reach a coordinator in another region, as retries do.
+    if (!header.getRegion().isEmpty() && random.nextInt(8) > 0) {
+      nodes.sort(Comparator.comparing(node -> Regions.delayNanos(client, node)));
+    }
     nodes.sort(Comparator.comparing(node -> avoided.getOrDefault(node, 0L) > now));
   }
 

@@ -60,6 +60,7 @@ final class SimulatedClient {
   private HeldToken token = new HeldToken(Optional.empty());
   private ClusterState placed;
   private final CrdtClient crdts;
+  private String region = "";
   private long excursionMillis;
   private int calls;
 
@@ -87,6 +88,11 @@ final class SimulatedClient {
 
   void setClock(long errorMillis) {
     excursionMillis = errorMillis;
+  }
+
+  /** Returns the client's region, which changes only between operations, or the empty string. */
+  String region() {
+    return region;
   }
 
   HeldToken token() {
@@ -137,6 +143,10 @@ final class SimulatedClient {
         placed
             .newSession()
             .withUnsettled(Map.of(keyspace, new UnsettledFloors(Map.of(), token.latestStamp()))));
+    resumeFromExport();
+  }
+
+  private void resumeFromExport() {
     token = new HeldToken(Optional.of(SessionToken.parse(token.current().toBytes())));
   }
 
@@ -149,6 +159,9 @@ final class SimulatedClient {
         read(read);
       } else if (step instanceof Step.Crdt crdt) {
         crdts.run(crdt);
+      } else if (step instanceof Step.Travel travel) {
+        region = travel.region();
+        resumeFromExport();
       } else {
         throw new AssertionError(step);
       }
@@ -163,12 +176,12 @@ final class SimulatedClient {
             .filter(bytes -> !bytes.isEmpty())
             .map(SimulatedClient::stamp);
     new SimulatedCall(
-            id,
+            region.isEmpty() ? id : Regions.clientsIn(region),
             avoided,
             cluster,
             random,
             placed.holdersOfSlice(cluster.formation().slice(key)).all(),
-            header.build(),
+            header.setRegion(region).build(),
             operation,
             () -> stamp.ifPresent(this::rejected),
             (answer, mayHaveHappened) -> {
@@ -214,7 +227,7 @@ final class SimulatedClient {
             return;
           }
           OutcomeHeader header = answer.response().header();
-          saw(step.key(), stamp, header);
+          saw(step.key(), step.quorum(), stamp, header);
           cluster.judge().ended(write, Fate.STORED, header.getReceipt().getReplicasList());
         });
   }
@@ -237,7 +250,7 @@ final class SimulatedClient {
   private void read(Step.Read step) {
     ByteString key = cluster.formation().key(step.key());
     Stamp last = seen.get(step.key());
-    Judge.Floor floor = cluster.judge().floor(step, last, last != null && isEvicted(last));
+    Judge.Floor floor = cluster.judge().floor(step, region, last, last != null && isEvicted(last));
     OperationHeader.Builder header = header(step.quorum()).setLevel(step.level());
     if (step.level() == Level.LEVEL_SESSION) {
       int incarnation = cluster.formation().keyspace().getIncarnation();
@@ -268,19 +281,19 @@ final class SimulatedClient {
         result.getFound() ? Optional.of(result.getValue()) : Optional.empty();
     cluster.judge().read(id, step, floor, answer.clock(), version, value);
     if (version != null) {
-      saw(step.key(), version, header);
+      saw(step.key(), step.quorum(), version, header);
     }
   }
 
   /**
    * Records that the session has seen a row, and that the row is settled if the response says so.
    */
-  private void saw(int key, Stamp stamp, OutcomeHeader header) {
+  private void saw(int key, Quorum quorum, Stamp stamp, OutcomeHeader header) {
     seen.merge(key, stamp, LATER);
     if (!header.getSession().isEmpty()
         && header.hasUnsettled()
         && header.getUnsettled().isEmpty()) {
-      cluster.judge().settled(key, stamp);
+      cluster.judge().settled(key, Regions.scope(quorum, region), stamp);
     }
   }
 

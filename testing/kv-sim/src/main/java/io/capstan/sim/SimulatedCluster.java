@@ -48,6 +48,9 @@ final class SimulatedCluster {
     this.judge =
         new Judge(key -> metadata.purgedMillis(formation.slice(key)), this::reachedByTwoMillis);
     network = new Network(events, random.split());
+    if (plan.hasRegions()) {
+      network.spread(Regions::delayNanos);
+    }
     for (String id : formation.nodes()) {
       nodes.put(id, new SimulatedNode(id, this, formation.metadata(), substitutes, random.split()));
     }
@@ -180,13 +183,21 @@ final class SimulatedCluster {
       clients.get(read.client()).take(read);
     } else if (step instanceof Step.Crdt crdt) {
       clients.get(crdt.client()).take(crdt);
+    } else if (step instanceof Step.Travel travel) {
+      clients.get(travel.client()).take(travel);
     } else if (step instanceof Step.SetClientClock clock) {
       clients.get(clock.client()).setClock(clock.errorMillis());
     } else if (step instanceof Step.FutureCookie cookie) {
       clients.get(cookie.client()).useFutureCookie();
     } else if (step instanceof Step.HandOver handOver) {
       clients.get(handOver.client()).handOver();
-    } else if (step instanceof Step.Cut cut) {
+    } else {
+      executeOnCluster(step);
+    }
+  }
+
+  private void executeOnCluster(Step step) {
+    if (step instanceof Step.Cut cut) {
       network.cut(cut.nodes());
     } else if (step instanceof Step.Heal) {
       network.cut(Set.of());
@@ -214,6 +225,8 @@ final class SimulatedCluster {
       metadata.plan(add.node(), Duty.DUTY_HOLDS);
     } else if (step instanceof Step.SetReplication replication) {
       metadata.setReplication(replication.factor());
+    } else if (step instanceof Step.SetRegionReplicas count) {
+      metadata.setReplicas(count.region(), count.replicas());
     } else if (step instanceof Step.PurgeByAge) {
       metadata.purge(wallMillis() - PURGED_AFTER_MILLIS);
     } else {

@@ -16,6 +16,7 @@ import io.capstan.sim.environment.Network;
 import io.capstan.sim.environment.SimulatedProcess;
 import io.capstan.v1.ChangeNodesRequest.Change;
 import io.capstan.v1.Duty;
+import io.capstan.v1.Region;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
@@ -111,6 +112,15 @@ final class SimulatedMetadata {
   void setReplication(int factor) {
     int holders = (int) state.nodes().stream().filter(state::holdsShare).count();
     apply(MovePlan.ofReplication(state, Math.min(factor, holders), node -> true).command());
+  }
+
+  void setReplicas(String region, int replicas) {
+    Region count = Region.newBuilder().setName(region).setReplicas(replicas).build();
+    try {
+      apply(MovePlan.ofRegions(state, List.of(count), node -> true).command());
+    } catch (CapstanException e) {
+      // The region has too few nodes, or is the last one.
+    }
   }
 
   /**

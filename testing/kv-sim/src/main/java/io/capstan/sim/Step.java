@@ -82,6 +82,12 @@ sealed interface Step {
   /** An operator's request to change the replication factor. */
   record SetReplication(long atMillis, int factor) implements Step {}
 
+  /** An operator's request to change a region's replica count, where 0 retires the region. */
+  record SetRegionReplicas(long atMillis, String region, int replicas) implements Step {}
+
+  /** A session's move to a region, as an exported token. */
+  record Travel(long atMillis, int client, String region) implements Step {}
+
   /** Tombstone GC by age alone, which a real cluster must never do. */
   record PurgeByAge(long atMillis) implements Step {}
 

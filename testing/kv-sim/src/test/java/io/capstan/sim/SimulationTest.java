@@ -5,6 +5,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
+import io.capstan.server.core.quorum.QuorumRule;
+import io.capstan.server.eventual.antientropy.Rebuild;
 import io.capstan.server.node.FaultProvider;
 import io.capstan.server.node.Seams;
 import io.capstan.server.node.Substitutes;
@@ -42,14 +44,61 @@ class SimulationTest {
 
   @Test
   void theGuaranteesHoldForTheFirstSeeds() {
-    var unused = runWithoutViolations(FEW_SEEDS);
+    var unused = runWithoutViolations(FEW_SEEDS, false);
   }
 
-  private static List<Outcome> runWithoutViolations(int seeds) {
+  @Test
+  void theGuaranteesHoldInRegionsForTheFirstSeeds() {
+    var unused = runWithoutViolations(5, true);
+  }
+
+  @Test
+  @Tag("slow")
+  void theGuaranteesHoldInRegions() {
+    List<Outcome> outcomes = runWithoutViolations(SEEDS, true);
+    long reads =
+        outcomes.stream()
+            .mapToLong(each -> each.reads().getOrDefault(io.capstan.v1.Level.LEVEL_SESSION, 0L))
+            .sum();
+    long moved =
+        outcomes.stream()
+            .filter(
+                each ->
+                    each.cells().stream()
+                        .anyMatch(cell -> cell.mechanism() == Mechanism.SLICE_MOVED))
+            .count();
+    assertTrue(
+        reads > 10L * SEEDS && moved > SEEDS / 10, reads + " reads, " + moved + " runs with moves");
+  }
+
+  @Test
+  void aSessionThatTreatsALocalWriteAsGlobalIsDetected() {
+    assertFound("local-write-as-global", () -> broken("local-write-as-global"), true);
+  }
+
+  @Test
+  @Tag("slow")
+  void aRebuildThatIgnoresItsOwnRegionIsDetected() {
+    Substitutes anySources =
+        new Substitutes() {
+          @Override
+          public List<Rebuild.Held> rebuiltSlices(List<Rebuild.Held> own) {
+            return own.stream()
+                .map(
+                    held ->
+                        new Rebuild.Held(
+                            held.slice(), QuorumRule.of(held.others(), held.sources().size())))
+                .toList();
+          }
+        };
+    assertFound("a rebuild from any majority", () -> anySources, true);
+  }
+
+  private static List<Outcome> runWithoutViolations(int seeds, boolean hasRegions) {
     List<Outcome> outcomes =
         LongStream.rangeClosed(1, seeds)
             .parallel()
-            .mapToObj(seed -> run(Plan.of(seed), Substitutes.NONE))
+            .mapToObj(seed -> run(Plan.of(seed, hasRegions), Substitutes.NONE))
             .toList();
     assertEquals(
         List.of(), outcomes.stream().filter(each -> each.violation().isPresent()).toList());
@@ -59,7 +108,7 @@ class SimulationTest {
   @Test
   @Tag("slow")
   void theGuaranteesHoldForEveryMechanismUnderEveryFault() {
-    List<Outcome> outcomes = runWithoutViolations(SEEDS);
+    List<Outcome> outcomes = runWithoutViolations(SEEDS, false);
 
     for (var level :
         List.of(
@@ -145,14 +194,19 @@ class SimulationTest {
   }
 
   private static void assertFound(String name, Supplier<Substitutes> planted) {
+    assertFound(name, planted, false);
+  }
+
+  private static void assertFound(String name, Supplier<Substitutes> planted, boolean hasRegions) {
 
     Outcome first =
         LongStream.rangeClosed(1, SEEDS_TO_FIND_A_BUG)
-            .mapToObj(seed -> run(Plan.of(seed), planted.get()))
+            .mapToObj(seed -> run(Plan.of(seed, hasRegions), planted.get()))
             .filter(outcome -> outcome.violation().isPresent())
             .findFirst()
             .orElseThrow(() -> new AssertionError(name + " is not found"));
-    assertEquals(Optional.empty(), run(Plan.of(first.seed()), Substitutes.NONE).violation());
+    assertEquals(
+        Optional.empty(), run(Plan.of(first.seed(), hasRegions), Substitutes.NONE).violation());
     System.out.printf("[measured] %s is found by seed %d%n", name, first.seed());
   }
 

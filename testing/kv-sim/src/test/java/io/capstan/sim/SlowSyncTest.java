@@ -40,7 +40,7 @@ class SlowSyncTest {
   @Test
   void aRowReadAtMajoritySurvivesAPowerLossOfOneNode() {
     for (long seed = 1; seed <= 20; seed++) {
-      Plan plan = new Plan(seed, 3, 5, 2, 0, steps(), 9000);
+      Plan plan = new Plan(seed, 3, 5, 2, 0, steps(), 9000, false);
       assertEquals(
           Optional.empty(), new SimulatedCluster(plan, Substitutes.NONE).run().violation());
     }

@@ -41,7 +41,7 @@ class WrongClockTest {
       steps.add(new Step.Start(9_100, "n3"));
     }
     SimulatedCluster cluster =
-        new SimulatedCluster(new Plan(1, 3, 1, 2, 0, steps, LASTS_MILLIS), Substitutes.NONE);
+        new SimulatedCluster(new Plan(1, 3, 1, 2, 0, steps, LASTS_MILLIS, false), Substitutes.NONE);
 
     assertEquals(Optional.empty(), cluster.run().violation());
 

@@ -64,8 +64,7 @@ class MoveQuorumsTest {
     for (MoveQuorums move : moves()) {
       List<String> old = move.slice().getReplicasList();
       for (List<String> informed : subsets(old)) {
-        Map<String, Long> epochs =
-            informed.stream().collect(Collectors.toMap(node -> node, node -> 1L));
+        Map<String, Long> epochs = informed(informed);
         int stale = old.size() - informed.size();
         boolean staleMajority = 2 * stale > old.size();
         assertEquals(
@@ -87,6 +86,44 @@ class MoveQuorumsTest {
 
     assertTrue(move.areEnoughSources(nodes(2, 3), node -> false));
     assertFalse(move.areEnoughSources(nodes(2, 2), node -> true));
+  }
+
+  @Test
+  void aMoveWithinARegionWaitsForThatRegionAndNoOther() {
+    List<String> next = List.of("n9", "n1", "n2", "n3", "n4", "n5", "n6", "n7", "n8");
+    MoveQuorums move = inRegions(next);
+    List<String> withoutNeighbors = List.of("n0", "n3", "n4", "n5", "n6", "n7", "n8");
+    assertFalse(move.areEnoughSources(withoutNeighbors, node -> true));
+    assertFalse(move.canFinish(informed(withoutNeighbors), node -> true));
+    assertTrue(move.areEnoughSources(nodes(0, 6), node -> false));
+    assertTrue(move.canFinish(informed(nodes(0, 6)), node -> true));
+  }
+
+  @Test
+  void aLostRegionCanBeRetiredAndASmallerOneKeepsItsMajority() {
+    assertFalse(inRegions(nodes(3, 6)).areEnoughSources(nodes(3, 6), node -> false));
+    assertTrue(inRegions(nodes(3, 6)).areEnoughSources(nodes(3, 6), node -> true));
+    assertFalse(inRegions(nodes(1, 8)).copiesNeeded().isMetBy(nodes(2, 7)::contains));
+    assertTrue(inRegions(nodes(1, 8)).copiesNeeded().isMetBy(nodes(1, 5)::contains));
+  }
+
+  /** Returns a move from n0 to n8, in regions of three. Node n9 is in the first region. */
+  private static MoveQuorums inRegions(List<String> next) {
+    Slice slice =
+        Slice.newBuilder()
+            .addAllReplicas(nodes(0, 9))
+            .addAllNextReplicas(next)
+            .addAllPlannedReplicas(next)
+            .build();
+    return new MoveQuorums(
+        slice,
+        List.of(Keyspace.getDefaultInstance()),
+        List.of(),
+        node -> "r" + Integer.parseInt(node.substring(1)) / 3 % 3);
+  }
+
+  private static Map<String, Long> informed(List<String> nodes) {
+    return nodes.stream().collect(Collectors.toMap(node -> node, node -> 1L));
   }
 
   private static int minWrite(MoveQuorums move) {

@@ -122,6 +122,18 @@ class QuorumReadTest {
   }
 
   @Test
+  void aLocalReadNeverHedgesIntoAnotherRegionAndWaitsForItsWriteBack() {
+    QuorumRule local = QuorumRule.majorityIn("eu", THREE, node -> node.equals("c") ? "us" : "eu");
+    QuorumRead read = new QuorumRead(local, local, SessionFloor.NONE);
+    assertEquals(List.of(new Ask("a"), new Ask("b")), read.begin());
+    assertEquals(List.of(), read.hedge());
+    read.answered("b", NEW);
+    assertEquals(List.of(new Repair("a", NEW)), read.answered("a", OLD));
+    assertEquals(List.of(), read.hedge());
+    assertEquals(List.of(new Answer(NEW, Set.of("a", "b"), true)), read.repaired("a", NEW));
+  }
+
+  @Test
   void aNewerLateResponseTriggersReadRepair() {
     QuorumRead read = read(1);
     read.begin();

@@ -4,6 +4,7 @@ import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.ToLongBiFunction;
 import java.util.random.RandomGenerator;
 
 /**
@@ -31,6 +32,7 @@ public final class Network {
   private final Map<String, Long> changedNanos = new HashMap<>();
   private Set<String> partitioned = Set.of();
   private String congested = "";
+  private ToLongBiFunction<String, String> distanceNanos = (from, to) -> 0;
   private long steadyNanos;
   private int lostPerMille;
   private int twicePerMille = TWICE_USUAL;
@@ -68,6 +70,11 @@ public final class Network {
   /** Delays all messages equally, for measurements of throughput. */
   public void steady(Duration delay) {
     steadyNanos = delay.toNanos();
+  }
+
+  /** Adds a delay that depends on the sender and the receiver to each message. */
+  public void spread(ToLongBiFunction<String, String> oneWayNanos) {
+    distanceNanos = oneWayNanos;
   }
 
   public boolean isCut() {
@@ -108,7 +115,7 @@ public final class Network {
     events.after(
         from.equals(congested) && random.nextInt(3) == 0
             ? random.nextInt(CONGESTED_NANOS)
-            : delayNanos(),
+            : delayNanos() + distanceNanos.applyAsLong(from, to),
         () -> {
           if (!isCut(from, to)) {
             arrival.run();
