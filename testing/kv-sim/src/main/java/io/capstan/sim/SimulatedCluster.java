@@ -1,6 +1,7 @@
 package io.capstan.sim;
 
 import io.capstan.server.node.Substitutes;
+import io.capstan.sim.environment.Coroutines;
 import io.capstan.sim.environment.Events;
 import io.capstan.sim.environment.Network;
 import io.capstan.sim.environment.SimulatedClock;
@@ -135,6 +136,16 @@ final class SimulatedCluster {
   }
 
   Outcome run() {
+    if (!plan.hasRegions()) {
+      return runPlan();
+    }
+    Coroutines tasks = events.useCoroutines();
+    try (tasks) {
+      return runPlan();
+    }
+  }
+
+  private Outcome runPlan() {
     nodes.values().forEach(node -> node.start(false));
     scheduleFrom(0);
     runUntil(Duration.ofMillis(plan.slower() * plan.lastsMillis()).toNanos());
@@ -158,9 +169,7 @@ final class SimulatedCluster {
   }
 
   private void runUntil(long nanos) {
-    while (judge.violation().isEmpty() && events.runNext(nanos)) {
-      // Each iteration runs one event.
-    }
+    events.runWhile(() -> judge.violation().isEmpty(), nanos);
   }
 
   /** Schedules the steps one at a time, because a large event queue is slower to keep in order. */

@@ -173,14 +173,13 @@ public final class SimulatedProcess extends AbstractExecutorService
   @Override
   public <T> T await(CompletableFuture<T> future, Duration limit)
       throws ExecutionException, TimeoutException, InterruptedException {
-    long end = events.nowNanos() + limit.toNanos();
-    while (!future.isDone() && alive) {
-      if (!events.runNext(end)) {
-        throw new TimeoutException();
-      }
-    }
-    if (!alive) {
+    Occasion blocked = occasion;
+    if (!events.await(future, limit.toNanos(), this::isAlive)) {
       throw new Killed();
+    }
+    occasion = blocked;
+    if (!future.isDone()) {
+      throw new TimeoutException();
     }
     return future.get();
   }
