@@ -16,7 +16,6 @@ import io.capstan.server.node.scheduling.BackgroundScans;
 import io.capstan.server.observability.metrics.Metric;
 import io.capstan.server.storage.files.DiskGuard;
 import io.capstan.server.strong.raft.host.RaftHost;
-import java.util.Map;
 
 /** The wiring of a node's health checks, status reports and administrative operations. */
 record Management(HealthChecks health, NodeStatus status, NodeAdministration administration) {
@@ -91,7 +90,7 @@ record Management(HealthChecks health, NodeStatus status, NodeAdministration adm
             parts.view,
             parts.clocks::isResponding,
             node -> followerLagMillis(parts.strong.raft(), node),
-            Map::of,
+            parts.eventual.status()::regionLag,
             parts.traffic);
     report.watch(parts.metrics);
     return report;

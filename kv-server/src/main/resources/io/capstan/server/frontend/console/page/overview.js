@@ -11,7 +11,8 @@ export function showOverview(section, cluster, colors) {
   const {nodes, shards, alarms} = cluster;
   showHealth(section, healthOf(cluster));
   const dense = nodes.length > FULL_CARDS_MAX;
-  const ordered = dense ? [...nodes].sort((a, b) => isHealthy(a) - isHealthy(b)) : nodes;
+  const byRegion = [...nodes].sort((a, b) => (a.region ?? '').localeCompare(b.region ?? ''));
+  const ordered = dense ? byRegion.sort((a, b) => isHealthy(a) - isHealthy(b)) : byRegion;
   const list = section.querySelector('#nodes');
   list.classList.toggle('dense', dense);
   each(list, ordered, card, (item, node) => {
