@@ -48,7 +48,12 @@ public final class HttpProxy {
         "-D%s=%s is not a known host and a port, such as 127.0.0.1:7800".formatted(PROPERTY, text));
   }
 
-  static ProxyDetector detector(InetSocketAddress proxy) {
+  /** Returns the detector that selects the current proxy, if there is one. */
+  public static Optional<ProxyDetector> detector() {
+    return current().map(HttpProxy::always);
+  }
+
+  private static ProxyDetector always(InetSocketAddress proxy) {
     return target ->
         HttpConnectProxiedSocketAddress.newBuilder()
             .setProxyAddress(proxy)

@@ -43,7 +43,7 @@ public final class NettyChannels implements ChannelFactory {
 
   private final ChannelCredentials credentials;
   private final List<ClientInterceptor> interceptors;
-  private final Optional<ProxyDetector> proxy = HttpProxy.current().map(HttpProxy::detector);
+  private final Optional<ProxyDetector> proxy = HttpProxy.detector();
   private final EventLoopGroup eventLoops;
   private final Set<ManagedChannel> channels = ConcurrentHashMap.newKeySet();
   private volatile boolean closed;

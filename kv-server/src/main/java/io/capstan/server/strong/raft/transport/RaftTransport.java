@@ -3,6 +3,7 @@ package io.capstan.server.strong.raft.transport;
 import io.capstan.peer.v1.RaftGrpc;
 import io.capstan.server.observability.logging.Audit;
 import io.capstan.server.transport.budget.BoundedParser;
+import io.capstan.transport.HttpProxy;
 import io.capstan.transport.PeerCertificates;
 import io.capstan.transport.SystemNameResolverProvider;
 import io.grpc.ChannelCredentials;
@@ -110,6 +111,7 @@ public record RaftTransport(
         .channelType(NioSocketChannel.class)
         .withOption(ChannelOption.CONNECT_TIMEOUT_MILLIS, CONNECT_MILLIS)
         .executor(loop)
+        .proxyDetector(HttpProxy.detector().orElse(null))
         .intercept(outboundCalls)
         .disableRetry()
         .flowControlWindow(WINDOW_BYTES)
