@@ -37,7 +37,8 @@ public final class LocalWriteAsGlobal implements BrokenMode {
   }
 
   static QuorumRule withoutEarlierRegions(QuorumRule needed, QuorumRule settled) {
-    return needed.isRegional() && !settled.implies(needed)
+    return needed.groups().stream()
+            .anyMatch(group -> group.region() != null && !settled.groups().contains(group))
         ? settled.and(QuorumRule.majority(needed.replicas()))
         : needed;
   }

@@ -42,7 +42,7 @@ record Plan(
   private static final int MOVES_MAX = 3;
   private static final int CRDTS_EVERY = 5;
   private static final int TAGS_PERIOD = 11;
-  private static final int CRDT_KEYS = 6;
+  static final int CRDT_KEYS = 6;
   private static final int EXCURSIONS_EVERY = 4;
   private static final long EXCURSION_MILLIS = 3_600_000;
   private static final int SLOWER = 8;
@@ -109,6 +109,7 @@ record Plan(
       steps.addAll(
           0,
           RegionSteps.of(random, new Plan(seed, nodes, clients, keys, syncMillis, steps, 0, true)));
+      clients += RegionSteps.TRAVELERS;
     }
     steps.sort(Comparator.comparingLong(Step::atMillis));
     long last = steps.get(steps.size() - 1).atMillis();

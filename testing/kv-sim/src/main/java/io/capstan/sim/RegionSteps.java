@@ -1,5 +1,6 @@
 package io.capstan.sim;
 
+import io.capstan.v1.Level;
 import io.capstan.v1.Quorum;
 import java.util.ArrayList;
 import java.util.List;
@@ -9,6 +10,9 @@ import java.util.SplittableRandom;
  * A generator of the steps that only regional runs have: travel, cut regions and replica counts.
  */
 final class RegionSteps {
+  /** The clients beyond those of the plan, each of which makes only one journey. */
+  static final int TRAVELERS = 2;
+
   private static final int TRIPS_PER_CLIENT = 3;
 
   private RegionSteps() {}
@@ -22,12 +26,13 @@ final class RegionSteps {
         steps.add(new Step.Travel(anyTime(random), client, anyRegion(random)));
       }
     }
-    for (int cuts = random.nextInt(1, 3); cuts > 0; cuts--) {
-      long at = anyTime(random);
-      steps.add(new Step.Cut(at, Regions.endpointsIn(anyRegion(random))));
-      steps.add(
-          new Step.Heal(
-              at + random.nextInt(FaultSteps.FAULT_MILLIS_MIN, FaultSteps.FAULT_MILLIS_MAX)));
+    for (int cuts = random.nextInt(1, TRAVELERS + 1); cuts > 0; cuts--) {
+      long at = random.nextInt(FaultSteps.WELL_MILLIS, Plan.MILLIS * 3 / 4);
+      long lasts = random.nextInt(FaultSteps.FAULT_MILLIS_MIN, FaultSteps.FAULT_MILLIS_MAX);
+      String region = anyRegion(random);
+      steps.add(new Step.Cut(at, Regions.endpointsIn(region)));
+      steps.add(new Step.Heal(at + lasts));
+      steps.addAll(journey(random, plan, plan.clients() + cuts - 1, region, at, lasts));
     }
     if (plan.moves()) {
       // Two replicas on three nodes leave room for the swaps of a drain.
@@ -38,6 +43,31 @@ final class RegionSteps {
             new Step.SetRegionReplicas(
                 anyTime(random), anyRegion(random), counts.get(random.nextInt(counts.size()))));
       }
+    }
+    return steps;
+  }
+
+  /**
+   * Returns the steps of a session that writes in a region during its cut, and then reads
+   * elsewhere. Other clients rarely get that far, because their failing requests delay them.
+   */
+  private static List<Step> journey(
+      SplittableRandom random, Plan plan, int client, String region, long at, long lasts) {
+    Quorum local = Quorum.QUORUM_LOCAL_MAJORITY;
+    int key = random.nextInt(plan.hasCrdts() ? Plan.CRDT_KEYS : plan.keys());
+    List<Step> steps = new ArrayList<>();
+    steps.add(new Step.Travel(at, client, region));
+    steps.add(
+        plan.hasCrdts()
+            ? new Step.Crdt(at, client, key, Step.Crdt.Action.ADD, Level.LEVEL_SESSION, local, 2)
+            : new Step.Write(at, client, key, false, 0, local));
+    for (long later : List.of(at + lasts / 4, at + lasts, at + 2 * lasts)) {
+      steps.add(new Step.Travel(later, client, anyRegion(random)));
+      steps.add(
+          plan.hasCrdts()
+              ? new Step.Crdt(
+                  later, client, key, Step.Crdt.Action.READ, Level.LEVEL_SESSION, local, 0)
+              : new Step.Read(later, client, key, Level.LEVEL_SESSION, local));
     }
     return steps;
   }

@@ -3,6 +3,7 @@ package io.capstan.sim;
 import static com.tngtech.archunit.base.DescribedPredicate.describe;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
 
+import io.capstan.sim.environment.Coroutines;
 import io.capstan.testing.ModuleRules;
 import java.util.SplittableRandom;
 import org.junit.jupiter.api.Test;
@@ -53,7 +54,7 @@ class SimArchitectureTest extends ModuleRules {
   void onlyTheCommandUsesRealTimeThreadsOrEntropy() {
     noClasses()
         .that()
-        .doNotBelongToAnyOf(SimCommand.class)
+        .doNotBelongToAnyOf(SimCommand.class, Coroutines.class) // runs one thread at a time
         .should()
         .accessTargetWhere(
             describe(

@@ -73,7 +73,9 @@ class SimulationTest {
 
   @Test
   void aSessionThatTreatsALocalWriteAsGlobalIsDetected() {
-    assertFound("local-write-as-global", () -> broken("local-write-as-global"), true);
+    String violation =
+        assertFound("local-write-as-global", () -> broken("local-write-as-global"), true);
+    assertTrue(violation.contains("LEVEL_SESSION"), violation);
   }
 
   @Test
@@ -151,6 +153,7 @@ class SimulationTest {
 
   @Test
   void theSameSeedGivesTheSameRun() {
+    assertEquals(run(Plan.of(3, true), Substitutes.NONE), run(Plan.of(3, true), Substitutes.NONE));
     assertEquals(run(Plan.of(7), Substitutes.NONE), run(Plan.of(7), Substitutes.NONE));
   }
 
@@ -197,7 +200,8 @@ class SimulationTest {
     assertFound(name, planted, false);
   }
 
-  private static void assertFound(String name, Supplier<Substitutes> planted, boolean hasRegions) {
+  private static String assertFound(
+      String name, Supplier<Substitutes> planted, boolean hasRegions) {
 
     Outcome first =
         LongStream.rangeClosed(1, SEEDS_TO_FIND_A_BUG)
@@ -208,6 +212,7 @@ class SimulationTest {
     assertEquals(
         Optional.empty(), run(Plan.of(first.seed(), hasRegions), Substitutes.NONE).violation());
     System.out.printf("[measured] %s is found by seed %d%n", name, first.seed());
+    return first.violation().orElseThrow();
   }
 
   /** Violations are rare, because replicas consult each other before they refuse an old row. */
