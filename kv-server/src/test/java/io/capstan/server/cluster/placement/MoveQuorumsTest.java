@@ -151,7 +151,13 @@ class MoveQuorumsTest {
   private static List<Keyspace> keyspaces(int replicas) {
     List<Keyspace> keyspaces = new ArrayList<>();
     for (Quorum write : List.of(Quorum.QUORUM_ONE, Quorum.QUORUM_UNSPECIFIED, Quorum.QUORUM_ALL)) {
-      for (int least = 1; least <= Quorums.needed(write, write, replicas); least++) {
+      int size =
+          switch (write) {
+            case QUORUM_ONE -> 1;
+            case QUORUM_ALL -> replicas;
+            default -> Quorums.majority(replicas);
+          };
+      for (int least = 1; least <= size; least++) {
         keyspaces.add(
             Keyspace.newBuilder()
                 .setOptions(KeyspaceOptions.newBuilder().setWriteQuorum(write).setMinWrite(least))
