@@ -12,6 +12,7 @@ import io.capstan.protocol.FeedOptions;
 import io.capstan.ring.KeyspaceIncarnations;
 import io.capstan.util.Sha256;
 import java.io.IOException;
+import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /** The manifest file format: Protocol Buffers text, followed by a line with its SHA-256 hash. */
@@ -31,6 +32,7 @@ final class Manifests {
   private static final String HASH = "# sha256 ";
   private static final Pattern PLAIN_NAME = Pattern.compile("\\w[\\w.-]*");
   private static final Pattern NUMBERED_POLICY = Pattern.compile("\n  16: \\{([^}]*)");
+  private static final Pattern NUMBERED_REGION = Pattern.compile("\n  17: \\{\n    1: (\"[^}]*)");
 
   private Manifests() {}
 
@@ -80,7 +82,7 @@ final class Manifests {
     TextFormat.Parser.newBuilder()
         .setAllowUnknownFields(true)
         .build()
-        .merge(withFieldNames(text), manifest);
+        .merge(withRegionFields(withFieldNames(text)), manifest);
     if (manifest.getFormat() < FORMAT || manifest.getFormat() > LATEST_FORMAT) {
       throw new IOException(
           "it has format %d, but this kv supports formats up to %d: use a later release"
@@ -112,6 +114,21 @@ final class Manifests {
                         .replace(" 1: ", " activation: ")
                         .replace(" 2: ", " earlier_clients: ")
                         .replace(" 3: ", " seen_millis: "));
+  }
+
+  /** Names the fields of regions, which releases 2 and 3 write as numbers. */
+  private static String withRegionFields(String text) {
+    String named =
+        text.replace("\n    11: \"", "\n    region: \"")
+            .replace("\n  18: \"", "\n  leader_regions: \"");
+    return NUMBERED_REGION
+        .matcher(named)
+        .replaceAll(
+            region ->
+                "\n  regions { name: "
+                    + Matcher.quoteReplacement(region.group(1))
+                        .replace(" 2: ", " replicas: ")
+                        .replace(" 3: ", " filling: "));
   }
 
   /** Rejects file names that could escape the backup directory, whose content is untrusted. */

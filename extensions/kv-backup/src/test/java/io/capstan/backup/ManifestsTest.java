@@ -8,7 +8,9 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.capstan.backup.v1.BackupManifest;
 import io.capstan.backup.v1.StoredCheckpoint;
 import io.capstan.backup.v1.StoredFile;
+import io.capstan.client.routing.ClusterView;
 import io.capstan.util.Sha256;
+import io.capstan.v1.Quorum;
 import io.capstan.v1.Store;
 import java.io.IOException;
 import java.util.List;
@@ -54,6 +56,36 @@ class ManifestsTest {
     assertEquals(5, cluster.getReplication());
     assertEquals(2, cluster.getShardPolicy().getActivationValue());
     assertEquals(3, cluster.getShardPolicy().getEarlierClientsValue());
+  }
+
+  @Test
+  void regionsThatRelease3WroteAsNumbersAreRead() throws IOException {
+    String text =
+        """
+        format: 1
+        cluster {
+          nodes {
+            id: "n1"
+            11: "eu"
+          }
+          keyspaces { options { write_quorum: 4 } }
+          shards { replicas: "n1" }
+          slice_replicas { replicas: "n1" }
+          17: {
+            1: "eu"
+            2: 1
+            3: 1
+          }
+        }
+        """;
+    String file = text + "# sha256 " + Sha256.hex(text.getBytes(UTF_8));
+    var cluster = new ClusterView(Manifests.parse(file.getBytes(UTF_8)).getCluster());
+
+    assertEquals(
+        Quorum.QUORUM_LOCAL_MAJORITY, cluster.keyspaces().get(0).getOptions().getWriteQuorum());
+    assertEquals(3, Manifests.formatOf(cluster));
+    assertEquals(List.of(), OmittedRegions.warnings(cluster, List.of()));
+    assertTrue(OmittedRegions.warnings(cluster, List.of("n1")).get(0).contains("region eu"));
   }
 
   @Test

@@ -57,6 +57,7 @@ final class CompletionsTest {
             "compact",
             "digest",
             "hot",
+            "leaders",
             "node",
             "rebuild",
             "replication",
