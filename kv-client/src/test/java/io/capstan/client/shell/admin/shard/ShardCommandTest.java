@@ -14,6 +14,8 @@ import io.capstan.v1.GetNodeStatusRequest;
 import io.capstan.v1.GetNodeStatusResponse;
 import io.capstan.v1.Migration;
 import io.capstan.v1.Mode;
+import io.capstan.v1.SetLeaderRegionsRequest;
+import io.capstan.v1.SetLeaderRegionsResponse;
 import io.capstan.v1.Shard;
 import io.capstan.v1.ShardPolicyState;
 import io.capstan.v1.ShardPolicyState.Activation;
@@ -147,10 +149,29 @@ final class ShardCommandTest {
         started.stream().map(ChangeShardsRequest::getPolicy).toList());
   }
 
+  @Test
+  void theLeaderPreferenceIsSetShownAndCleared() {
+    cluster =
+        cluster.toBuilder().setNodes(0, cluster.getNodes(0).toBuilder().setRegion("eu")).build();
+    admin(0, "leaders eu,us", "preferred regions: eu, us", "no replica in region us");
+    admin(0, "leaders", "preferred regions: eu, us", "metadata", "shard 0");
+    admin(
+        0,
+        "leaders --json",
+        "\"leader_regions\":[\"eu\",\"us\"]",
+        "\"leader\":\"n1\",\"region\":\"eu\"");
+    admin(2, "leaders eu --clear", "not both");
+    admin(0, "leaders --clear", "preferred regions: none");
+    assertEquals(List.of(), cluster.getLeaderRegionsList());
+  }
+
   private void kv(int exit, String words, String... expected) {
+    admin(exit, "shard " + words, expected);
+  }
+
+  private void admin(int exit, String words, String... expected) {
     int code =
-        terminal.kv(
-            "admin shard %s --server 127.0.0.1:%d".formatted(words, server.getPort()).split(" "));
+        terminal.kv("admin %s --server 127.0.0.1:%d".formatted(words, server.getPort()).split(" "));
     String output = terminal.out() + terminal.err();
     assertEquals(exit, code, output);
     for (String part : expected) {
@@ -178,6 +199,18 @@ final class ShardCommandTest {
       shard.getUsageBuilder().setLiveBytes(900).setPinnedBytes(100).setRequestRate(32);
       shard.getMigrationBuilder().setId(7).setCopiedBytes(50).setFailure("no leader");
       respond(response, status.build());
+    }
+
+    @Override
+    public void setLeaderRegions(
+        SetLeaderRegionsRequest request, StreamObserver<SetLeaderRegionsResponse> response) {
+      cluster =
+          cluster.toBuilder()
+              .setEpoch(cluster.getEpoch() + 1)
+              .clearLeaderRegions()
+              .addAllLeaderRegions(request.getRegionsList())
+              .build();
+      respond(response, SetLeaderRegionsResponse.getDefaultInstance());
     }
 
     @Override
