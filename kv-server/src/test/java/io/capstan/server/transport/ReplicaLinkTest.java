@@ -237,4 +237,20 @@ class ReplicaLinkTest {
   private static ReplicaRequest.Builder write() {
     return ReplicaRequest.newBuilder().setMutation(Mutation.getDefaultInstance());
   }
+
+  @Test
+  void anIdleDistantLinkIsProbedAndGetsTwoMoreRoundTrips() {
+    Duration roundTrip = Duration.ofMillis(300);
+    link.setRoundTrip(roundTrip.toNanos());
+    awaitUp();
+    peer.silent(true);
+    advance(Duration.ZERO);
+
+    advance(TIMEOUT);
+    advance(TIMEOUT.dividedBy(2).plus(roundTrip));
+    assertTrue(link.isUp());
+    advance(roundTrip);
+
+    assertFalse(link.isUp());
+  }
 }

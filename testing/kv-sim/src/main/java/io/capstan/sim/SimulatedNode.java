@@ -34,10 +34,12 @@ import io.capstan.util.Sha256;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.security.MessageDigest;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.SplittableRandom;
+import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
@@ -59,6 +61,7 @@ final class SimulatedNode {
   private final SplittableRandom random;
   private final SimulatedDisk disk;
   private final SimulatedClock clock;
+  private final Map<String, Integer> writesSent = new TreeMap<>();
   private @Nullable SimulatedProcess process;
   private @Nullable EventualNode server;
   private int packable;
@@ -114,6 +117,22 @@ final class SimulatedNode {
     return isUp() && server != null && server.notReady().isEmpty();
   }
 
+  /** Returns the number of requests with rows that the node has sent, by receiver. */
+  Map<String, Integer> writesSent() {
+    return writesSent;
+  }
+
+  Map<String, Duration> regionLag() {
+    return server == null ? Map.of() : server.regionLag();
+  }
+
+  /** Suspends the process, which still appears reachable. */
+  void pause(Duration time) {
+    if (process != null) {
+      process.pause(time);
+    }
+  }
+
   /** Returns the number of hints stored for each other node. */
   Map<String, Long> hints() {
     return server == null ? Map.of() : server.hints();
@@ -151,7 +170,7 @@ final class SimulatedNode {
                   cluster.metadata().decisions(id, started),
                   new SimulatedEpochs(started, node -> ask(started, node, SimulatedNode::epoch)),
                   epoch -> cluster.metadata().tell(id, started),
-                  new SimulatedPeers(id, started, cluster),
+                  new SimulatedPeers(id, started, cluster, writesSent),
                   new SimulatedExports(id, started, cluster),
                   node -> ask(started, node, SimulatedNode::clockMillis),
                   runtime(started),

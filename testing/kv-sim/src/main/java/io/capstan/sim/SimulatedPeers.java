@@ -13,6 +13,7 @@ import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -24,6 +25,7 @@ final class SimulatedPeers implements ReplicaPeers {
   private final String self;
   private final SimulatedProcess process;
   private final SimulatedCluster cluster;
+  private final Map<String, Integer> writes;
 
   /** The pending requests in deadline order. */
   private final Queue<Unanswered> unanswered = new ArrayDeque<>();
@@ -33,7 +35,12 @@ final class SimulatedPeers implements ReplicaPeers {
   private record Unanswered(
       long untilNanos, String nodeId, CompletableFuture<ReplicaAnswer> answer) {}
 
-  SimulatedPeers(String self, SimulatedProcess process, SimulatedCluster cluster) {
+  SimulatedPeers(
+      String self,
+      SimulatedProcess process,
+      SimulatedCluster cluster,
+      Map<String, Integer> writes) {
+    this.writes = writes;
     this.self = self;
     this.process = process;
     this.cluster = cluster;
@@ -51,6 +58,9 @@ final class SimulatedPeers implements ReplicaPeers {
     }
     ReplicaRequest sent = request.build();
     recordMechanism(sent);
+    if (sent.hasMutation() || sent.hasMutations()) {
+      writes.merge(nodeId, 1, Integer::sum);
+    }
     Occasion occasion = sent.hasRead() ? Occasion.READ : Occasion.WORK;
     CompletableFuture<ReplicaAnswer> answer = new CompletableFuture<>();
     Network network = cluster.network();

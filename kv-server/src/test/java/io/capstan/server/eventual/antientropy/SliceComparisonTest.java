@@ -247,4 +247,26 @@ class SliceComparisonTest {
             .compare(KEYSPACE, SLICE));
     assertEquals(Optional.of(row(7)), here.held(KEYS.get(1)));
   }
+
+  @Test
+  void rowsFromAnotherRegionAreReadInBatchesOfLimitedSize() throws Exception {
+    fill(there);
+    Row large = Row.of(row(2).version(), ByteString.copyFrom(new byte[1 << 20]));
+    KEYS.subList(0, 3).forEach(key -> there.with(key, large));
+    Replica distant =
+        new ForwardingReplica(remote) {
+          @Override
+          public long distanceNanos() {
+            return 1;
+          }
+        };
+
+    assertEquals(
+        ROWS,
+        new SliceComparison(here, distant, PeerTimeout.of(Duration.ofSeconds(30)))
+            .compare(KEYSPACE, SLICE));
+
+    assertTrue(requests.get() < 30, requests + " requests");
+    assertEquals(0, compare());
+  }
 }

@@ -1,14 +1,17 @@
 package io.capstan.server.eventual.hints;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.protobuf.ByteString;
+import io.capstan.runtime.Flushes;
 import io.capstan.runtime.Ticker;
 import io.capstan.server.core.Row;
 import io.capstan.server.eventual.quorum.FakeReplica;
 import io.capstan.server.eventual.quorum.Replica;
 import io.capstan.server.eventual.quorum.ReplicaKey;
+import io.capstan.server.eventual.quorum.Stored;
 import io.capstan.server.eventual.replica.ClosedStamps;
 import io.capstan.server.eventual.replica.ReplicaWriter;
 import io.capstan.server.eventual.replica.TestWriters;
@@ -26,9 +29,12 @@ import io.capstan.server.testing.Await;
 import io.capstan.version.HybridTime;
 import io.capstan.version.Stamp;
 import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
@@ -204,8 +210,12 @@ class HintStoreTest {
       Await.until("the hints are discarded", () -> hints.total() == 0);
       assertEquals(0, hints.totalBytes(), delivery::toString);
       keep("n2", "later");
-      timers.tick();
-      Await.until("a later one is delivered", () -> n2.held(key("later")).isPresent());
+      Await.until(
+          "a later one is delivered",
+          () -> {
+            timers.tick();
+            return n2.held(key("later")).isPresent();
+          });
     }
   }
 
@@ -272,5 +282,34 @@ class HintStoreTest {
     assertEquals(2, hints.total());
     restart();
     assertEquals(2, hints.total());
+  }
+
+  @Test
+  void hintsForOtherRegionsLeaveTheWritersQueueToLocalWrites() {
+    List<String> dropped = new ArrayList<>();
+    hints.observe(
+        new DistantHints() {
+          @Override
+          public boolean isDistant(String target) {
+            return true;
+          }
+
+          @Override
+          public void dropped(String target) {
+            dropped.add(target);
+          }
+        });
+    Row large = Row.of(row(1).version(), ByteString.copyFrom(new byte[1 << 20]));
+    List<CompletionStage<Stored>> local = new ArrayList<>();
+
+    // The writer starts only after the series, so everything queues up.
+    Flushes.after(
+        () -> {
+          IntStream.range(0, 20).forEach(i -> hints.keep("region us", key("key " + i), large));
+          local.add(writer.store(key("local").toBytes(), large, Duration.ZERO));
+        });
+
+    assertFalse(Await.result(local.get(0)).superseded());
+    assertEquals(18, dropped.size());
   }
 }

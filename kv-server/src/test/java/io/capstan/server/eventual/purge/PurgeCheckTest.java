@@ -9,6 +9,8 @@ import io.capstan.server.core.quorum.ExpiryMark;
 import io.capstan.server.eventual.quorum.FakeReplica;
 import io.capstan.server.eventual.quorum.PeerTimeout;
 import io.capstan.server.eventual.quorum.ReplicaKey;
+import io.capstan.server.storage.RowCodec;
+import io.capstan.server.storage.RowStore;
 import io.capstan.version.HybridTime;
 import io.capstan.version.Stamp;
 import java.time.Duration;
@@ -84,5 +86,23 @@ class PurgeCheckTest {
     assertEquals(false, areSame(), "the third replica has neither");
     replicas.get(2).with(KEY, value);
     assertEquals(true, areSame());
+  }
+
+  @Test
+  void pagesThatEndAtDifferentKeysHideNoMissingRow() throws Exception {
+    replicas.get(1).distant(180);
+    Row old = Row.of(new Stamp(HybridTime.ofMillis(50), 0, 0, 0), ByteString.EMPTY);
+    Row recent = Row.of(new Stamp(HybridTime.ofMillis(150), 0, 0, 0), ByteString.EMPTY);
+    for (int i = 0; i < 600; i++) {
+      byte[] shared = new ReplicaKey(2, 3, ByteString.copyFromUtf8(i + "a")).toBytes();
+      byte[] extra = new ReplicaKey(2, 3, ByteString.copyFromUtf8(i + "b")).toBytes();
+      replicas.forEach(
+          each -> each.store.write(new RowStore.Batch().put(shared, RowCodec.encode(shared, old))));
+      replicas.get(1).store.write(new RowStore.Batch().put(extra, RowCodec.encode(extra, recent)));
+    }
+    assertEquals(true, areSame());
+
+    replicas.get(2).with(KEY, old);
+    assertEquals(false, areSame());
   }
 }

@@ -73,6 +73,7 @@ public final class FakeReplica implements Replica, AutoCloseable {
   private final List<Runnable> held = new ArrayList<>();
   private volatile boolean reachable = true;
   private volatile boolean mute;
+  private volatile long distanceNanos;
   private final AtomicInteger reads = new AtomicInteger();
   private volatile @Nullable Failure failing;
 
@@ -161,6 +162,17 @@ public final class FakeReplica implements Replica, AutoCloseable {
   public RepairingReplica among(List<FakeReplica> others, RepairingReplica.Part part) {
     return new RepairingReplica(
         real, key -> new RepairingReplica.Others(List.copyOf(others), 2), closed, slice -> part);
+  }
+
+  /** Places the replica in another region. */
+  public FakeReplica distant(long millis) {
+    distanceNanos = Duration.ofMillis(millis).toNanos();
+    return this;
+  }
+
+  @Override
+  public long distanceNanos() {
+    return distanceNanos;
   }
 
   public ReplicaWriter writer() {

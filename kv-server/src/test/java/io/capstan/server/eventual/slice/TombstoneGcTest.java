@@ -3,6 +3,7 @@ package io.capstan.server.eventual.slice;
 import static java.util.Objects.requireNonNull;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.protobuf.ByteString;
 import io.capstan.error.CapstanException;
@@ -370,5 +371,34 @@ class TombstoneGcTest {
     rounds.run();
 
     assertEquals(PurgeHorizon.ofAll(youngestMillis), view.get().purgeHorizon(KEYSPACE));
+  }
+
+  @Test
+  void withRegionsTheCutoffPassesEachWriteAndThenRests() throws Exception {
+    ClusterMetadata.Builder regional = view.get().metadata().toBuilder();
+    for (var node : regional.getNodesBuilderList()) {
+      node.setRegion(node.getId());
+      regional.addRegionsBuilder().setName(node.getId()).setReplicas(1);
+    }
+    view.advance(regional.setEpoch(regional.getEpoch() + 1).build());
+    rounds.run();
+    for (FakeReplica each : replicas.values()) {
+      each.closed().decided(KEYSPACE, view.get().purgeHorizon(KEYSPACE), 0);
+      each.purge().run(List.of(new KeyspaceSlice(KEYSPACE, 0)));
+    }
+
+    for (int write = 0; write < 2; write++) {
+      long writtenMillis = youngestMillis + RETENTION.toMillis();
+      Row row = Row.of(new Stamp(HybridTime.ofMillis(writtenMillis), 0, 0, 0), ByteString.EMPTY);
+      replicas.values().forEach(each -> each.with(KEY, row));
+      proposed.clear();
+      for (int run = 0; run < 10; run++) {
+        youngestMillis += RETENTION.toMillis();
+        rounds.run();
+      }
+
+      assertTrue(view.get().purgedMillis(KEYSPACE, 0) > writtenMillis);
+      assertEquals(3, proposed.size());
+    }
   }
 }
