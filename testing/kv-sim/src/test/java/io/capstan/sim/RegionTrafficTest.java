@@ -14,6 +14,7 @@ import io.capstan.server.eventual.merkle.KeyspaceSlice;
 import io.capstan.server.eventual.quorum.HintKeeper;
 import io.capstan.server.eventual.quorum.ReplicaKey;
 import io.capstan.server.node.Substitutes;
+import io.capstan.sim.environment.Coroutines;
 import io.capstan.v1.Operation;
 import io.capstan.v1.OperationHeader;
 import io.capstan.v1.Put;
@@ -26,6 +27,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.function.BooleanSupplier;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -55,6 +57,13 @@ class RegionTrafficTest {
           return (node, key, row) -> {};
         }
       };
+
+  private final List<Coroutines> tasks = new ArrayList<>();
+
+  @AfterEach
+  void close() {
+    tasks.forEach(Coroutines::close);
+  }
 
   @Test
   void singlePackedAndCrdtWritesCrossToEachRegionOnce() {
@@ -97,6 +106,15 @@ class RegionTrafficTest {
     run.pass(8);
 
     run.assertEverywhere(KEYS.subList(0, 2));
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"n7", "n8", "n9"})
+  void aNodeThatDiesWhileTheWriteTravelsDoesNotFailIt(String node) {
+    Run run = new Run(SEED, NO_ANTI_ENTROPY);
+    run.cluster.events().after(LOCAL.toNanos(), run.cluster.node(node)::kill);
+
+    run.put(0, Quorum.QUORUM_EACH_MAJORITY, Duration.ofSeconds(1));
   }
 
   @Test
@@ -171,13 +189,14 @@ class RegionTrafficTest {
     run.put(0, Quorum.QUORUM_LOCAL_MAJORITY, LOCAL);
   }
 
-  private static final class Run {
+  private final class Run {
     final SimulatedCluster cluster;
     private final Stamper stamper = new Stamper(Randoms.seeded(1));
     private final List<SimulatedNode> nodes;
 
     Run(long seed, Substitutes substitutes) {
       cluster = new SimulatedCluster(new Plan(seed, 9, 0, 2, 0, List.of(), 0, true), substitutes);
+      tasks.add(cluster.events().useCoroutines());
       cluster.network().steady(Duration.ofMillis(1));
       cluster.network().disturb(0, 0);
       nodes = cluster.formation().nodes().stream().map(cluster::node).toList();
@@ -190,9 +209,7 @@ class RegionTrafficTest {
     }
 
     private void runUntil(long nanos, BooleanSupplier isDone) {
-      while (!isDone.getAsBoolean() && cluster.events().runNext(nanos)) {
-        // Each iteration runs one event.
-      }
+      cluster.events().runWhile(() -> !isDone.getAsBoolean(), nanos);
     }
 
     void put(int key, Quorum quorum, Duration timeout) {

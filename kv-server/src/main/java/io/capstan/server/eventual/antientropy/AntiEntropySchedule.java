@@ -8,7 +8,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
-import java.util.function.Predicate;
+import java.util.function.ToDoubleFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
 final class AntiEntropySchedule {
   private static final long RETRY_NANOS_MIN = TimeUnit.SECONDS.toNanos(1);
   private static final int DOUBLINGS_MAX = 9;
-  private static final long SECOND_PAIR_NANOS = TimeUnit.SECONDS.toNanos(15);
+  private static final long LAST_PAIR_NANOS = TimeUnit.SECONDS.toNanos(15);
 
   private final long intervalNanos;
   private final Map<KeyspaceSlice, Turn> turns = new HashMap<>();
@@ -84,22 +84,23 @@ final class AntiEntropySchedule {
   /**
    * Returns the due slices among those that both nodes now hold, the most overdue first.
    *
-   * @param isFirst tests whether a slice is due at once after an outage, instead of giving another
-   *     pair of nodes time to repair it
+   * @param order returns a slice's {@link DistantPeers#turn}
    */
   synchronized List<KeyspaceSlice> due(
-      List<KeyspaceSlice> shared, Predicate<KeyspaceSlice> isFirst, long nowNanos) {
+      List<KeyspaceSlice> shared, ToDoubleFunction<KeyspaceSlice> order, long nowNanos) {
     nextNanos = null;
     refreshAtNanos = nowNanos + intervalNanos;
     turns.keySet().retainAll(Set.copyOf(shared));
     shared.forEach(each -> turns.putIfAbsent(each, new Turn(nowNanos, 0, nowNanos, false)));
     if (peerWasUnreachable || isPassRequested) {
-      long later = nowNanos + Math.min(intervalNanos, SECOND_PAIR_NANOS);
       turns.replaceAll(
-          (slice, turn) ->
-              isFirst.test(slice)
-                  ? turn.by(nowNanos)
-                  : peerWasUnreachable ? turn.at(later) : turn.by(later));
+          (slice, turn) -> {
+            long delay =
+                (long) (order.applyAsDouble(slice) * Math.min(intervalNanos, LAST_PAIR_NANOS));
+            return peerWasUnreachable && delay > 0
+                ? turn.at(nowNanos + delay)
+                : turn.by(nowNanos + delay);
+          });
       peerWasUnreachable = false;
       isPassRequested = false;
       passNanos = nowNanos;

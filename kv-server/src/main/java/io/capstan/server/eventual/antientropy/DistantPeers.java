@@ -12,10 +12,11 @@ public interface DistantPeers {
   }
 
   /**
-   * Returns true if this node and a peer are the pair that repairs a slice first for their regions.
+   * Returns the turn of this node and a peer among the pairs that repair a slice after an outage,
+   * from 0 for the first to 1 for the last. Pairs that start together would send the same rows.
    */
-  default boolean isFirstPair(String peer, int slice) {
-    return true;
+  default double turn(String peer, int slice) {
+    return 0;
   }
 
   /** Returns true while hints deliver the rows that a comparison would send again. */

@@ -33,9 +33,22 @@ public record RegionRepair(
     return remotes.distantRegion(peer);
   }
 
+  /** Lets one node per region go first, and pairs the regions as in a round-robin tournament. */
   @Override
-  public boolean isFirstPair(String peer, int slice) {
-    return region(peer).isEmpty() || (isFirst(self, slice) && isFirst(peer, slice));
+  public double turn(String peer, int slice) {
+    if (region(peer).isEmpty()) {
+      return 0;
+    }
+    if (!isFirst(self, slice) || !isFirst(peer, slice)) {
+      return 1;
+    }
+    ClusterState state = view.get();
+    List<String> regions =
+        state.replicasOfSlice(slice).stream().map(state::regionOf).distinct().sorted().toList();
+    int round = regions.indexOf(state.regionOf(self)) + regions.indexOf(state.regionOf(peer));
+    return regions.size() <= 2
+        ? 0
+        : (double) Math.floorMod(round + slice / regions.size(), regions.size()) / regions.size();
   }
 
   private boolean isFirst(String node, int slice) {

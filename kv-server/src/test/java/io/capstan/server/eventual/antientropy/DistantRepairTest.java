@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.protobuf.ByteString;
+import io.capstan.error.Failure;
 import io.capstan.runtime.Blocking;
 import io.capstan.runtime.Threads;
 import io.capstan.server.core.Row;
@@ -12,6 +13,8 @@ import io.capstan.server.eventual.quorum.FakeReplica;
 import io.capstan.server.eventual.quorum.PeerTimeout;
 import io.capstan.server.eventual.quorum.Replica;
 import io.capstan.server.eventual.quorum.ReplicaKey;
+import io.capstan.server.eventual.replica.RepairingReplica;
+import io.capstan.server.storage.RowStore;
 import io.capstan.server.storage.files.ManualScheduler;
 import io.capstan.server.testing.Await;
 import io.capstan.version.HybridTime;
@@ -120,5 +123,20 @@ class DistantRepairTest {
 
     assertEquals(List.of("near", "us", "ap"), tried);
     assertEquals(List.of("us", "ap"), merged);
+  }
+
+  @Test
+  void aCorruptRowIsNotReplacedWithoutTheNeighborThatHasALocalWrite() {
+    here.store.write(new RowStore.Batch().put(KEY.toBytes(), new byte[20]));
+    near.with(KEY, ROW).outOfReach(true);
+    Replica repairing =
+        here.repairingFrom(
+            new RepairingReplica.Others(
+                List.of(near, us, ap), responders -> responders.contains(near)));
+    Row older = Row.of(new Stamp(HybridTime.ZERO, 1, 0, 0), ByteString.EMPTY);
+
+    assertEquals(Failure.CORRUPT_ROW, Await.code(repairing.store(KEY, older)));
+    near.outOfReach(false);
+    assertTrue(Await.result(repairing.store(KEY, older)).superseded());
   }
 }

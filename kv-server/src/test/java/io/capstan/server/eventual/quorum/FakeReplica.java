@@ -164,6 +164,11 @@ public final class FakeReplica implements Replica, AutoCloseable {
         real, key -> new RepairingReplica.Others(List.copyOf(others), 2), closed, slice -> part);
   }
 
+  /** Returns a view of this replica that repairs corrupt rows from the given peers. */
+  public RepairingReplica repairingFrom(RepairingReplica.Others others) {
+    return new RepairingReplica(real, key -> others, closed, slice -> RepairingReplica.Part.WHOLE);
+  }
+
   /** Places the replica in another region. */
   public FakeReplica distant(long millis) {
     distanceNanos = Duration.ofMillis(millis).toNanos();
