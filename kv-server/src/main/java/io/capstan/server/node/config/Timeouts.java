@@ -41,7 +41,7 @@ public record Timeouts(
           "timeout-session-wait",
           ValueTypes.duration("0", "1min"),
           "1s",
-          "how long a SESSION or BOUNDED read waits for the replica to catch up",
+          "how long a SESSION or BOUNDED read waits for the replica to catch up, plus two round trips",
           "a healthy follower lags by milliseconds; after this long, ask another replica");
 
   static final Setting<Duration> TERM_CHECK =
@@ -49,7 +49,7 @@ public record Timeouts(
           "timeout-term-check",
           ValueTypes.duration("10ms", "1min"),
           "500ms",
-          "time limit for one term check, which confirms the leader for STRONG reads",
+          "time limit for one term check, which confirms the leader for STRONG reads, plus a round trip",
           "shorter than an election, so a lost message costs only one more round");
 
   static final Setting<Duration> FRESHNESS_INTERVAL =
