@@ -135,7 +135,12 @@ final class PeerConnection implements PeerLinks.Link, AutoCloseable {
     Reply<R> reply = new Reply<>();
     CallOptions options =
         CallOptions.DEFAULT.withDeadline(deadline).withMaxInboundMessageSize(ANSWER_BYTES_MAX);
-    ClientCalls.asyncUnaryCall(channel.newCall(method, options), request, reply);
+    try {
+      ClientCalls.asyncUnaryCall(channel.newCall(method, options), request, reply);
+    } catch (IllegalStateException e) {
+      // gRPC can fail to start a call that races with disconnect().
+      reply.onError(e);
+    }
     return reply.future;
   }
 

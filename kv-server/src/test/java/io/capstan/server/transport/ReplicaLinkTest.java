@@ -17,10 +17,17 @@ import io.capstan.server.node.config.HostPort;
 import io.capstan.server.testing.Await;
 import io.capstan.transport.PlaintextChannels;
 import io.capstan.v1.Node;
+import io.grpc.CallOptions;
+import io.grpc.Channel;
+import io.grpc.ClientCall;
+import io.grpc.ClientInterceptor;
+import io.grpc.MethodDescriptor;
+import io.grpc.netty.shaded.io.grpc.netty.NettyChannelBuilder;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -252,5 +259,32 @@ class ReplicaLinkTest {
     advance(roundTrip);
 
     assertFalse(link.isUp());
+  }
+
+  @Test
+  void aHandshakeThatCannotStartIsRetried() {
+    AtomicBoolean failed = new AtomicBoolean();
+    ClientInterceptor failingOnce =
+        new ClientInterceptor() {
+          @Override
+          public <Q, R> ClientCall<Q, R> interceptCall(
+              MethodDescriptor<Q, R> method, CallOptions options, Channel next) {
+            if (failed.compareAndSet(false, true)) {
+              throw new IllegalStateException("Resolution is pending");
+            }
+            return next.newCall(method, options);
+          }
+        };
+    var channel =
+        NettyChannelBuilder.forAddress("127.0.0.1", server.port())
+            .usePlaintext()
+            .intercept(failingOnce)
+            .build();
+
+    try (var racing =
+        new PeerConnection("peer", channel, greeting("n1"), Ticker.system(), false, () -> {})) {
+      assertEquals(Failure.UNAVAILABLE, Await.code(racing.greet(LONG)));
+      assertEquals("n2", Await.result(racing.greet(LONG)).getNode().getId());
+    }
   }
 }
