@@ -61,9 +61,12 @@ record MoveQuorums(
             .filter(node -> !merged.contains(node))
             .toList();
     // Writes that only lost leavers have are given up, unless those could be a majority.
-    int attainable =
-        Math.max(
-            replicas - skipped.size(), Quorums.overlapping(replicas, Quorums.majority(replicas)));
+    long givenUp =
+        slice.getReplicasList().stream()
+            .filter(node -> !merged.contains(node) && isGivenUp(node, lost))
+            .count();
+    long attainable =
+        Math.max(replicas - givenUp, Quorums.overlapping(replicas, Quorums.majority(replicas)));
     return skipped.stream().allMatch(lost.or(fenced::contains))
         && intersectLocalMajorities(merged, lost)
         && keyspaces.stream()
@@ -88,19 +91,20 @@ record MoveQuorums(
    * or lack only lost replicas that the plan gives up (regions.md Q18).
    */
   private boolean intersectLocalMajorities(Collection<String> nodes, Predicate<String> lost) {
-    Predicate<String> isGivenUp =
-        node ->
-            fenced.contains(node)
-                || (lost.test(node)
-                    && !(slice.getPlannedReplicasList().contains(node)
-                        && slice.getNextReplicasList().contains(node)));
     return changedMajorities(slice.getReplicasList())
         .allMatch(
             majority ->
                 majority.isIntersectedBy(nodes::contains)
                     || majority.replicas().stream()
                         .filter(majority::counts)
-                        .allMatch(isGivenUp.or(nodes::contains)));
+                        .allMatch(node -> nodes.contains(node) || isGivenUp(node, lost)));
+  }
+
+  /** Returns true for a lost replica that leaves in this move or a later one of the plan. */
+  private boolean isGivenUp(String node, Predicate<String> lost) {
+    boolean stays =
+        slice.getPlannedReplicasList().contains(node) && slice.getNextReplicasList().contains(node);
+    return fenced.contains(node) || (!stays && lost.test(node));
   }
 
   /** Returns the local majorities of a replica set, in the regions that gain or lose a replica. */

@@ -12,6 +12,7 @@ import io.capstan.v1.Slice;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
@@ -105,6 +106,23 @@ class MoveQuorumsTest {
     assertTrue(inRegions(nodes(3, 6)).areEnoughSources(nodes(3, 6), node -> true));
     assertFalse(inRegions(nodes(1, 8)).copiesNeeded().isMetBy(nodes(2, 7)::contains));
     assertTrue(inRegions(nodes(1, 8)).copiesNeeded().isMetBy(nodes(1, 5)::contains));
+  }
+
+  @Test
+  void aRegionFillsWhileALostOneAwaitsItsRetirement() {
+    Slice.Builder slice =
+        Slice.newBuilder().addAllReplicas(nodes(0, 6)).addAllNextReplicas(nodes(0, 7));
+    UnaryOperator<String> regionOf = node -> "r" + Integer.parseInt(node.substring(1)) / 3;
+    var retiring =
+        new MoveQuorums(
+            slice.addAllPlannedReplicas(nodes(3, 6)).build(), keyspaces(6), List.of(), regionOf);
+    var staying =
+        new MoveQuorums(
+            slice.addAllPlannedReplicas(nodes(0, 3)).build(), keyspaces(6), List.of(), regionOf);
+
+    assertTrue(retiring.areEnoughSources(nodes(3, 3), nodes(0, 3)::contains));
+    assertFalse(retiring.areEnoughSources(nodes(3, 3), node -> false));
+    assertFalse(staying.areEnoughSources(nodes(3, 3), nodes(0, 3)::contains));
   }
 
   /** Returns a move from n0 to n8, in regions of three. Node n9 is in the first region. */
