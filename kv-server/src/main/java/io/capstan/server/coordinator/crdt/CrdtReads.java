@@ -114,8 +114,7 @@ final class CrdtReads {
                   CrdtTokens.header(
                       context,
                       key.key(),
-                      latest,
-                      CrdtTokens.mark(context, rules, updated),
+                      CrdtTokens.progress(context, rules, latest, updated, settled),
                       reported,
                       !addsFloor);
               if (context.header().getWantReceipt()) {

@@ -120,8 +120,12 @@ final class CrdtWrites {
         CrdtTokens.header(
             context,
             key.key(),
-            Optional.of(stamp),
-            CrdtTokens.mark(context, RequestQuorum.ofWrite(context), Optional.of(stamp)),
+            CrdtTokens.progress(
+                context,
+                RequestQuorum.ofWrite(context),
+                Optional.of(stamp),
+                Optional.of(stamp),
+                settled),
             floor,
             settled),
         stamp,

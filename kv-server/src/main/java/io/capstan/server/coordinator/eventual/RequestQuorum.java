@@ -129,7 +129,7 @@ public final class RequestQuorum {
    * Returns the quorum of a read. BOUNDED must overlap every write quorum, and SESSION the majority
    * that stores each settled row that the session has seen.
    *
-   * @param horizonMillis the time before which rows are on all replicas or none
+   * @param horizonMillis the slice's GC cutoff, before which marks have lapsed
    */
   QuorumRule read(List<String> replicas, long horizonMillis) {
     QuorumRule needed = base(replicas);
@@ -147,7 +147,7 @@ public final class RequestQuorum {
     QuorumRule needed = base;
     if (base.isRegional()
         && session.hasSettled(keyspace)
-        && session.latestSettled(keyspace).map(isRecent::test).orElse(true)) {
+        && session.latestSettled(keyspace).or(session::evicted).filter(isRecent).isPresent()) {
       needed = needed.and(QuorumRule.majority(replicas));
     }
     for (Map.Entry<SettledScope, Stamp> mark : session.settledInRegions(keyspace).entrySet()) {

@@ -29,6 +29,7 @@ import io.capstan.server.eventual.purge.PurgeCheck;
 import io.capstan.server.eventual.quorum.FakeReplica;
 import io.capstan.server.eventual.quorum.PeerTimeout;
 import io.capstan.server.testing.Await;
+import io.capstan.session.SessionToken;
 import io.capstan.v1.CrdtValue;
 import io.capstan.v1.Keyspace;
 import io.capstan.v1.KeyspaceOptions;
@@ -39,6 +40,7 @@ import io.capstan.v1.Quorum;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Optional;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -117,6 +119,19 @@ class CrdtOperationsTest {
     assertTrue(first.header().getUnsettled().isEmpty());
     nodes.only(nodes.n2, nodes.n3);
     assertEquals(15, nodes.run(session, get(HITS.row())).outcome().getGet().getCrdt().getCount());
+  }
+
+  @Test
+  void aSettledStateOrdersLaterWritesWithoutMakingKeyedOnesReadAllReplicas() {
+    OperationHeader.Builder majority = header(Level.LEVEL_SESSION, Quorum.QUORUM_MAJORITY);
+    OperationResponse added = nodes.run(majority, nodes.add(CART, "", text("a"), List.of()));
+    for (OperationResponse response : List.of(added, nodes.run(majority, get(CART.row())))) {
+      SessionToken token = SessionToken.parse(response.header().getSession().toByteArray());
+      assertEquals(
+          added.outcome().getPut().getVersion(),
+          EventualContext.bytes(token.latestStamp().orElseThrow()));
+      assertEquals(Optional.empty(), token.time());
+    }
   }
 
   @Test

@@ -13,6 +13,7 @@ import io.capstan.server.coordinator.request.OperationRequest;
 import io.capstan.server.core.quorum.QuorumRule;
 import io.capstan.session.SessionToken;
 import io.capstan.session.SettledScope;
+import io.capstan.session.UnsettledFloors;
 import io.capstan.v1.Keyspace;
 import io.capstan.v1.Level;
 import io.capstan.v1.Operation;
@@ -22,6 +23,8 @@ import io.capstan.v1.RequestContext;
 import io.capstan.version.HybridTime;
 import io.capstan.version.Stamp;
 import java.util.List;
+import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
 
@@ -67,8 +70,21 @@ class RequestQuorumTest {
     assertEquals(Set.of("us1", "us2"), readInUs(SettledScope.GLOBAL, 1_001));
   }
 
+  @Test
+  void aSessionThatOnceEvictedFloorsReadsLocallyAgain() {
+    SessionToken session =
+        STATE
+            .newSession()
+            .withUnsettled(Map.of(1, new UnsettledFloors(Map.of(), Optional.of(SEEN))));
+    assertEquals(4, readInUs(session, 1_000).size());
+    assertEquals(Set.of("us1", "us2"), readInUs(session, 1_001));
+  }
+
   private static Set<String> readInUs(SettledScope seen, long cutoffMillis) {
-    SessionToken session = STATE.newSession().withSettled(1, seen, SEEN);
+    return readInUs(STATE.newSession().withSettled(1, seen, SEEN), cutoffMillis);
+  }
+
+  private static Set<String> readInUs(SessionToken session, long cutoffMillis) {
     return smallest(
         RequestQuorum.ofRead(request(Quorum.QUORUM_ONE, "us"), Level.LEVEL_SESSION, session)
             .read(REPLICAS, cutoffMillis));
