@@ -156,7 +156,7 @@ public record EventualContext(
     return state.session(header().getSession());
   }
 
-  /** Returns the time before which each row of a slice is on all replicas or on none. */
+  /** Returns the time before which all replicas of a slice reflect each row. */
   long gcHorizonMillis(int slice) {
     return state.purgedMillis(incarnation(), slice);
   }

@@ -23,7 +23,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Optional;
-import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletionStage;
 import java.util.random.RandomGenerator;
@@ -45,7 +44,8 @@ public record PurgeCheck(PeerTimeout timeout, RandomGenerator random) {
    * @param written the stamp that the other replicas must have reached. Each replica replaces an
    *     expired value with its mark at its own pace, so the value is as good as the mark
    */
-  private record Found(Stamp stamp, Stamp written, long removableFromMillis, boolean isCrdt) {}
+  private record Found(
+      Replica replica, Stamp stamp, Stamp written, long removableFromMillis, boolean isCrdt) {}
 
   /** If more rows than this differ, the replicas are out of date and the check fails for now. */
   private static final int ROWS_MAX = 10_000;
@@ -57,7 +57,8 @@ public record PurgeCheck(PeerTimeout timeout, RandomGenerator random) {
       ByteString.unsignedLexicographicalComparator();
 
   /**
-   * Returns true if the replicas agree on all old rows.
+   * Returns true if the replicas agree on all old rows, including those that recent ones have
+   * replaced.
    *
    * @param replicas all replicas of the slice
    * @param throughMillis only stamps before this time are considered
@@ -74,42 +75,49 @@ public record PurgeCheck(PeerTimeout timeout, RandomGenerator random) {
     int pageRows =
         replicas.stream().anyMatch(Replica::isDistant) ? DISTANT_PAGE_ROWS : Limits.SCAN_ROWS_MAX;
     ByteString from = parts.isEmpty() ? null : ByteString.EMPTY;
+    RecentRows recent = new RecentRows(timeout);
     for (int keys = 0; from != null && keys <= ROWS_MAX; ) {
       NavigableMap<ByteString, List<Found>> found = new TreeMap<>(ORDER);
       from = read(page(keyspaceIncarnation, slice, from, pageRows).of(parts), replicas, found);
       keys += found.size();
-      if (!agree(keyspaceIncarnation, slice, replicas, found, throughMillis)) {
-        return false;
+      for (Map.Entry<ByteString, List<Found>> each : found.entrySet()) {
+        ReplicaKey key = new ReplicaKey(keyspaceIncarnation, slice, each.getKey());
+        if (!agree(key, each.getValue(), replicas, throughMillis, recent)) {
+          return false;
+        }
       }
     }
-    return from == null;
+    return from == null && recent.copy();
   }
 
+  /** Returns true if the replicas agree on a key, or will once {@code recent} has been copied. */
   private boolean agree(
-      int keyspaceIncarnation,
-      int slice,
+      ReplicaKey key,
+      List<Found> versions,
       List<Replica> replicas,
-      Map<ByteString, List<Found>> found,
-      long throughMillis)
+      long throughMillis,
+      RecentRows recent)
       throws ReplicaLostException, InterruptedException {
-    for (Map.Entry<ByteString, List<Found>> each : found.entrySet()) {
-      List<Found> versions = each.getValue();
-      // Rows that would all be purged need not be copied to the replicas that lack them.
-      boolean same =
-          versions.stream().allMatch(version -> version.removableFromMillis() < throughMillis)
-              || (versions.stream().anyMatch(Found::isCrdt)
-                  ? isEqual(versions, replicas.size())
-                      || merge(new ReplicaKey(keyspaceIncarnation, slice, each.getKey()), replicas)
-                  : isSettled(versions, replicas.size(), throughMillis));
-      if (!same) {
-        return false;
-      }
+    // Rows that would all be purged need not be copied to the replicas that lack them.
+    if (versions.stream().allMatch(version -> version.removableFromMillis() < throughMillis)) {
+      return true;
     }
-    return true;
+    if (versions.stream().anyMatch(Found::isCrdt)) {
+      return isEqual(versions, replicas.size()) || merge(key, replicas);
+    }
+    List<Replica> ahead =
+        versions.stream()
+            .filter(version -> version.written().time().millis() >= throughMillis)
+            .map(Found::replica)
+            .toList();
+    List<Replica> behind = replicas.stream().filter(replica -> !ahead.contains(replica)).toList();
+    return isSettled(versions, replicas.size(), throughMillis)
+        && (ahead.isEmpty() || behind.isEmpty() || recent.add(key, ahead.get(0), behind));
   }
 
   private static boolean isEqual(List<Found> versions, int replicas) {
-    return versions.size() == replicas && Set.copyOf(versions).size() == 1;
+    return versions.size() == replicas
+        && versions.stream().map(Found::stamp).distinct().count() == 1;
   }
 
   /**
@@ -167,14 +175,16 @@ public record PurgeCheck(PeerTimeout timeout, RandomGenerator random) {
       PageRequest request, List<Replica> replicas, NavigableMap<ByteString, List<Found>> found)
       throws ReplicaLostException, InterruptedException {
     ByteString end = null;
-    for (var response : replicas.stream().map(replica -> replica.page(request)).toList()) {
-      RowPage page = timeout.answer(response);
+    var responses = replicas.stream().map(replica -> replica.page(request)).toList();
+    for (int i = 0; i < replicas.size(); i++) {
+      RowPage page = timeout.answer(responses.get(i));
       for (RowPage.Entry entry : page.rows()) {
         Row row = entry.row();
         found
             .computeIfAbsent(entry.key(), unused -> new ArrayList<>())
             .add(
                 new Found(
+                    replicas.get(i),
                     LastWriteWins.stamp(row),
                     ExpiryMark.stampOfWrite(row),
                     LastWriteWins.removableFromMillis(row),
@@ -197,7 +207,6 @@ public record PurgeCheck(PeerTimeout timeout, RandomGenerator random) {
    * @param found the version from each replica that has the key
    */
   private static boolean isSettled(List<Found> found, int replicas, long throughMillis) {
-
     Stamp old =
         found.stream()
             .map(Found::written)

@@ -92,12 +92,15 @@ class ReadCostTest {
             PurgeCheck check = new PurgeCheck(TIMEOUT, Randoms.seeded(1));
             int repaired = 0;
             for (int slice = 0; slice < SLICES; slice++) {
-              assertTrue(check.areSame(KEYSPACE, slice, List.of(here.local, there.local), 20));
               assertFalse(check.areSame(KEYSPACE, slice, List.of(here.local, there.local), 60));
               repaired +=
                   new SliceComparison(here.local, there.local, TIMEOUT).compare(KEYSPACE, slice);
             }
             assertEquals(100, repaired);
+            here.put(0, 100, SLICES, value(70, 0));
+            for (int slice = 0; slice < SLICES; slice++) {
+              assertTrue(check.areSame(KEYSPACE, slice, List.of(here.local, there.local), 60));
+            }
             return here.store.takeBytes();
           }
         });

@@ -15,6 +15,7 @@ import io.capstan.version.HybridTime;
 import io.capstan.version.Stamp;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -57,6 +58,33 @@ class PurgeCheckTest {
       }
     }
     assertEquals(same, areSame());
+  }
+
+  @ParameterizedTest
+  @CsvSource({"0", "1048576"})
+  void aRecentRowCannotHideAnOldOneThatOtherReplicasMissed(int bytes) throws Exception {
+    // A session that wrote at 50 stops looking for its row once the cutoff has passed it.
+    replicas.forEach(replica -> replica.with(KEY, row(40, 0)));
+    replicas.get(1).with(KEY, row(50, 0)).with(KEY, row(150, bytes));
+    assertEquals(true, areSame());
+    for (FakeReplica replica : replicas) {
+      assertEquals(Optional.of(row(150, 0).version()), replica.held(KEY).map(Row::version));
+    }
+  }
+
+  @Test
+  void aLargeBacklogIsLeftToAntiEntropy() throws Exception {
+    for (int i = 0; i < 12; i++) {
+      replicas
+          .get(0)
+          .with(new ReplicaKey(2, 3, ByteString.copyFromUtf8("k" + i)), row(150, 1 << 20));
+    }
+    assertEquals(false, areSame());
+  }
+
+  private static Row row(long millis, int bytes) {
+    return Row.of(
+        new Stamp(HybridTime.ofMillis(millis), 0, 0, 0), ByteString.copyFrom(new byte[bytes]));
   }
 
   private boolean areSame() throws Exception {
