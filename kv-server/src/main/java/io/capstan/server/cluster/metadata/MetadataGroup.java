@@ -14,6 +14,7 @@ import io.capstan.v1.AlterKeyspaceRequest;
 import io.capstan.v1.Node;
 import io.capstan.v1.Quorum;
 import java.time.Duration;
+import java.util.Comparator;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -41,6 +42,8 @@ public final class MetadataGroup {
   }
 
   private static final int REPLICAS_MAX = 5;
+  private static final int TRANSFER_ROUND_TRIPS = 8;
+  private static final Duration RETRY_DELAY = Duration.ofMillis(100);
 
   private final MembershipView view;
   private final PeerClient peers;
@@ -89,7 +92,31 @@ public final class MetadataGroup {
    *     or with OUTCOME_UNKNOWN
    */
   public CompletionStage<MetadataResult> propose(MetadataCommand command) {
-    return submit(command).thenCompose(MetadataGroup::refuse).thenCompose(this::awaitEpoch);
+    CompletionStage<MetadataResult> submitted =
+        view.get().hasRegions()
+            ? submitUntil(
+                timers
+                    .delay(view.plusRoundTrips(Duration.ZERO, TRANSFER_ROUND_TRIPS))
+                    .toCompletableFuture(),
+                command)
+            : submit(command);
+    return submitted.thenCompose(MetadataGroup::refuse).thenCompose(this::awaitEpoch);
+  }
+
+  /** Repeats a change that was not logged, to outlast a leadership transfer between regions. */
+  private CompletionStage<MetadataResult> submitUntil(
+      CompletableFuture<?> end, MetadataCommand command) {
+    return submit(command)
+        .exceptionallyCompose(
+            failure ->
+                end.isDone()
+                    ? CompletableFuture.failedFuture(failure)
+                    : orElse(
+                        CapstanException.from(failure),
+                        () ->
+                            timers
+                                .delay(RETRY_DELAY)
+                                .thenCompose(due -> submitUntil(end, command))));
   }
 
   /**
@@ -214,23 +241,45 @@ public final class MetadataGroup {
     String leader = log == null ? "" : log.leader();
     // A replica that knows no leader may have been replaced while this node was down.
     return leader.isEmpty() || refusal.failure() == Failure.NOT_A_REPLICA
-        ? tryMembers(command, 0)
+        ? tryMembers(command, nearestFirst())
         : remote(leader, command);
   }
 
-  private CompletionStage<MetadataResult> tryMembers(MetadataCommand command, int at) {
-    if (at >= view.get().nodes().size()) {
+  /**
+   * Returns the members. With regions, the nearest voters come first, since they know the leader.
+   */
+  private List<String> nearestFirst() {
+    ClusterState state = view.get();
+    List<String> members = state.nodes().stream().map(Node::getId).toList();
+    if (!state.hasRegions()) {
+      return members;
+    }
+    List<String> voters = state.metadataGroup().getReplicasList();
+    return members.stream()
+        .sorted(
+            Comparator.comparing((String node) -> !voters.contains(node))
+                .thenComparing(node -> view.roundTrips().nanos(node) == 0)
+                .thenComparingLong(view.roundTrips()::nanos))
+        .toList();
+  }
+
+  private CompletionStage<MetadataResult> tryMembers(
+      MetadataCommand command, List<String> members) {
+    if (members.isEmpty()) {
       return CompletableFuture.failedFuture(
           CapstanException.of(
               Failure.UNAVAILABLE, "no node that leads the metadata group could be reached"));
     }
-    return remote(view.get().nodes().get(at).getId(), command)
-        .handle(
-            (done, failure) ->
-                failure == null
-                    ? CompletableFuture.completedFuture(done)
-                    : orElse(CapstanException.from(failure), () -> tryMembers(command, at + 1)))
-        .thenCompose(Function.identity());
+    return remote(members.get(0), command)
+        .exceptionallyCompose(
+            failure -> {
+              CapstanException refusal = CapstanException.from(failure);
+              var leaderFirst =
+                  Comparator.comparing((String node) -> !node.equals(refusal.error().getTryNode()));
+              return orElse(
+                  refusal,
+                  () -> tryMembers(command, members.stream().skip(1).sorted(leaderFirst).toList()));
+            });
   }
 
   /** Tries another node only after a definite, retryable failure. */

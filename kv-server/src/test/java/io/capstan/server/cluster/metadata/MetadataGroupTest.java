@@ -14,6 +14,7 @@ import io.capstan.peer.v1.ProposeResponse;
 import io.capstan.protocol.Feature;
 import io.capstan.runtime.Timers;
 import io.capstan.server.testing.Await;
+import io.capstan.server.testing.FakeTimers;
 import io.capstan.v1.Quorum;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -79,6 +80,29 @@ class MetadataGroupTest {
     assertEquals(
         Failure.VERSION_UNSUPPORTED, Await.failure(group.propose(command.build())).failure());
     assertEquals(List.of(), leader.entries);
+  }
+
+  @Test
+  void onlyARefusedChangeIsRepeatedDuringATransferBetweenRegions() {
+    var regional = DONE.getMetadata().toBuilder();
+    regional.addRegionsBuilder().setName("eu").setReplicas(1);
+    view.advance(regional.build());
+    view.roundTrips().record("n2", Duration.ofMillis(300).toNanos());
+    FakeTimers time = new FakeTimers();
+    var distant = new MetadataGroup(view, peers, Await.LONGEST, time);
+    distant.open(Replica.refusing("n1", Failure.OUTCOME_UNKNOWN));
+    assertEquals(Failure.OUTCOME_UNKNOWN, Await.code(distant.propose(COMMAND)));
+
+    distant.open(Replica.refusing("n1", Failure.UNAVAILABLE));
+    var tooEarly = distant.propose(COMMAND);
+    time.advance(Duration.ofSeconds(3));
+    time.advance(Duration.ofSeconds(1));
+    var inTime = distant.propose(COMMAND);
+    distant.open(new Leader());
+    time.advance(Duration.ofSeconds(1));
+
+    assertEquals(Failure.UNAVAILABLE, Await.code(tooEarly));
+    assertEquals(DONE, Await.result(inTime));
   }
 
   @Test
