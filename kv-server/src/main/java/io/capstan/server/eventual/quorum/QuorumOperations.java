@@ -212,8 +212,8 @@ public final class QuorumOperations implements SliceQuorums, AutoCloseable {
         route.isPresent()
             ? new RoutedWriteRun(this, rows, needed, route.get(), deadlineNanos)
             : new WriteRun(this, rows, new QuorumWrite(needed), deadlineNanos);
-    runs.add(run);
     run.begin(needed.replicas());
+    runs.add(run); // An earlier sweep would find nothing pending, and end the write.
     return run.result();
   }
 

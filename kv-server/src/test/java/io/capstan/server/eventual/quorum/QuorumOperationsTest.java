@@ -18,6 +18,7 @@ import io.capstan.server.eventual.hints.HintStore;
 import io.capstan.server.eventual.replica.HintTotals;
 import io.capstan.server.storage.RowStore;
 import io.capstan.server.storage.ScanOrder;
+import io.capstan.server.storage.files.ManualScheduler;
 import io.capstan.server.testing.Await;
 import io.capstan.version.HybridTime;
 import io.capstan.version.Stamp;
@@ -30,6 +31,7 @@ import java.util.Set;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Function;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -124,6 +126,37 @@ class QuorumOperationsTest {
 
   private boolean hasRow(FakeReplica replica) {
     return replica.held(KEY).equals(Optional.of(row(1, "v")));
+  }
+
+  @Test
+  void aWriteKeepsItsDeadlineIfItsThreadPausesBeforeSending() {
+    ManualScheduler sweeps = new ManualScheduler();
+    Function<String, Optional<Replica>> afterPause =
+        node -> {
+          nanos.addAndGet(Duration.ofMillis(500).toNanos());
+          sweeps.tick();
+          return replica(node);
+        };
+    c.mute(true);
+    try (QuorumOperations paused =
+        new QuorumOperations(
+            afterPause,
+            hints,
+            ticker,
+            sweeps,
+            HEDGE_AFTER,
+            new RoundTrips(),
+            incarnation -> false)) {
+      var write =
+          after(
+              DEADLINE, paused.write(KEY, row(1, "v"), QuorumRule.all(NODES), DEADLINE.toNanos()));
+      sweeps.tick();
+
+      assertTrue(write.toCompletableFuture().isDone());
+      assertEquals(Failure.OUTCOME_UNKNOWN, failure(write));
+    } finally {
+      sweeps.shutdownNow();
+    }
   }
 
   @Test
