@@ -141,7 +141,12 @@ public record EventualSlices(String self, MembershipView view) {
     if (state.hasRegions()) { // a local write may be only in this node's region
       String region = state.regionOf(self);
       List<String> local =
-          replicas.stream().filter(node -> state.regionOf(node).equals(region)).toList();
+          replicas.stream()
+              .filter(
+                  node ->
+                      state.regionOf(node).equals(region)
+                          && !state.holdersOfSlice(slice).awaitRowsAt(node))
+              .toList();
       List<String> neighbors = others.stream().filter(local::contains).toList();
       int overlap = Quorums.overlapping(local.size(), Quorums.majority(local.size()));
       sources =

@@ -1,8 +1,10 @@
 package io.capstan.server.eventual.slice;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
@@ -21,6 +23,7 @@ import io.capstan.v1.Slice;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Map;
 import java.util.SplittableRandom;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.function.Executable;
@@ -70,6 +73,22 @@ class EventualSlicesTest {
   void aJoiningReplicaIsARebuildSourceAfterReadsSwitch() {
     assertMerges("n2", NEXT_READ, "n4", "n3");
     assertMerges("n4", NEXT_READ, "n2", "n3");
+  }
+
+  @Test
+  void aRegionsOnlyReplicaRepairsARowWithoutTheNodeThatAwaitsItsRows() {
+    MembershipView view = view(BOTH_WRITTEN, Feature.REGIONS.format());
+    ClusterMetadata.Builder regional = view.get().metadata().toBuilder().setEpoch(2);
+    Map.of("n1", "eu", "n2", "us", "n3", "us", "n4", "eu")
+        .forEach((node, region) -> regional.addNodesBuilder().setId(node).setRegion(region));
+    regional.addRegionsBuilder().setName("eu").setReplicas(1);
+    regional.addRegionsBuilder().setName("us").setReplicas(2);
+    view.advance(regional.build());
+
+    assertTrue(
+        new EventualSlices("n1", view).held(2, 0).sources().isMetBy(List.of("n2", "n3")::contains));
+    assertFalse(
+        new EventualSlices("n4", view).held(2, 0).sources().isMetBy(List.of("n2", "n3")::contains));
   }
 
   @Test
