@@ -180,6 +180,22 @@ class RegionTrafficTest {
   }
 
   @Test
+  void aRegionThatIsRetiredDuringACutLeavesNoHintsOrLag() {
+    Run run = new Run(SEED, NO_ANTI_ENTROPY);
+    run.writeDuringCut();
+    var retired = run.cluster.metadata().state().metadata().toBuilder();
+    for (var slice : retired.getSlicesBuilderList()) {
+      slice.clearReplicas().addAllReplicas(List.of("n1", "n2", "n3", "n4", "n5", "n6"));
+    }
+
+    run.cluster.node("n1").know(retired.setEpoch(retired.getEpoch() + 1).build());
+    run.pass(3);
+
+    assertEquals(Map.of(), run.cluster.node("n1").hints());
+    assertEquals(Duration.ZERO, run.lag("ap"));
+  }
+
+  @Test
   void aNodeThatRestartsInsideACutServesLocalWrites() {
     Run run = new Run(SEED, Substitutes.NONE);
     run.cluster.network().cut(Regions.endpointsIn("eu"));

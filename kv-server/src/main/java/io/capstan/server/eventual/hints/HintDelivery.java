@@ -175,7 +175,8 @@ public final class HintDelivery implements AutoCloseable {
 
   private void next(
       String node, Replica replica, HintStore.Page page, @Nullable Throwable failure) {
-    if (failure == null) {
+    // A region can refuse some slices and accept others. The next pass retries this page.
+    if (failure == null || replica.isDistant()) {
       positions.put(node, page.next());
     }
     if (failure == null && !page.isLast()) {

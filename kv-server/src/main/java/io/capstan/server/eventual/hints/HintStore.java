@@ -34,9 +34,9 @@ import org.slf4j.LoggerFactory;
  * keyspace with a conflict journal, where every write is kept with the version that its writer had
  * seen.
  *
- * <p>Hints are limited per target node, by rows and by bytes. A hint that exceeds a limit or finds
- * the disk full is dropped and counted, leaving the row to anti-entropy ({@code SliceComparison}).
- * Thread-safe.
+ * <p>Hints are limited per target, which is a node or a region, by rows and by bytes. A hint that
+ * exceeds a limit or finds the disk full is dropped and counted, leaving the row to anti-entropy
+ * ({@code SliceComparison}). Thread-safe.
  */
 public final class HintStore implements HintKeeper {
   private static final Logger LOG = LoggerFactory.getLogger(HintStore.class);
@@ -176,10 +176,10 @@ public final class HintStore implements HintKeeper {
     return writer.removeHints(prefix(node).toBytes(), SYNC_WITHIN).thenAccept(removed -> {});
   }
 
-  /** Deletes the hints for nodes that are no longer members. */
-  public void keepFor(Set<String> members) {
+  /** Deletes the hints for all other targets. */
+  public void keepFor(Set<String> targets) {
     for (String node : pending().keySet()) {
-      if (!members.contains(node)) {
+      if (!targets.contains(node)) {
         Futures.onCompletion(
             discard(node),
             (done, failure) -> {

@@ -39,12 +39,14 @@ public record RegionHints(
     return PREFIX + region;
   }
 
-  /** Returns the members and regions for which hints are kept. */
+  /** Returns the targets whose hints are kept: all members, and the regions that hold slices. */
   public static Set<String> targets(MembershipView view) {
     Set<String> targets = new HashSet<>();
     for (Node node : view.members()) {
       targets.add(node.getId());
-      targets.add(target(node.getRegion()));
+      if (!node.getRegion().isEmpty() && view.get().holdsSlices(node.getId())) {
+        targets.add(target(node.getRegion()));
+      }
     }
     return targets;
   }

@@ -111,7 +111,9 @@ public final class RegionLag implements DistantHints {
       for (Map<String, Long> times : List.of(hinted, waiting, repairing)) {
         times.forEach(
             (target, since) ->
-                RegionHints.nodes(view, target).forEach(node -> note.accept(node, since)));
+                RegionHints.nodes(view, target).stream()
+                    .filter(view.get()::holdsSlices)
+                    .forEach(node -> note.accept(node, since)));
       }
     }
     lag.remove("");
@@ -134,6 +136,7 @@ public final class RegionLag implements DistantHints {
         });
     move(repairing, waiting, node -> !isReachable(node));
     waiting.keySet().retainAll(view.others(self));
+    waiting.keySet().removeIf(node -> !view.get().holdsSlices(node));
   }
 
   private void poll() {

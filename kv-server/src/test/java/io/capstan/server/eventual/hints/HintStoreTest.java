@@ -9,6 +9,7 @@ import io.capstan.runtime.Flushes;
 import io.capstan.runtime.Ticker;
 import io.capstan.server.core.Row;
 import io.capstan.server.eventual.quorum.FakeReplica;
+import io.capstan.server.eventual.quorum.ForwardingReplica;
 import io.capstan.server.eventual.quorum.Replica;
 import io.capstan.server.eventual.quorum.ReplicaKey;
 import io.capstan.server.eventual.quorum.Stored;
@@ -121,6 +122,30 @@ class HintStoreTest {
       timers.tick();
       Await.until("all are delivered", () -> hints.total() == 0);
       assertTrue(n2.held(key("key 3")).isPresent(), delivery::toString);
+    }
+  }
+
+  @Test
+  void aPageThatARegionRefusesDoesNotBlockTheNext() {
+    keep("first", 0, 0, 4 << 20);
+    keep("n2", "second");
+    try (FakeReplica region = new FakeReplica().distant(70);
+        HintDelivery delivery =
+            delivery(
+                "n2",
+                new ForwardingReplica(region) {
+                  @Override
+                  public boolean hasRoomFor(Row row) {
+                    return row.payload().size() == 1;
+                  }
+                })) {
+      Await.until(
+          "the second is delivered",
+          () -> {
+            timers.tick();
+            return hints.total() == 1;
+          });
+      assertTrue(region.held(key("second")).isPresent(), delivery::toString);
     }
   }
 
