@@ -24,14 +24,19 @@ class ContradictionTest {
   void eachSideServesOnlyRequestsThatItHasEnoughReplicasFor() {
     for (DemoRequest request : DemoRequest.values()) {
       assertTrue(Stage.TOGETHER.serves(request), request::toString);
-      assertEquals(request != DemoRequest.PUT_ALL, Stage.OTHERS.serves(request));
+      assertEquals(
+          !Set.of(DemoRequest.PUT_ALL, DemoRequest.PUT_EACH, DemoRequest.GET_EACH)
+              .contains(request),
+          Stage.OTHERS.serves(request));
     }
     assertEquals(
         Set.of(
             DemoRequest.STRONG_GET_SESSION,
             DemoRequest.STRONG_GET_EVENTUAL,
             DemoRequest.PUT_ONE,
-            DemoRequest.GET_ONE),
+            DemoRequest.GET_ONE,
+            DemoRequest.PUT_LOCAL,
+            DemoRequest.GET_LOCAL),
         Set.of(DemoRequest.values()).stream()
             .filter(Stage.CUT_OFF::serves)
             .collect(Collectors.toSet()));
