@@ -70,7 +70,7 @@ final class RegionPlans {
   /** Cuts off one of three single-node regions, while clients keep moving. */
   static Plan exposing(String lane, long seed) {
     Duration second = Duration.ofSeconds(1);
-    Duration cut = Duration.ofSeconds(8);
+    Duration cut = Duration.ofSeconds(20);
     return plan(
         "eu,us,ap",
         "session",

@@ -34,7 +34,7 @@ public final class RegionsLab implements Lab {
 
   @Override
   public Duration typicalDuration() {
-    return Duration.ofMinutes(4);
+    return Duration.ofMinutes(6);
   }
 
   @Override
