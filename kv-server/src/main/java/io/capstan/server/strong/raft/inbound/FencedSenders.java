@@ -30,6 +30,9 @@ public record FencedSenders(Set<String> peerIds) implements RaftTransport.Interc
   }
 
   private static RaftRpcRequestProto header(Object request) {
+    if (request instanceof RaftRpcRequestProto header) {
+      return header;
+    }
     if (request instanceof AppendEntriesRequestProto append) {
       return append.getServerRequest();
     }

@@ -22,6 +22,7 @@ class FencedSendersTest {
         RaftRpcRequestProto.newBuilder().setRequestorId(RaftPeerId.valueOf(sender).toByteString());
     for (Object request :
         List.of(
+            header.build(),
             AppendEntriesRequestProto.newBuilder().setServerRequest(header).build(),
             RequestVoteRequestProto.newBuilder().setServerRequest(header).build(),
             InstallSnapshotRequestProto.newBuilder().setServerRequest(header).build(),
