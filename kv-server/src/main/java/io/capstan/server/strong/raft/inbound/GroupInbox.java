@@ -20,33 +20,40 @@ import java.util.function.Supplier;
  */
 record GroupInbox(
     Executor entries, Executor heartbeats, TermTurn turn, Semaphore slots, HeldNotice notice) {
-  private static final int REQUESTS_MAX = 256;
+  private static final int SLOTS = 256;
+  private static final int BYTES_PER_SLOT = 128 << 10;
+
+  /** Leaves room for a leader's whole window, however large its appends are. */
+  private static final int SLOTS_PER_REQUEST_MAX = 4;
 
   static GroupInbox on(Executor pool) {
     return new GroupInbox(
         MoreExecutors.newSequentialExecutor(pool),
         MoreExecutors.newSequentialExecutor(pool),
         new TermTurn(),
-        new Semaphore(REQUESTS_MAX),
+        new Semaphore(SLOTS),
         new HeldNotice());
   }
 
   /** Starts a request on the executor, or fails it if too many are waiting. */
-  <R> CompletableFuture<R> submit(Executor executor, Supplier<CompletableFuture<R>> request) {
-    if (!slots.tryAcquire()) {
+  <R> CompletableFuture<R> submit(
+      Executor executor, int bytes, Supplier<CompletableFuture<R>> request) {
+    int taken = Math.min(1 + bytes / BYTES_PER_SLOT, SLOTS_PER_REQUEST_MAX);
+    if (!slots.tryAcquire(taken)) {
       return CompletableFuture.failedFuture(
           Status.RESOURCE_EXHAUSTED
               .withDescription("the replica is not keeping up")
               .asRuntimeException());
     }
-    return CompletableFuture.completedFuture(request).thenComposeAsync(this::start, executor);
+    return CompletableFuture.completedFuture(request)
+        .thenComposeAsync(queued -> start(queued, taken), executor);
   }
 
-  private <R> CompletableFuture<R> start(Supplier<CompletableFuture<R>> request) {
+  private <R> CompletableFuture<R> start(Supplier<CompletableFuture<R>> request, int taken) {
     try {
       return request.get();
     } finally {
-      slots.release();
+      slots.release(taken);
     }
   }
 }

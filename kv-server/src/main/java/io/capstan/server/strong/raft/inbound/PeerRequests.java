@@ -266,6 +266,7 @@ public final class PeerRequests implements RaftHandler {
     Supplier<CompletableFuture<R>> step = () -> run(delivery, group);
     return inbox.submit(
         executor(inbox, request),
+        request instanceof AppendEntriesRequestProto append ? append.getSerializedSize() : 0,
         () ->
             interceptor.intercept(
                 request, term == NO_TERM ? step : () -> inbox.turn().run(term, step)));
