@@ -35,9 +35,6 @@ final class MetadataFormats {
         || FeedOptions.areIn(command.getAlterKeyspace())) {
       return Feature.CHANGE_FEEDS;
     }
-    if (command.hasSetLeaderRegions()) {
-      return Feature.REGIONS;
-    }
     if (command.hasReplaceKeyspaces()) {
       return Feature.FENCED_REPLACEMENT;
     }
@@ -52,6 +49,7 @@ final class MetadataFormats {
 
   private static boolean usesRegions(MetadataCommand command) {
     return QuorumOptions.areRegional(QuorumOptions.in(command))
+        || command.hasSetLeaderRegions()
         || !command.getAddNode().getRegion().isEmpty()
         || command.getPlanReplicas().getRegionsCount() > 0
         || command.getPlanReplicas().getNodesList().stream()

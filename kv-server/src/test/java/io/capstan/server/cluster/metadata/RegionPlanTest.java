@@ -213,6 +213,9 @@ class RegionPlanTest {
 
     assertRefused("upgrade", () -> cluster.label("n1", "eu"));
     assertRefused("upgrade", () -> cluster.count(Map.of("eu", 3)));
+    var leaders = MetadataCommand.newBuilder();
+    leaders.getSetLeaderRegionsBuilder().addRegions("eu");
+    assertEquals(Feature.REGIONS, MetadataFormats.clusterWide(leaders.build()));
     assertEquals(Feature.REGIONS, MetadataFormats.clusterWide(local));
     cluster.apply(local);
   }

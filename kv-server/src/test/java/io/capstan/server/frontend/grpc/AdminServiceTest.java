@@ -38,6 +38,8 @@ import io.capstan.v1.RaiseVersionsRequest;
 import io.capstan.v1.ReadMergesRequest;
 import io.capstan.v1.ReadMergesResponse;
 import io.capstan.v1.Role;
+import io.capstan.v1.SetLeaderRegionsRequest;
+import io.capstan.v1.SetLeaderRegionsResponse;
 import io.capstan.v1.ShardDigest;
 import io.capstan.v1.SliceDigest;
 import io.grpc.Context;
@@ -61,6 +63,8 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** The admin service of a node with two shards, whose worker tasks the test runs manually. */
 @Timeout(60)
@@ -286,6 +290,22 @@ class AdminServiceTest {
     // An authorized call gets as far as the metadata group, which has no leader here.
     assertEquals(Failure.UNAVAILABLE, raise(owner, CLOCK_MICROS - 1));
     assertEquals(Failure.UNAVAILABLE, raise(root, CLOCK_MICROS));
+  }
+
+  @ParameterizedTest
+  @CsvSource({"orders, PERMISSION_DENIED", "'', UNAVAILABLE"}) // the metadata has no leader
+  void onlyAClusterAdministratorPlacesLeaders(String keyspace, Failure expected) {
+    KnownUser user = KnownUser.of("admin", Role.ROLE_ADMIN, keyspace);
+    view.advance(ClusterMetadata.newBuilder().setEpoch(1).addUsers(user.record()).build());
+    var observer = new RecordingObserver<SetLeaderRegionsResponse>();
+    user.context()
+        .run(
+            () ->
+                service().setLeaderRegions(SetLeaderRegionsRequest.getDefaultInstance(), observer));
+    while (!work.isEmpty()) {
+      runWork();
+    }
+    assertEquals(expected, Await.code(observer.end));
   }
 
   private Failure raise(KnownUser user, long above) {
