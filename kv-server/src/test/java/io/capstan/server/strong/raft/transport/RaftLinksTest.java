@@ -1,5 +1,6 @@
 package io.capstan.server.strong.raft.transport;
 
+import static java.nio.charset.StandardCharsets.US_ASCII;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
@@ -9,9 +10,11 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.capstan.peer.v1.RaftMessage;
 import io.capstan.peer.v1.TermCheckRequest;
 import io.capstan.server.testing.Await;
+import io.capstan.transport.HttpProxy;
 import io.capstan.transport.UnusedPorts;
 import io.grpc.InsecureChannelCredentials;
 import io.grpc.InsecureServerCredentials;
+import io.grpc.ManagedChannel;
 import io.grpc.Server;
 import io.grpc.netty.shaded.io.grpc.netty.NettyServerBuilder;
 import io.grpc.netty.shaded.io.netty.buffer.ByteBuf;
@@ -19,9 +22,14 @@ import io.grpc.netty.shaded.io.netty.channel.Channel;
 import io.grpc.netty.shaded.io.netty.channel.ChannelHandlerContext;
 import io.grpc.netty.shaded.io.netty.channel.ChannelInboundHandlerAdapter;
 import io.grpc.netty.shaded.io.netty.handler.codec.http2.Http2ConnectionHandler;
+import java.io.BufferedReader;
 import java.io.IOException;
+import java.io.InputStreamReader;
 import java.lang.reflect.Proxy;
+import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.net.ServerSocket;
+import java.net.Socket;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -71,6 +79,27 @@ class RaftLinksTest {
     servers.forEach(Server::shutdownNow);
     links.close();
     loop.close();
+  }
+
+  @Test
+  void aConnectionGoesThroughTheRegionsProxy() throws IOException {
+    listen(logged, 7);
+    try (var proxy = new ServerSocket(0, 1, InetAddress.getByName(logged.host()))) {
+      proxy.setSoTimeout(30_000);
+      ManagedChannel channel =
+          HttpProxy.using(
+              logged.host() + ":" + proxy.getLocalPort(),
+              () -> transport.connect(logged.toString(), loop));
+      var unused = channel.getState(/* requestConnection= */ true);
+
+      try (Socket tunnel = proxy.accept()) {
+        var request = new BufferedReader(new InputStreamReader(tunnel.getInputStream(), US_ASCII));
+        assertEquals("CONNECT " + logged + " HTTP/1.1", request.readLine());
+        assertEquals(List.of(), accepted);
+      } finally {
+        channel.shutdownNow();
+      }
+    }
   }
 
   @Test
