@@ -73,14 +73,21 @@ public final class HealthChecks {
 
   private Optional<String> unacceptableShards() {
     Optional<String> reason = unavailableShards();
-    var state = RegionalReadiness.Shards.SERVING;
-    if (reason.isPresent()) {
-      state =
-          restore.progress().isEmpty()
-              ? RegionalReadiness.Shards.UNAVAILABLE
-              : RegionalReadiness.Shards.RECEIVING_SNAPSHOT;
-    }
+    var state = reason.isEmpty() ? RegionalReadiness.Shards.SERVING : obstacle(view.get());
     return regional.accepts(view.get(), state) ? Optional.empty() : reason;
+  }
+
+  private RegionalReadiness.Shards obstacle(ClusterState state) {
+    boolean needsSnapshot = restore.notReady(state).isPresent();
+    boolean transferFailed =
+        needsSnapshot
+            && state.shards().stream().anyMatch(shard -> !restore.failure(shard.getId()).isEmpty());
+    if (transferFailed || shards.failed() > 0) {
+      return RegionalReadiness.Shards.FAILED;
+    }
+    return needsSnapshot
+        ? RegionalReadiness.Shards.RECEIVING_SNAPSHOT
+        : RegionalReadiness.Shards.UNAVAILABLE;
   }
 
   /** Keeps a rolling restart from stopping the next node while a group is one voter short. */

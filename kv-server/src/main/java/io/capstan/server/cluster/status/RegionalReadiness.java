@@ -13,7 +13,8 @@ import org.jspecify.annotations.Nullable;
  * The rule that keeps a cut-off region in its load balancer, because it still serves local quorums.
  * A node that reaches most of its region stays ready without its STRONG shards while a cut may be
  * beginning, during the cut, and until it has caught up. After an ordinary restart it waits for its
- * leaders, on which rolling restarts rely. Thread-safe.
+ * leaders, on which rolling restarts rely. Only a current cut excuses a failed replica, or the
+ * snapshots of a restarted node. Thread-safe.
  */
 public final class RegionalReadiness {
   /** Longer than it takes to detect and confirm a cut, or to find the leaders after one. */
@@ -26,7 +27,9 @@ public final class RegionalReadiness {
   enum Shards {
     SERVING,
     RECEIVING_SNAPSHOT,
-    UNAVAILABLE
+    UNAVAILABLE,
+    /** A replica or its last snapshot transfer has failed. */
+    FAILED
   }
 
   private final String self;
@@ -37,6 +40,10 @@ public final class RegionalReadiness {
   private @Nullable Long cutSinceNanos;
   private long electionUntilNanos;
   private long recoveryUntilNanos;
+  private boolean hasServed;
+
+  /** False if the last cut may only have been a slow start. */
+  private boolean servedBeforeCut;
 
   public RegionalReadiness(String self, Predicate<String> responding, Ticker ticker) {
     this.self = self;
@@ -52,28 +59,37 @@ public final class RegionalReadiness {
       return shards == Shards.SERVING;
     }
     long now = ticker.nanos();
-    if (isCutOff(state, now)
-        || (shards == Shards.RECEIVING_SNAPSHOT && recoveryUntilNanos - now > 0)) {
+    boolean hasRegion = reachesMajority(neighbors(state));
+    boolean cutOff = confirmsCut(hasRegion && !reachesVoters(state), now);
+    boolean recovering = recoveryUntilNanos - now > 0;
+    boolean catchingUp = shards == Shards.RECEIVING_SNAPSHOT && recovering && servedBeforeCut;
+    if (cutOff || catchingUp) {
       recoveryUntilNanos = now + GRACE_NANOS;
     }
     if (shards == Shards.SERVING) {
+      hasServed = true;
       electionUntilNanos = now + GRACE_NANOS;
       return true;
     }
-    boolean electing = shards == Shards.UNAVAILABLE && electionUntilNanos - now > 0;
-    return (electing || recoveryUntilNanos - now > 0) && reachesMajority(neighbors(state));
+    boolean electing = shards == Shards.UNAVAILABLE && (recovering || electionUntilNanos - now > 0);
+    return hasRegion && (cutOff || catchingUp || electing);
   }
 
-  private boolean isCutOff(ClusterState state, long now) {
-    if (state.shards().stream()
+  private boolean reachesVoters(ClusterState state) {
+    return state.shards().stream()
         .map(Shard::getReplicasList)
         .filter(voters -> voters.contains(self))
-        .allMatch(this::reachesMajority)) {
+        .allMatch(this::reachesMajority);
+  }
+
+  private boolean confirmsCut(boolean suspected, long now) {
+    if (!suspected) {
       cutSinceNanos = null;
       return false;
     }
     if (cutSinceNanos == null) {
       cutSinceNanos = now;
+      servedBeforeCut = hasServed;
     }
     return now - cutSinceNanos >= CONFIRM_NANOS;
   }

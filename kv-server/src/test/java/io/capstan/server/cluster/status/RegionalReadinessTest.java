@@ -62,6 +62,34 @@ class RegionalReadinessTest {
   }
 
   @Test
+  void aFailedReplicaIsExcusedOnlyDuringACut() {
+    assertEquals(1, readySeconds(1, Shards.SERVING));
+    assertEquals(0, readySeconds(5, Shards.FAILED));
+    silent.addAll(List.of("eu1", "us1"));
+    assertEquals(97, readySeconds(100, Shards.FAILED));
+    silent.clear();
+    assertEquals(0, readySeconds(100, Shards.FAILED));
+  }
+
+  @Test
+  void aRestartedNodeThatWasSlowToReachOtherRegionsWaitsForItsSnapshots() {
+    silent.addAll(List.of("eu1", "us1"));
+    assertEquals(2, readySeconds(5, Shards.UNAVAILABLE));
+    silent.clear();
+    assertEquals(1, readySeconds(1, Shards.SERVING));
+    assertEquals(0, readySeconds(100, Shards.RECEIVING_SNAPSHOT));
+  }
+
+  @Test
+  void aNodeThatWasIsolatedAloneWaitsForItsSnapshots() {
+    assertEquals(1, readySeconds(1, Shards.SERVING));
+    silent.addAll(List.of("eu1", "us1", "ap2", "ap3"));
+    assertEquals(0, readySeconds(100, Shards.UNAVAILABLE));
+    silent.clear();
+    assertEquals(0, readySeconds(100, Shards.RECEIVING_SNAPSHOT));
+  }
+
+  @Test
   void withoutLocalQuorumsANodeNeedsItsLeaders() {
     metadata.clearRegions();
     assertEquals(1, readySeconds(1, Shards.SERVING));
