@@ -32,7 +32,8 @@ import java.util.concurrent.atomic.AtomicReference;
  * later version of the key was already delivered. No change is permanently missed as long as each
  * slice has a replica whose feed was read without a gap.
  *
- * <p>Pages are built one at a time. Only the concurrent set of failed nodes is used outside that.
+ * <p>Pages are built one at a time. Only the failed nodes and the checked epoch are used outside
+ * that.
  */
 final class MergeWatch {
 
@@ -43,7 +44,7 @@ final class MergeWatch {
   private final Set<String> failedNodes = ConcurrentHashMap.newKeySet();
   private Set<String> checkedFailedNodes = Set.of();
   private WatchedReplicas watched = WatchedReplicas.ALL;
-  private long checkedEpoch = -1;
+  private volatile long checkedEpoch = -1;
 
   MergeWatch(AsyncKeyspace keyspace, KeyRange keys, WatchPosition from) {
     this.keyspace = keyspace;
@@ -151,6 +152,15 @@ final class MergeWatch {
     Optional<Node> node = view.node(id);
     if (node.isEmpty()) { // the node has left the cluster
       return CompletableFuture.completedFuture(next -> buildPage(view, id, gap()));
+    }
+    if (view.epoch() > checkedEpoch && failedNodes.contains(id)) {
+      // If the watched region is lost, no page arrives to show that its slices have moved.
+      return CompletableFuture.completedFuture(
+          next -> {
+            requireCovered(view);
+            next.accept(source(id, asked.getFrom()));
+            return null;
+          });
     }
     return keyspace
         .watchCalls()

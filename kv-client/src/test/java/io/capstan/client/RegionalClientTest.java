@@ -13,6 +13,7 @@ import io.capstan.client.fake.FakeCluster;
 import io.capstan.client.merge.AsyncCounters;
 import io.capstan.error.Failure;
 import io.capstan.v1.AlterKeyspaceRequest;
+import io.capstan.v1.KeyRange;
 import io.capstan.v1.KeyspaceOptions;
 import io.capstan.v1.Mode;
 import io.capstan.v1.Outcome;
@@ -21,6 +22,8 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Flow;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -116,6 +119,51 @@ class RegionalClientTest {
       cluster.regionsAre("eu", "us", "us");
       time.awaitUnary(retired.cluster());
       done(retired.keyspaceAsync("k").get(KEY));
+    }
+  }
+
+  @Test
+  void aWatchFailsOnceItsLostRegionIsRetired() throws Exception {
+    cluster.regionsAre("eu", "us", "us");
+    cluster.slicesAreOn("n1");
+    try (CapstanClient client = open(cluster.client().region("eu"))) {
+      Watches watches = client.keyspaceAsync("e").watches();
+      KeyRange keys = KeyRange.getDefaultInstance();
+      var watcher = new Watcher();
+      watches.watch(keys, () -> watches.now(keys), Runnable::run).subscribe(watcher);
+      time.awaitUnary(watcher.started);
+
+      cluster.slicesAreOn("n2", "n3");
+      cluster.epochIs(100);
+
+      time.awaitUnary(watcher.ended.exceptionally(failure -> true));
+      assertEquals(Failure.REVISION_COMPACTED, failed(watcher.ended).failure());
+    }
+  }
+
+  private static final class Watcher implements Flow.Subscriber<Watches.Page> {
+    final CompletableFuture<Watches.Page> started = new CompletableFuture<>();
+    final CompletableFuture<Boolean> ended = new CompletableFuture<>();
+
+    @Override
+    public void onSubscribe(Flow.Subscription subscription) {
+      subscription.request(Long.MAX_VALUE);
+    }
+
+    @Override
+    public void onNext(Watches.Page page) {
+      started.complete(page);
+    }
+
+    @Override
+    public void onError(Throwable failure) {
+      started.completeExceptionally(failure);
+      ended.completeExceptionally(failure);
+    }
+
+    @Override
+    public void onComplete() {
+      ended.complete(true);
     }
   }
 

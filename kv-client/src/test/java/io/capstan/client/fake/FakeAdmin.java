@@ -27,6 +27,8 @@ import io.capstan.v1.ListConflictsRequest;
 import io.capstan.v1.ListConflictsResponse;
 import io.capstan.v1.MarkRequest;
 import io.capstan.v1.MarkResponse;
+import io.capstan.v1.ReadMergesRequest;
+import io.capstan.v1.ReadMergesResponse;
 import io.capstan.v1.ReadStaleness;
 import io.capstan.v1.ShardDigest;
 import io.grpc.Context;
@@ -140,6 +142,17 @@ final class FakeAdmin extends AdminGrpc.AdminImplBase {
                 .build());
       }
       armed.onCompleted();
+    }
+  }
+
+  /** Reports the end of the merge feed, but fails every poll, like a node that has since died. */
+  @Override
+  public void readMerges(ReadMergesRequest request, StreamObserver<ReadMergesResponse> answer) {
+    if (request.hasFrom()) {
+      answer.onError(Status.UNAVAILABLE.asRuntimeException());
+    } else {
+      answer.onNext(ReadMergesResponse.getDefaultInstance());
+      answer.onCompleted();
     }
   }
 

@@ -51,6 +51,7 @@ public final class FakeCluster implements AutoCloseable {
   private final List<Server> servers = new ArrayList<>();
   private final Channels channels = new Channels();
   private volatile String leader = "n1";
+  private volatile List<String> sliceReplicas = List.of("n1", "n2", "n3");
   private volatile int format;
   private volatile GetClusterResponse layout = GetClusterResponse.getDefaultInstance();
   private volatile long epoch = 1;
@@ -123,6 +124,11 @@ public final class FakeCluster implements AutoCloseable {
     for (int i = 0; i < names.length; i++) {
       regions.put("n" + (i + 1), names[i]);
     }
+  }
+
+  /** Sets the replicas that the nodes report for every EVENTUAL slice. */
+  public void slicesAreOn(String... nodeIds) {
+    sliceReplicas = List.of(nodeIds);
   }
 
   public void timeIs(Instant now) {
@@ -272,7 +278,7 @@ public final class FakeCluster implements AutoCloseable {
     // Only a cluster with EVENTUAL keyspaces has slices to compare.
     int slices = keyspaces.hasEventual() ? Token.SLICES : 0;
     for (int slice = 0; slice < slices; slice++) {
-      view.addSliceReplicasBuilder().addAllReplicas(List.of("n1", "n2", "n3"));
+      view.addSliceReplicasBuilder().addAllReplicas(sliceReplicas);
     }
     return view.mergeFrom(layout).build();
   }
