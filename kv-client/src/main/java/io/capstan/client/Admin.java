@@ -160,7 +160,7 @@ public final class Admin {
                     Admin::shows));
   }
 
-  /** Keeps a regional quorum from the nodes of earlier releases. */
+  /** Fails if regions are needed but missing, because older nodes misread regional quorums. */
   private CompletionStage<Void> requireRegionsIf(boolean needed) {
     return needed ? latestCluster().thenAccept(Admin::requireRegions) : CompletableFuture.allOf();
   }

@@ -14,7 +14,7 @@ import java.util.concurrent.TimeUnit;
 public final class RoundTrips {
   private static final int SAMPLES = 8;
 
-  /** A longer sample is a stall or a reconnection, not distance. */
+  /** The longest plausible round trip. Longer samples indicate a stall or a reconnection. */
   private static final long NANOS_MAX = TimeUnit.SECONDS.toNanos(1);
 
   private final Map<String, Window> peers = new ConcurrentHashMap<>();
@@ -56,7 +56,7 @@ public final class RoundTrips {
     return timeout.plusNanos(count * longestNanos);
   }
 
-  /** Forgets all other peers. */
+  /** Discards the samples of all peers but the given ones. */
   public void retain(Collection<String> current) {
     peers.keySet().retainAll(current);
     updateLongest();

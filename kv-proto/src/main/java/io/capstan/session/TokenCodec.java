@@ -73,7 +73,7 @@ final class TokenCodec {
 
   private TokenCodec() {}
 
-  /** Returns the most that format 2 adds for a number of marks. */
+  /** Returns the maximum number of bytes that format 2 adds for {@code count} marks. */
   private static int marksBytes(int count) {
     return 2 + count * KEY_BYTES + Stamp.BYTES;
   }

@@ -130,7 +130,10 @@ final class Envelope {
     };
   }
 
-  /** Includes the default quorum, because the cached one may be stale. */
+  /**
+   * Returns true if the request may use a local quorum. Any default quorum counts, because the
+   * cached default may be stale.
+   */
   boolean mayUseLocalQuorum(@Nullable ClusterView view, Request request) {
     Quorum quorum = request.header().getQuorum();
     return view != null

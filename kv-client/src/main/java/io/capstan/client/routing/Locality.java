@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
  * routing and timeouts, but never safety. Thread-safe.
  */
 public final class Locality {
-  /** Regions whose round trips differ by less share the load. */
+  /** The difference in round trip below which regions share the load. */
   private static final long TOLERANCE_NANOS = TimeUnit.MILLISECONDS.toNanos(5);
 
   // The ranks of regions that no measurement orders.
@@ -29,7 +29,10 @@ public final class Locality {
   private final Set<String> silent = ConcurrentHashMap.newKeySet();
   private volatile long longestNanos;
 
-  /** Stays true, so that a running client outlives the retirement of its region. */
+  /**
+   * Whether the client's region has been verified. The flag is never reset, so that a running
+   * client outlives the retirement of its region.
+   */
   private volatile boolean verified;
 
   /** Creates the locality of a client in {@code region}, which is empty if it names none. */
@@ -88,7 +91,7 @@ public final class Locality {
     silent.add(name);
   }
 
-  /** Forgets all other regions. */
+  /** Discards the measurements of all regions but the given ones. */
   synchronized void retain(List<String> names) {
     roundTrips.retain(names);
     silent.retainAll(names);

@@ -24,7 +24,7 @@ record BulkPath(
   /** More threads than a small machine has CPUs, because each also waits for the disk. */
   private static final int THREADS_MIN = 4;
 
-  /** Fills gRPC's largest flow-control window. */
+  /** The number of chunks in flight that fills gRPC's largest flow-control window. */
   private static final int CHUNKS_MAX = 8;
 
   private static final long ROUND_TRIP_NANOS_PER_CHUNK = TimeUnit.MILLISECONDS.toNanos(8);

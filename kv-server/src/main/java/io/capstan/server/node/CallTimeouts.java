@@ -11,7 +11,7 @@ import java.time.Duration;
  * @param handshake the shortest timeout for a member that may be distant
  */
 record CallTimeouts(String self, MembershipView view, Duration handshake) {
-  /** TCP, TLS, HTTP/2, the handshake and the call. */
+  /** The round trips of a first call: TCP, TLS, HTTP/2, the handshake and the call itself. */
   private static final int ROUND_TRIPS = 5;
 
   Duration of(String node, Duration onLan) {

@@ -157,7 +157,10 @@ record EtcdListener(
                 stopping.get()));
   }
 
-  /** The etcd API has no local quorums, so it needs its leaders in a cut-off region too. */
+  /**
+   * Returns why the etcd API is not ready. It has no local quorums, so it needs its leaders even in
+   * a cut-off region.
+   */
   private static Optional<String> notReady(NodeComponents parts, boolean nodeIsReady) {
     HealthChecks health = parts.management.health();
     return nodeIsReady ? health.unavailableShards() : health.notReady();

@@ -167,7 +167,10 @@ final class NodeComponents {
     watch();
   }
 
-  /** Without regions, a long round trip is more likely a sign of overload than of distance. */
+  /**
+   * Returns the longest round trip, or 0 without regions, where a long one more likely indicates
+   * overload than distance.
+   */
   private long wideAreaRoundTripNanos() {
     ClusterState state = view.get();
     return state.regionOf(self.getId()).isEmpty() ? 0 : view.roundTrips().longestNanos();

@@ -26,7 +26,7 @@ public record RegionOutage(RegionalCluster cluster, Findings findings) {
   private static final Duration RETURN_MAX = Duration.ofMinutes(2);
   private static final String DROPPED = "capstan_eventual_hints_dropped_total";
 
-  /** A node at home. */
+  /** The node to kill, which is in the leaders' region. */
   private static final String VICTIM = "n2";
 
   /** Cuts off the leaders' region, and then also kills one of its nodes. */

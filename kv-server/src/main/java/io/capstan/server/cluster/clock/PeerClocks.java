@@ -41,10 +41,13 @@ public final class PeerClocks implements AutoCloseable {
 
   private static final long AGREEMENT_MILLIS = 100;
 
-  /** Allows for an idle interval and a lost poll. */
+  /** The time after which a member counts as silent: an idle interval and a lost poll. */
   private static final long SILENCE_MILLIS = 7_000;
 
-  /** A slower first poll is repeated in the next round, because it includes the time to connect. */
+  /**
+   * The round trip above which a first poll is repeated in the next round, because it includes the
+   * time to connect.
+   */
   private static final long FIRST_POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
 
   private static final Comparator<Long> NEAREST_FIRST = Comparator.comparingLong(Math::abs);

@@ -18,7 +18,7 @@ public final class RecoveredRegions {
   private RecoveredRegions() {}
 
   /**
-   * Gives the survivors a region if none has one. They are spares, so no replica changes region.
+   * Assigns the survivors a region if none has one. They are spares, so no replica changes region.
    */
   public static void label(ClusterMetadata.Builder state, Set<String> alive) {
     List<Node.Builder> survivors =

@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
  * snapshots of a restarted node. Thread-safe.
  */
 public final class RegionalReadiness {
-  /** Longer than it takes to detect and confirm a cut, or to find the leaders after one. */
+  /** The grace period, which outlasts confirming a cut or finding the leaders after one. */
   private static final long GRACE_NANOS = TimeUnit.SECONDS.toNanos(20);
 
   /** The time for a node that has just started to reach its peers. */

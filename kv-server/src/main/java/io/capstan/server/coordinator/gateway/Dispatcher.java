@@ -97,7 +97,10 @@ public final class Dispatcher {
     return state.regionOf(node).equals(state.regionOf(self));
   }
 
-  /** A coordinator in the request's region reaches that region's quorum without crossing again. */
+  /**
+   * Orders nodes by distance, starting in the request's region, where a coordinator reaches the
+   * local quorum without another wide-area round trip.
+   */
   private Comparator<String> nearestFirst(ClusterState state, Destination destination) {
     String asked = destination.shard() == null ? destination.header().getRegion() : "";
     return Comparator.comparing(
@@ -107,7 +110,7 @@ public final class Dispatcher {
         .thenComparingLong(node -> isNeighbor(state, node) ? 0 : distance(node));
   }
 
-  /** A node without a round trip has never responded, and so ranks last. */
+  /** Returns the round trip to a node, or the maximum if the node has never responded. */
   private long distance(String node) {
     long nanos = view.roundTrips().nanos(node);
     return nanos == 0 ? Long.MAX_VALUE : nanos;

@@ -65,7 +65,10 @@ final class SplitCall {
             });
   }
 
-  /** Across regions, a wave costs more than the rows that narrowing would save. */
+  /**
+   * Returns the size of a wave. Across regions it is the maximum, because another wave costs more
+   * than the rows that narrowing would save.
+   */
   private int waveSize(int first) {
     return state.metadata().getRegionsCount() > 1
         ? WAVE_MAX

@@ -11,7 +11,7 @@ import java.util.function.IntFunction;
  * @param known returns a shard's leader according to the local replica, or an empty string
  */
 public record Leaders(String self, IntFunction<String> known, RoundTrips roundTrips) {
-  /** Creates the knowledge of leaders that are all nearby. */
+  /** Creates an instance for a cluster in which all leaders are nearby. */
   public Leaders(String self, IntFunction<String> known) {
     this(self, known, new RoundTrips());
   }

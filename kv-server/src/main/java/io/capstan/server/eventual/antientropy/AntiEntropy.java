@@ -147,7 +147,7 @@ public final class AntiEntropy implements AutoCloseable {
     return schedules.computeIfAbsent(node, unused -> new AntiEntropySchedule(interval));
   }
 
-  /** Gives each region its own thread, so that a slow or silent one delays no other. */
+  /** Uses one thread per region, so that a slow or silent region delays no other. */
   private void round() {
     List<String> regions =
         others.get().stream().filter(this::needsAttention).map(distant::region).distinct().toList();

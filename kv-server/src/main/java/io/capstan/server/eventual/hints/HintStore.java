@@ -44,7 +44,8 @@ public final class HintStore implements HintKeeper {
   private static final long PAGE_BYTES = 1 << 20;
 
   /**
-   * Hints for other regions fill at most the writer's queue divided by this, sparing local writes.
+   * The divisor that limits distant hints to a share of the writer's queue, leaving room for local
+   * writes.
    */
   private static final int DISTANT_SHARE = 4;
 

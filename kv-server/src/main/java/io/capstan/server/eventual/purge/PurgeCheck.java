@@ -50,7 +50,7 @@ public record PurgeCheck(PeerTimeout timeout, RandomGenerator random) {
   /** If more rows than this differ, the replicas are out of date and the check fails for now. */
   private static final int ROWS_MAX = 10_000;
 
-  /** Across regions, many slices are checked at once, and each has more replicas. */
+  /** The page size across regions, where more slices and replicas are checked at once. */
   private static final int DISTANT_PAGE_ROWS = 250;
 
   private static final Comparator<ByteString> ORDER =

@@ -26,7 +26,7 @@ final class RecentRows {
   /** The rows that a batch read skips are of unknown size, so only a few are read at once. */
   private static final int SKIPPED_AT_ONCE = 2;
 
-  /** A larger backlog is left to hints and anti-entropy, whose rates are limited. */
+  /** The most keys to copy. Further ones are left to rate-limited hints and anti-entropy. */
   private static final int KEYS_MAX = 1_000;
 
   private static final long BYTES_MAX = 4 << 20;

@@ -15,7 +15,10 @@ final class RoutedWriteRun extends WriteRun {
   /** The time that a relay gets in addition to two round trips. */
   private static final long RELAY_NANOS = Duration.ofMillis(200).toNanos();
 
-  /** A local quorum's deadline can be shorter than a round trip, and must not cause hints. */
+  /**
+   * The time allowed for distant responses. A local quorum's deadline can be shorter than a round
+   * trip, and must not cause hints.
+   */
   private static final long LINGER_NANOS = Duration.ofSeconds(2).toNanos();
 
   private final WriteRoute route;

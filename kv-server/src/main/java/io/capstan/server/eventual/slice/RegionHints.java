@@ -31,7 +31,7 @@ public record RegionHints(
     RegionRoutes routes,
     Function<String, Optional<Replica>> replicas,
     HintKeeper keeper) {
-  /** No node id contains a space. */
+  /** The prefix of a region's hint target. It has a space, which no node id can contain. */
   private static final String PREFIX = "region ";
 
   /** Returns the name under which a region's hints are stored. */

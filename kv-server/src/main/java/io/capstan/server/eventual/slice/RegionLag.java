@@ -158,7 +158,8 @@ public final class RegionLag implements DistantHints {
   }
 
   /**
-   * Returns null if no poll is due. Hints that are dropped during a repair wait for the next one.
+   * Returns the next repair request, or null if no poll is due. Hints that are dropped during a
+   * repair wait for the next repair.
    */
   private synchronized @Nullable RepairRequest nextRequest() {
     refresh();

@@ -86,8 +86,8 @@ public record RegionRepair(
   }
 
   /**
-   * Returns none for a moving slice, and for a row so old that replicas vote on it (tombstones.md
-   * Q4).
+   * Returns the row's other replicas in a node's region. The list is empty for a moving slice, and
+   * for a row so old that replicas vote on it (tombstones.md Q4).
    */
   private List<String> neighbors(String node, ReplicaKey key, Row row) {
     ClusterState state = view.get();

@@ -45,7 +45,8 @@ public final class Handover {
   private static final Duration TRANSFER_MAX = Duration.ofSeconds(1);
 
   /**
-   * Covers the last entries, the request to campaign, the votes and the successor's first append.
+   * The round trips of a transfer: the last entries, the request to campaign, the votes and the
+   * successor's first append.
    */
   private static final int TRANSFER_ROUND_TRIPS = 4;
 

@@ -29,8 +29,8 @@ record PipelinePolicy(long roundTripNanos, long commitNanos) {
   private static final int BUSY_ENTRIES = 8;
 
   /**
-   * Entries are at least their processing time divided by this apart, until the node counts as
-   * busy.
+   * The ratio of an entry's processing time to the minimum interval between entries, unless the
+   * node is busy.
    */
   private static final int PROCESSING_PART = 4;
 

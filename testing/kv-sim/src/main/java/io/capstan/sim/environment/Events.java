@@ -37,7 +37,7 @@ public final class Events {
     queue.add(new Event(at < 0 ? Long.MAX_VALUE : at, number++, task));
   }
 
-  /** Gives each blocked task a thread of its own, until the result is closed. */
+  /** Runs each blocked task on its own thread, until the result is closed. */
   public Coroutines useCoroutines() {
     coroutines = new Coroutines(this);
     return coroutines;

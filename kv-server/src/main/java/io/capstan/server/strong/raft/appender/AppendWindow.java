@@ -12,7 +12,10 @@ final class AppendWindow {
   private static final int APPENDS_MAX = 16;
   private static final int BYTES_MAX = 2 << 20;
 
-  /** Covers the entries that the nearest majority commits during a much longer round trip. */
+  /**
+   * The window of a distant follower, which covers the entries that the nearest majority commits
+   * during that follower's round trip.
+   */
   private static final int DISTANT_APPENDS_MAX = 128;
 
   /** The size from which one append would delay the messages of other groups. */

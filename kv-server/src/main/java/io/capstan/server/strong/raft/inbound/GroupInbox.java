@@ -23,7 +23,7 @@ record GroupInbox(
   private static final int SLOTS = 256;
   private static final int BYTES_PER_SLOT = 128 << 10;
 
-  /** Leaves room for a leader's whole window, however large its appends are. */
+  /** The most slots per request, so that a leader's whole window of large appends fits. */
   private static final int SLOTS_PER_REQUEST_MAX = 4;
 
   static GroupInbox on(Executor pool) {
