@@ -96,8 +96,8 @@ class PageQuorumTest {
 
   @Test
   void aQuorumSizeOutOfRangeIsRejected() {
-    assertThrows(IllegalArgumentException.class, () -> need(4));
-    assertThrows(IllegalArgumentException.class, () -> need(0));
+    assertThrows(IllegalArgumentException.class, () -> new PageQuorum(List.of(need(4))));
+    assertThrows(IllegalArgumentException.class, () -> new PageQuorum(List.of(need(0))));
   }
 
   /**
