@@ -43,6 +43,12 @@ public final class QuorumRead {
   private boolean completed;
   private @Nullable Row merged;
 
+  /**
+   * The row to return. It is fixed once there are enough responses, so a busy key cannot prolong
+   * the write-back.
+   */
+  private @Nullable Row result;
+
   /** Creates a read whose row counts as settled once a quorum of {@code settled} has it. */
   public QuorumRead(QuorumRule needed, QuorumRule settled, SessionFloor floor) {
     needed.requireAttainable();
@@ -153,6 +159,7 @@ public final class QuorumRead {
     answers.clear();
     repairs.clear();
     merged = null;
+    result = null;
     return effects;
   }
 
@@ -163,7 +170,7 @@ public final class QuorumRead {
 
   private List<ReadEffect> decide() {
     if (isEnough()) {
-
+      result = result == null ? merged : result;
       return isSettled() || !maySettle() ? answer() : repair();
     }
     if (hasQuorum()) { // the floor is not met
@@ -197,14 +204,19 @@ public final class QuorumRead {
   private List<ReadEffect> answer() {
     completed = true;
     List<ReadEffect> effects = new ArrayList<>();
-    effects.add(new Answer(merged, Set.copyOf(answers.keySet()), isSettled()));
+    effects.add(new Answer(result, Set.copyOf(answers.keySet()), isSettled()));
     effects.addAll(repair());
     return effects;
   }
 
   private boolean isSettled() {
-    Optional<Row> latest = Optional.ofNullable(merged);
-    return latest.isEmpty() || settled.isMetBy(node -> latest.equals(answers.get(node)));
+    return result == null || settled.isMetBy(this::hasResult);
+  }
+
+  /** Returns true if a replica has the result, or a row that supersedes it. */
+  private boolean hasResult(String node) {
+    Row row = answers.getOrDefault(node, Optional.empty()).orElse(null);
+    return row != null && (row.equals(result) || row.equals(LastWriteWins.later(row, result)));
   }
 
   /** Returns true if this is a majority read and repairs can still put the row on a majority. */

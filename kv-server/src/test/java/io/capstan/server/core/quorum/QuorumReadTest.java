@@ -134,6 +134,16 @@ class QuorumReadTest {
   }
 
   @Test
+  void aNewerRowDoesNotRestartTheWriteBack() {
+    QuorumRead read = read(2);
+    read.begin();
+    read.answered("a", OLD);
+    assertEquals(List.of(new Repair("b", OLD)), read.answered("b", null));
+    assertEquals(List.of(new Ask("c")), read.hedge());
+    assertEquals(new Answer(OLD, Set.of("a", "b", "c"), true), read.answered("c", NEW).get(0));
+  }
+
+  @Test
   void aNewerLateResponseTriggersReadRepair() {
     QuorumRead read = read(1);
     read.begin();
