@@ -74,7 +74,12 @@ final class Benchmark implements AutoCloseable {
 
   /** Returns a random pause, which keeps the reads from synchronizing with the writer. */
   private Duration randomPause() {
-    return Duration.ofNanos(random.nextLong(PAUSE_MAX.toNanos()));
+    return scaled(Duration.ofNanos(random.nextLong(PAUSE_MAX.toNanos())));
+  }
+
+  /** Lengthens a pause for more nodes, which share this machine and all store each write. */
+  private Duration scaled(Duration pause) {
+    return pause.multipliedBy(layout.nodeCount()).dividedBy(layout.regions().size());
   }
 
   /** Runs all loops concurrently, on new rows whose keys start with the prefix. */
@@ -83,7 +88,7 @@ final class Benchmark implements AutoCloseable {
     Map<String, CompletableFuture<RequestLoop>> writers = new HashMap<>();
     for (DemoRequest put : WRITES) {
       var loop = new RequestLoop(writer, put, prefix + put.key());
-      writers.put(put.key(), start(loop, length, () -> WRITER_PAUSE));
+      writers.put(put.key(), start(loop, length, () -> scaled(WRITER_PAUSE)));
     }
     List<CompletableFuture<RegionalMeasurement>> results = new ArrayList<>();
     for (DemoRequest request :

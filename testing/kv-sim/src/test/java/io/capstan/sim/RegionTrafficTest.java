@@ -86,6 +86,19 @@ class RegionTrafficTest {
   }
 
   @Test
+  void aGetWhoseReplicasDisagreeCrossesOnceToReadAndOnceToWriteBack() {
+    Run run = new Run(SEED, NO_ANTI_ENTROPY);
+    run.put(0, Quorum.QUORUM_LOCAL_MAJORITY, LOCAL);
+    run.cluster.network().disturb(1_000, 0);
+    run.put(1, Quorum.QUORUM_ONE, LOCAL);
+    run.cluster.network().disturb(0, 0);
+    Operation.Builder get = Operation.newBuilder();
+    get.getGetBuilder().setKey(KEYS.get(1));
+
+    run.execute(get, Quorum.QUORUM_MAJORITY, Duration.ofMillis(160)); // This one is packed.
+  }
+
+  @Test
   void aDeadlineBelowTheRoundTripCausesNoHints() {
     Run run = new Run(SEED, NO_ANTI_ENTROPY);
     run.put(0, Quorum.QUORUM_LOCAL_MAJORITY, LOCAL);
@@ -232,12 +245,18 @@ class RegionTrafficTest {
       write(Put.newBuilder().setKey(KEYS.get(key)), quorum, timeout);
     }
 
-    /** Requires a write to succeed within a simulated time. */
     void write(Put.Builder put, Quorum quorum, Duration timeout) {
+      execute(Operation.newBuilder().setPut(put), quorum, timeout);
+    }
+
+    /** Requires a request to succeed within a simulated time. */
+    void execute(Operation.Builder operation, Quorum quorum, Duration timeout) {
       OperationHeader header =
           OperationHeader.newBuilder()
               .setKeyspace(
-                  put.hasCrdt() ? cluster.formation().crdtKeyspace().getName() : Formation.KEYSPACE)
+                  operation.getPut().hasCrdt()
+                      ? cluster.formation().crdtKeyspace().getName()
+                      : Formation.KEYSPACE)
               .setQuorum(quorum)
               .setRegion("eu")
               .setStamp(ByteString.copyFrom(stamper.next(cluster.wallMillis()).toBytes()))
@@ -248,11 +267,7 @@ class RegionTrafficTest {
           .node("n1")
           .execute(
               new OperationRequest(
-                  RequestContext.getDefaultInstance(),
-                  header,
-                  Operation.newBuilder().setPut(put).build(),
-                  "",
-                  deadline),
+                  RequestContext.getDefaultInstance(), header, operation.build(), "", deadline),
               response -> errors.add(response.outcome().getError().getMessage()));
       runUntil(deadline, () -> !errors.isEmpty());
       assertEquals(List.of(""), errors);

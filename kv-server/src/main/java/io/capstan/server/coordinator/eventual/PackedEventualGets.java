@@ -31,6 +31,11 @@ import org.jspecify.annotations.Nullable;
  * repair, is deferred to {@link EventualReads}. Thread-safe.
  */
 public final class PackedEventualGets {
+  /**
+   * A smaller pack saves too little to risk a wide-area round trip for keys that it then defers.
+   */
+  private static final int DISTANT_KEYS_MIN = 8;
+
   private final SliceQuorums quorum;
   private final Placements placements;
   private final ClockSkew skew;
@@ -55,6 +60,9 @@ public final class PackedEventualGets {
     }
     Read read = new Read(context, level, keys);
     if (read.floor(keys.get(0)).isMetByAllOnly()) { // a read quorum would rarely suffice
+      return completedFuture(PackedGetsResponse.ALL_DEFERRED);
+    }
+    if (keys.size() < DISTANT_KEYS_MIN && read.crossesRegions()) {
       return completedFuture(PackedGetsResponse.ALL_DEFERRED);
     }
     return quorum
@@ -86,6 +94,12 @@ public final class PackedEventualGets {
       this.nodes = context.replicas(keys.get(0).slice());
       this.rules = RequestQuorum.ofRead(context, level, session);
       this.needed = rules.read(nodes, context.state().hasRegions() ? earliestHorizon() : 0);
+    }
+
+    boolean crossesRegions() {
+      String region = context.state().regionOf(context.self());
+      return !region.isEmpty()
+          && !needed.isMetBy(node -> context.state().regionOf(node).equals(region));
     }
 
     private long earliestHorizon() {
