@@ -44,6 +44,13 @@ import org.slf4j.LoggerFactory;
 final class PeerConnection implements PeerLinks.Link, AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(PeerConnection.class);
   private static final int RECONNECT_MILLIS = 200;
+
+  /**
+   * The minimum time between drops for timeouts. Overlapping calls would otherwise drop each new
+   * connection before it opens.
+   */
+  private static final long DROP_INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(4);
+
   private static final long DISK_REFUSAL_NANOS = TimeUnit.SECONDS.toNanos(1);
 
   /** Generous: a snapshot chunk holds at least one row, and a deduplication record can be large. */
@@ -64,6 +71,7 @@ final class PeerConnection implements PeerLinks.Link, AutoCloseable {
   private final boolean logged;
   private final Runnable helloFailed;
   private final AtomicLong reconnectedAtNanos;
+  private final AtomicLong nextDropNanos;
 
   /** The pending, completed or rejected handshake; null at first and after a disconnect. */
   private final AtomicReference<@Nullable CompletableFuture<HelloResponse>> cachedHandshake =
@@ -102,6 +110,7 @@ final class PeerConnection implements PeerLinks.Link, AutoCloseable {
     this.ticker = ticker;
     this.logged = logged;
     this.helloFailed = helloFailed;
+    this.nextDropNanos = new AtomicLong(ticker.nanos());
     this.reconnectedAtNanos = new AtomicLong(ticker.nanos());
     watch(channel.getState(false));
   }
@@ -244,6 +253,14 @@ final class PeerConnection implements PeerLinks.Link, AutoCloseable {
         });
   }
 
+  private void disconnectIfDue() {
+    long now = ticker.nanos();
+    long due = nextDropNanos.get();
+    if (now - due >= 0 && nextDropNanos.compareAndSet(due, now + DROP_INTERVAL_NANOS)) {
+      disconnect();
+    }
+  }
+
   private void reconnectSoon() {
     long now = ticker.nanos();
     long last = reconnectedAtNanos.get();
@@ -268,7 +285,7 @@ final class PeerConnection implements PeerLinks.Link, AutoCloseable {
     public void onError(Throwable thrown) {
       CapstanException failure = GrpcErrors.fromStatus(thrown);
       if (failure.failure() == Failure.DEADLINE_EXCEEDED) {
-        disconnect();
+        disconnectIfDue();
       }
       future.completeExceptionally(failure);
     }
