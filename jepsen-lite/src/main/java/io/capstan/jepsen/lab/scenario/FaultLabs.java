@@ -127,7 +127,7 @@ public final class FaultLabs {
           new Seeds(1, 8),
           RegionPlans::faults,
           new FaultLab.Criteria(
-              new Sufficiency(500, 30, 1),
+              new Sufficiency(750, 30, 1),
               new Sufficiency(300, 0, 1),
               /* toleratesUnknown= */ false),
           FaultLabs::regionDetails);
