@@ -124,7 +124,7 @@ public final class FaultLabs {
           "region-faults",
           "follower reads, regional quorums and moving sessions keep their guarantees under faults",
           Duration.ofSeconds(90),
-          new Seeds(1, 8),
+          new Seeds(1, 9),
           RegionPlans::faults,
           new FaultLab.Criteria(
               new Sufficiency(750, 30, 1),

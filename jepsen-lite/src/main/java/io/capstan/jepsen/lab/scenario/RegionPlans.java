@@ -24,10 +24,7 @@ final class RegionPlans {
               "partition-region-leader",
               "kill"),
           new Mix(
-              "session",
-              List.of("strong", "local-session", "each-session"),
-              "partition-region",
-              "pause-leader"),
+              "session", List.of("strong", "local-session"), "partition-region", "pause-leader"),
           new Mix(
               "session-set",
               List.of("local-merging", "each-merging"),
@@ -49,7 +46,9 @@ final class RegionPlans {
               "session-keys",
               List.of("strong-session", "local-session"),
               "partition-region-leader",
-              "partition-one"));
+              "partition-one"),
+          // With two replicas per region, this lane cannot be served while any node is away.
+          new Mix("session", List.of("each-session"), "partition-region-pair", "pause-leader"));
 
   private RegionPlans() {}
 
