@@ -10,6 +10,7 @@ import io.capstan.server.eventual.antientropy.Rebuild;
 import io.capstan.server.node.FaultProvider;
 import io.capstan.server.node.Seams;
 import io.capstan.server.node.Substitutes;
+import io.capstan.v1.Quorum;
 import java.io.ByteArrayOutputStream;
 import java.io.PrintStream;
 import java.nio.charset.StandardCharsets;
@@ -17,6 +18,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.ServiceLoader;
+import java.util.Set;
 import java.util.function.Supplier;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.BeforeAll;
@@ -93,7 +95,25 @@ class SimulationTest {
                 .toList();
           }
         };
-    assertFound("a rebuild from any majority", () -> anySources, true);
+    Quorum local = Quorum.QUORUM_LOCAL_MAJORITY;
+    List<Step> steps =
+        List.of(
+            new Step.Travel(0, 0, "eu"),
+            new Step.Cut(500, Set.of("n1", "n2", Regions.clientsIn("eu"))),
+            new Step.Write(1_500, 0, 0, false, 0, local),
+            new Step.Kill(3_000, "n1"),
+            new Step.Kill(3_000, "n2"),
+            new Step.Cut(4_000, Set.of("n2")),
+            new Step.Wipe(5_000, "n1"),
+            new Step.Read(12_000, 0, 0, io.capstan.v1.Level.LEVEL_SESSION, local));
+    Plan plan =
+        LongStream.rangeClosed(1, FEW_SEEDS)
+            .mapToObj(seed -> new Plan(seed, 9, 1, 2, 0, steps, 14_000, true))
+            .filter(each -> run(each, anySources).violation().orElse("").contains("LEVEL_SESSION"))
+            .findFirst()
+            .orElseThrow();
+
+    assertEquals(Optional.empty(), run(plan, Substitutes.NONE).violation());
   }
 
   private static List<Outcome> runWithoutViolations(int seeds, boolean hasRegions) {
