@@ -56,17 +56,28 @@ resolve_commit() {
     fail 2 "'$1' is not a commit of this repository; a shallow clone may need git fetch --unshallow"
 }
 
-# build_commit HASH: leaves that commit's kv and lib/ in $cache/HASH.
+# build_sdk TREE OUTPUT: collects the classes of capstan-client and the YCSB binding.
+build_sdk() {
+  [ -n "${KV_NO_BUILD:-}" ] ||
+    (cd "$1" && ./mvnw -q -B -Denforcer.skip -pl sdk/capstan-client,sdk/capstan-ycsb -am compile >&2) ||
+    fail 3 "cannot build the client libraries; see above"
+  mkdir -p "$2"
+  cp -R "$1"/sdk/capstan-{client,ycsb}/target/classes/. "$2" ||
+    fail 3 "the client libraries are not built; unset KV_NO_BUILD"
+}
+
+# build_commit HASH: leaves that commit's kv, lib/ and, from release 3, sdk/ in $cache/capstan-HASH.
 build_commit() {
-  local tree=$work/source staged
-  [ ! -d "$cache/$1" ] || return 0
+  local tree=$work/source entry=$cache/capstan-$1 staged
+  [ ! -d "$entry" ] || return 0
   say "building commit ${1:0:8}, once"
   mkdir -p "$tree" "$cache"
   git -C "$home" archive "$1" | tar -x -m -C "$tree"
   KV_NO_BUILD='' "$tree/kv" version >/dev/null || fail 3 "cannot build commit ${1:0:8}; see above"
   staged=$(mktemp -d "$cache/partial.XXXXXX")
   mv "$tree/kv" "$tree/deploy/target/dist/lib" "$staged"
-  publish "$staged" "$cache/$1"
+  [ ! -d "$tree/sdk/capstan-ycsb" ] || KV_NO_BUILD='' build_sdk "$tree" "$staged/sdk"
+  publish "$staged" "$entry"
   rm -rf "$tree"
 }
 
@@ -82,7 +93,7 @@ build_capstan() {
   mkdir -p "$target"
   if [ -n "${2:-}" ]; then
     build_commit "$2"
-    ln -s "$cache/$2/kv" "$cache/$2/lib" "$target"
+    ln -s "$cache/capstan-$2"/* "$target"
   else
     cp -pR "$home/kv" "$home/deploy/target/dist/lib" "$target"
   fi

@@ -8,7 +8,8 @@ import java.util.concurrent.atomic.AtomicBoolean;
 
 /**
  * A load generator that keeps a fixed number of operations in flight: each completion starts the
- * next operation. Latencies are not corrected for coordinated omission. Thread-safe.
+ * next operation. With a blocking adapter, each of them has its own thread. Latencies are not
+ * corrected for coordinated omission. Thread-safe.
  */
 final class ClosedLoop extends Loop {
   private final CountDownLatch runningSlots;

@@ -4,7 +4,11 @@ import static java.nio.charset.StandardCharsets.US_ASCII;
 
 import java.util.Arrays;
 import java.util.HexFormat;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.Executor;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
@@ -81,7 +85,16 @@ final class Dataset {
   /** Stores a distinct value under every key, as {@link #writeEach} does. */
   int load(KvAdapter store, int valueBytes) throws InterruptedException {
     Values values = new Values(valueBytes);
-    return writeEach(key -> store.put(key, values.next()));
+    ExecutorService threads = Executors.newCachedThreadPool();
+    Executor caller = store.blocks() ? threads : Runnable::run;
+    try {
+      return writeEach(
+          key ->
+              CompletableFuture.completedFuture(values.next())
+                  .thenComposeAsync(value -> store.put(key, value), caller));
+    } finally {
+      threads.shutdown();
+    }
   }
 
   /**

@@ -5,7 +5,7 @@ import java.util.Map;
 import java.util.concurrent.CompletionStage;
 
 /**
- * An asynchronous client of the store under test.
+ * A client of the store under test.
  *
  * <p>An implementation needs a public constructor without parameters, and must be thread-safe once
  * {@link #open} has returned. External harnesses load the adapters through an interface with the
@@ -36,6 +36,11 @@ public interface KvAdapter extends AutoCloseable {
 
   /** Reads a value. The stage completes with null if the key is absent. */
   CompletionStage<?> get(byte[] key);
+
+  /** Returns true if each call completes its operation before it returns. */
+  default boolean blocks() {
+    return false;
+  }
 
   @Override
   void close();

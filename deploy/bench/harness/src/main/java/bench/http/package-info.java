@@ -1,0 +1,5 @@
+/** The load of HTTP clients. */
+@NullMarked
+package bench.http;
+
+import org.jspecify.annotations.NullMarked;
