@@ -14,9 +14,11 @@ import io.capstan.ring.KeyRanges;
 import io.capstan.ring.ShardLayout.Part;
 import io.capstan.ring.SliceRanges;
 import io.capstan.runtime.Flushes;
+import io.capstan.runtime.Threads;
 import io.capstan.runtime.Ticker;
 import io.capstan.runtime.Timers;
 import io.capstan.server.cluster.metadata.ClusterState;
+import io.capstan.server.coordinator.admission.InboundQueue;
 import io.capstan.server.coordinator.request.OperationRequest;
 import io.capstan.server.coordinator.request.OperationResponse;
 import io.capstan.server.coordinator.request.PackedGetsResponse;
@@ -69,6 +71,11 @@ import org.jspecify.annotations.Nullable;
 public final class StrongReads {
   private final String self;
   private final Executor readers;
+
+  /** Passes the lookups that event loops cannot do to the readers, many in one task. */
+  private final InboundQueue uncached;
+
+  private final Executor rowReaders;
   private final KeyspaceScheduler turns;
   private final InstantSource clock;
   private final Timers timers;
@@ -82,6 +89,8 @@ public final class StrongReads {
     this.waits = waits;
     this.self = self;
     this.readers = readers;
+    this.uncached = new InboundQueue(readers);
+    this.rowReaders = Flushes.hereOr(task -> uncached.add(1, task));
     this.turns = new KeyspaceScheduler(readers);
     this.clock = clock;
     this.timers = timers;
@@ -259,13 +268,12 @@ public final class StrongReads {
       this.receipts = new Receipts(state, self, request, replica);
     }
 
-    /** Obtains the read point and then reads, on the calling thread if there was no wait. */
+    /** Obtains the read point and then reads, on the calling worker if there was no wait. */
     <T> CompletionStage<T> afterReadPoint(Function<ReadPoint, CompletionStage<T>> read) {
       CompletionStage<ReadPoint> point = begin();
-      return point.toCompletableFuture().isDone()
+      return point.toCompletableFuture().isDone() && Threads.mayBlock()
           ? point.thenCompose(read)
-          : point.thenComposeAsync(
-              read, isSingleRow(request.operation()) ? Flushes.hereOr(readers) : readers);
+          : point.thenComposeAsync(read, isSingleRow(request.operation()) ? rowReaders : readers);
     }
 
     CompletionStage<ReadPoint> begin() {
