@@ -23,8 +23,22 @@ import org.jspecify.annotations.Nullable;
  * corruption, and {@link IllegalStateException} after {@link #close}. Thread-safe.
  */
 public interface RowStore extends AutoCloseable {
+  /** The result of {@link #getCached} for a key that must be read with {@link #get}. */
+  byte[] UNCACHED = {};
+
+  /** Returns true for {@link #UNCACHED}, which differs from an empty value only by identity. */
+  @SuppressWarnings("ReferenceEquality")
+  static boolean isUncached(byte @Nullable [] value) {
+    return value == UNCACHED;
+  }
+
   /** Returns the key's value, or null if the key is absent. */
   byte @Nullable [] get(byte[] key);
+
+  /** Returns the same as {@link #get}, or else {@link #UNCACHED}. Never waits for a disk. */
+  default byte @Nullable [] getCached(byte[] key) {
+    return UNCACHED;
+  }
 
   /**
    * Returns the key's value as of the last memtable flush, or null if that is absent or unknown.

@@ -49,9 +49,16 @@ public final class CachedRowStore implements RowStore {
 
   @Override
   public byte @Nullable [] get(byte[] key) {
-    return isCached(key) && bulkChanges.get() == 0 && writing.get(mark(key)) == 0
-        ? cache.get(key, load)
-        : store.get(key);
+    return mayUseCache(key) ? cache.get(key, load) : store.get(key);
+  }
+
+  @Override
+  public byte @Nullable [] getCached(byte[] key) {
+    return mayUseCache(key) ? cache.getCached(key) : UNCACHED;
+  }
+
+  private boolean mayUseCache(byte[] key) {
+    return isCached(key) && bulkChanges.get() == 0 && writing.get(mark(key)) == 0;
   }
 
   private static boolean isCached(byte[] key) {

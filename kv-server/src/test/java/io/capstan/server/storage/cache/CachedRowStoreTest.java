@@ -3,6 +3,7 @@ package io.capstan.server.storage.cache;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.junit.jupiter.api.Assertions.assertSame;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -18,7 +19,9 @@ import io.capstan.server.storage.StoreException;
 import io.capstan.server.testing.Await;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.BiConsumer;
@@ -33,6 +36,9 @@ import org.junit.jupiter.params.provider.ValueSource;
 @Timeout(60)
 class CachedRowStoreTest {
   private static final int KEYS = 40;
+  private static final int[] SIZES = {
+    0, 1, 2, 90, 100, CacheEntry.INLINE_BYTES_MAX, CacheEntry.INLINE_BYTES_MAX + 1
+  };
   private static final byte[] KEY = row(1, 0);
   private static final byte[] OLD = {1};
   private static final byte[] NEW = {2};
@@ -100,7 +106,7 @@ class CachedRowStoreTest {
   private static Batch randomBatch(RandomGenerator random) {
     Batch batch = new Batch();
     for (int i = random.nextInt(6); i >= 0; i--) {
-      byte[] value = new byte[random.nextInt(3)]; // an empty value is not an absent one
+      byte[] value = new byte[SIZES[random.nextInt(SIZES.length)]];
       random.nextBytes(value);
       if (random.nextInt(4) == 0) {
         batch.delete(randomKey(random));
@@ -126,7 +132,7 @@ class CachedRowStoreTest {
 
   @Test
   void aFullCacheAdmitsFewMissesButSoonHoldsAPopularKey() {
-    for (int i = 0; i < 1_000 * BoundedRowCache.MISSES_PER_ADMISSION; i++) {
+    for (int i = 0; i < 2_000 * BoundedRowCache.MISSES_PER_ADMISSION; i++) {
       assertNull(store.get(row(2, i)));
     }
     long before = cache.misses();
@@ -138,6 +144,63 @@ class CachedRowStoreTest {
     cache.clear();
     assertNull(store.get(KEY));
     assertTrue(cache.bytes() > 0);
+  }
+
+  @Test
+  void aCacheOnlyLookupNeitherLoadsNorWaitsForALoadOrAWrite() {
+    Runnable misses = () -> assertSame(RowStore.UNCACHED, store.getCached(KEY));
+    misses.run();
+    disk.afterGet.set(misses);
+    assertNull(store.get(KEY));
+    assertNull(store.getCached(KEY));
+    disk.afterWrite.set(misses);
+    store.write(new Batch().put(KEY, NEW));
+    assertArrayEquals(NEW, store.getCached(KEY));
+  }
+
+  @Test
+  void aKeyWhoseLoadFailedIsCachedByTheNextLoad() {
+    disk.afterGet.set(
+        () -> {
+          throw new StoreException("unreadable", null);
+        });
+    assertThrows(StoreException.class, () -> store.get(KEY));
+    assertNull(store.get(KEY));
+    assertNull(store.getCached(KEY));
+  }
+
+  @Test
+  void aRowThatIsReadOftenOutlivesRowsThatAreReadOnce() {
+    BoundedRowCache small = new BoundedRowCache(20_000);
+    assertArrayEquals(OLD, small.get(KEY, key -> OLD));
+    for (int i = 0; i < 5_000; i++) {
+      assertArrayEquals(OLD, small.getCached(KEY), "step " + i);
+      var unused = small.get(row(2, i), key -> new byte[1000]);
+    }
+  }
+
+  @Test
+  void aLookupNeverSeesAPartlyOverwrittenValue() throws InterruptedException {
+    var unused = cache.get(KEY, key -> filled((byte) 0));
+    Thread writer =
+        Threads.start(
+            "test-writer",
+            () -> {
+              for (int i = 0; i < 200_000; i++) {
+                cache.update(KEY, filled((byte) i));
+              }
+            });
+    while (writer.isAlive()) {
+      byte[] value = Objects.requireNonNull(cache.getCached(KEY));
+      assertArrayEquals(filled(value[0]), value);
+    }
+    writer.join();
+  }
+
+  private static byte[] filled(byte with) {
+    byte[] value = new byte[CacheEntry.INLINE_BYTES_MAX - 120 + with];
+    Arrays.fill(value, with);
+    return value;
   }
 
   @Test
