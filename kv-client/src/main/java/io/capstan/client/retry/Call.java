@@ -2,6 +2,7 @@ package io.capstan.client.retry;
 
 import io.capstan.client.routing.ClusterView;
 import io.capstan.client.routing.Target;
+import io.capstan.client.transport.AttemptHeader;
 import io.capstan.client.transport.Exchange;
 import io.capstan.client.transport.NodeStream;
 import io.capstan.error.CapstanException;
@@ -342,11 +343,9 @@ final class Call implements Exchange.Listener {
     sentNanos = context.ticker.nanos();
     long limit = deadline.nodeTimeoutNanos(sentNanos);
     NodeStream stream = context.nodes.stream(to.getAddress());
-    OperationHeader header = context.envelope.header(view, target, request, write, limit);
-    if (callRoute.isFollowerRead()) {
-      header = header.toBuilder().setFollowerRead(true).build();
-    }
-    levelRaised = header.getLevel() != request.header().getLevel();
+    AttemptHeader header =
+        context.envelope.header(view, target, request, write, limit, callRoute.isFollowerRead());
+    levelRaised = header.shared().getLevel() != request.header().getLevel();
     Exchange exchange =
         new Exchange(header, write.toSend().operation(), view.replicaSetOf(target), this);
     if (get != null) {
@@ -421,7 +420,7 @@ final class Call implements Exchange.Listener {
   private void endedLate(OverdueAttempts.Attempt attempt) {
     setOverdue(overdue.without(attempt));
     callRoute.returnTo(attempt.node());
-    OperationHeader sent = attempt.exchange().header();
+    OperationHeader sent = attempt.exchange().header().shared();
     levelRaised = sent.getLevel() != request.header().getLevel();
     ResponseFrame.Item answer;
     try {

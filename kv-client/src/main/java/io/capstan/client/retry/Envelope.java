@@ -7,6 +7,7 @@ import io.capstan.client.routing.Target;
 import io.capstan.client.session.HeldToken;
 import io.capstan.client.session.InDoubtRows;
 import io.capstan.client.session.Stamps;
+import io.capstan.client.transport.AttemptHeader;
 import io.capstan.protocol.Feature;
 import io.capstan.protocol.FollowerReads;
 import io.capstan.runtime.Ticker;
@@ -29,6 +30,7 @@ final class Envelope {
 
   private final HeldToken defaultToken;
   private final Ticker ticker;
+  private final SharedHeaders headers = new SharedHeaders();
 
   /** The client's region, or an empty string. */
   private final String region;
@@ -175,29 +177,53 @@ final class Envelope {
    *
    * @param limitNanos how long the node may work on the request
    */
-  OperationHeader header(
-      ClusterView view, Target target, Request request, WriteState write, long limitNanos) {
-    OperationHeader.Builder header = request.header().toBuilder();
-    view.keyspace(header.getKeyspace())
-        // unless the request specifies one
-        .filter(keyspace -> header.getKeyspaceIncarnation() == 0)
-        .ifPresent(keyspace -> header.setKeyspaceIncarnation(keyspace.getIncarnation()));
-    long millis = Math.max(1, TimeUnit.NANOSECONDS.toMillis(limitNanos));
-    header.setDeadlineMillis((int) Math.min(millis, Integer.MAX_VALUE));
-    target.writeTo(header);
-    if (namesRegion(view) && (target.eventual() || mayBeEventual(view, header.getKeyspace()))) {
-      header.setRegion(region);
-    }
+  AttemptHeader header(
+      ClusterView view,
+      Target target,
+      Request request,
+      WriteState write,
+      long limitNanos,
+      boolean followerRead) {
     Identity identity = write.identity();
-    if (identity != null) {
-      identity.writeTo(header);
-      header.setSingleShard(write.isSingleShard());
-    } else if (needsStrong(view, request)) {
-      header.setLevel(Level.LEVEL_STRONG);
-    } else if (mayBeServedAsSession(request.header().getLevel())) {
-      header.setSession(floor(view, target, request));
-    }
-    return header.build();
+    OperationHeader requested = request.header();
+    boolean regional =
+        namesRegion(view) && (target.eventual() || mayBeEventual(view, requested.getKeyspace()));
+    OperationHeader shared =
+        headers.of(
+            new SharedHeaders.Fields(
+                requested,
+                incarnation(view, requested),
+                timeoutMillis(limitNanos),
+                regional ? region : "",
+                identity == null && needsStrong(view, request),
+                followerRead,
+                identity != null && write.isSingleShard()));
+    return identity == null && mayBeServedAsSession(shared.getLevel())
+        ? header(shared, target, floor(view, target, request), null)
+        : header(shared, target, ByteString.EMPTY, identity);
+  }
+
+  private static AttemptHeader header(
+      OperationHeader shared, Target target, ByteString floor, @Nullable Identity identity) {
+    return new AttemptHeader(
+        identity instanceof Identity.Stamped stamped ? stamped.qualify(shared) : shared,
+        target.eventual() ? AttemptHeader.NO_SHARD : target.number(),
+        target.range(),
+        floor,
+        identity instanceof Identity.Stamped stamped ? stamped.stamp() : ByteString.EMPTY,
+        identity instanceof Identity.Remembered remembered ? remembered.id().toProto() : null);
+  }
+
+  private static int incarnation(ClusterView view, OperationHeader requested) {
+    return requested.getKeyspaceIncarnation() != 0
+        ? requested.getKeyspaceIncarnation()
+        : view.keyspace(requested.getKeyspace())
+            .orElse(Keyspace.getDefaultInstance())
+            .getIncarnation();
+  }
+
+  private static int timeoutMillis(long nanos) {
+    return (int) Math.min(Math.max(1, TimeUnit.NANOSECONDS.toMillis(nanos)), Integer.MAX_VALUE);
   }
 
   private static boolean mayBeEventual(ClusterView view, String keyspace) {

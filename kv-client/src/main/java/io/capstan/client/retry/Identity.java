@@ -63,6 +63,13 @@ sealed interface Identity {
       header.setStamp(stamp).setStampIsLater(isLater).setSeenVersion(seen);
     }
 
+    /** Returns the header with this write's rarely used fields. */
+    OperationHeader qualify(OperationHeader header) {
+      return isLater || !seen.isEmpty()
+          ? header.toBuilder().setStampIsLater(isLater).setSeenVersion(seen).build()
+          : header;
+    }
+
     @Override
     public void release() {}
 

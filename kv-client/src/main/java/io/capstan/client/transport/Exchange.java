@@ -25,7 +25,7 @@ public final class Exchange {
   /** Packing saves little for larger values, and would make small puts wait for them. */
   private static final int PACKED_VALUE_BYTES_MAX = 4 << 10;
 
-  private final OperationHeader header;
+  private final AttemptHeader header;
   private final Operation operation;
   private final int replicaSet;
   private final Listener listener;
@@ -33,8 +33,8 @@ public final class Exchange {
   private volatile @Nullable Runnable onCancel;
   private volatile @Nullable CompletableFuture<ResponseFrame.Item> lateAnswer;
 
-  /** Creates an exchange. Operations are packed together only if {@code replicaSet} is equal. */
-  public Exchange(OperationHeader header, Operation operation, int replicaSet, Listener listener) {
+  /** Creates an exchange. Only mixed packs span several values of {@code replicaSet}. */
+  public Exchange(AttemptHeader header, Operation operation, int replicaSet, Listener listener) {
     this.replicaSet = replicaSet;
     this.header = header;
     this.operation = operation;
@@ -128,7 +128,7 @@ public final class Exchange {
     }
   }
 
-  public OperationHeader header() {
+  public AttemptHeader header() {
     return header;
   }
 
@@ -147,24 +147,25 @@ public final class Exchange {
         && !get.getStampOnly()
         && !get.getAwaitWriters()
         && !get.hasCrdt()
-        && header.getTraceparent().isEmpty();
+        && header.shared().getTraceparent().isEmpty();
   }
 
-  /** Returns true for an untraced put of a small value in an EVENTUAL keyspace. */
+  /** Returns true for an untraced put of a small value, with no option but a TTL. */
   boolean isPackablePut() {
     Put put = operation.getPut();
+    OperationHeader shared = header.shared();
     return operation.hasPut()
         && !put.hasCrdt()
         && !put.getKeepExpiry()
         && put.getValue().size() <= PACKED_VALUE_BYTES_MAX
-        && !header.getStamp().isEmpty()
-        && !header.getStampIsLater()
-        && header.getSeenVersion().isEmpty()
-        && header.getTraceparent().isEmpty();
+        && shared.getReservation() == 0
+        && !shared.getStampIsLater()
+        && shared.getSeenVersion().isEmpty()
+        && shared.getTraceparent().isEmpty();
   }
 
   /** Returns an upper bound on the operation's size in a frame. */
   int bytes() {
-    return ITEM_OVERHEAD_BYTES + header.getSerializedSize() + operation.getSerializedSize();
+    return ITEM_OVERHEAD_BYTES + header.bytes() + operation.getSerializedSize();
   }
 }

@@ -33,8 +33,7 @@ final class Pipeline implements ClientResponseObserver<RequestFrame, ResponseFra
   private final Map<Long, Exchange> unanswered = new ConcurrentHashMap<>();
   private volatile @Nullable ClientCallStreamObserver<RequestFrame> requests;
   private volatile @Nullable CapstanException broken;
-  private volatile boolean acceptsPackedGets;
-  private volatile boolean acceptsPackedPuts;
+  private volatile PackSupport support = PackSupport.NONE;
   private long lastId;
   private long lastFrame;
 
@@ -52,8 +51,7 @@ final class Pipeline implements ClientResponseObserver<RequestFrame, ResponseFra
 
   @Override
   public void onNext(ResponseFrame frame) {
-    acceptsPackedGets = frame.getAcceptsPackedGets();
-    acceptsPackedPuts = frame.getAcceptsPackedPuts();
+    support = PackSupport.of(frame);
     Flushes.after(() -> owner.deliver(frame, this)); // one wake-up for all its callbacks
   }
 
@@ -83,7 +81,7 @@ final class Pipeline implements ClientResponseObserver<RequestFrame, ResponseFra
 
   /** Writes one frame from the queue, skipping canceled exchanges and leaving what does not fit. */
   void write(Queue<Exchange> queue) {
-    FramePacker frame = new FramePacker(acceptsPackedGets, acceptsPackedPuts);
+    FramePacker frame = new FramePacker(support);
     int bytes = 0;
     while (frame.operations() < FRAME_ITEMS_MAX && bytes < FRAME_BYTES_WANTED) {
       Exchange exchange = queue.peek();

@@ -61,8 +61,8 @@ class EnvelopeTest {
             1);
     ByteString sent =
         new Envelope(session, () -> 0, "")
-            .header(view, chosenBefore, read, new WriteState(read), 1)
-            .getSession();
+            .header(view, chosenBefore, read, new WriteState(read), 1, false)
+            .session();
     assertEquals(Optional.of(seen), SessionToken.parse(sent.toByteArray()).exact(9, token));
   }
 

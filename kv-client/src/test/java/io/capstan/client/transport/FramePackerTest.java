@@ -15,12 +15,14 @@ import io.capstan.v1.Put;
 import io.capstan.v1.PutResult;
 import io.capstan.v1.Receipt;
 import io.capstan.v1.RequestFrame;
+import io.capstan.v1.RequestId;
 import io.capstan.v1.ResponseFrame;
 import java.util.List;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
 class FramePackerTest {
+  private static final PackSupport ALL = new PackSupport(true, true, true, true);
   private static final ByteString KEY = ByteString.copyFromUtf8("a");
   private static final OperationHeader HEADER =
       OperationHeader.newBuilder().setKeyspace("k").build();
@@ -36,7 +38,23 @@ class FramePackerTest {
 
   private static Exchange get(OperationHeader header, int replicaSet, Get.Builder get) {
     return new Exchange(
-        header, Operation.newBuilder().setGet(get.setKey(KEY)).build(), replicaSet, IGNORED);
+        split(header), Operation.newBuilder().setGet(get.setKey(KEY)).build(), replicaSet, IGNORED);
+  }
+
+  static AttemptHeader split(OperationHeader header) {
+    return new AttemptHeader(
+        header.toBuilder()
+            .clearShard()
+            .clearSlices()
+            .clearSession()
+            .clearStamp()
+            .clearRequestId()
+            .build(),
+        header.hasShard() ? header.getShard() : AttemptHeader.NO_SHARD,
+        header.hasSlices() ? header.getSlices() : null,
+        header.getSession(),
+        header.getStamp(),
+        header.hasRequestId() ? header.getRequestId() : null);
   }
 
   private static Exchange get() {
@@ -45,11 +63,19 @@ class FramePackerTest {
 
   /** Returns the ids of each item. The id of a single operation is negated. */
   private static List<List<Long>> items(boolean packs, Exchange... exchanges) {
-    FramePacker frame = new FramePacker(packs, packs);
+    return items(new PackSupport(packs, packs, false, false), exchanges);
+  }
+
+  private static List<List<Long>> items(PackSupport support, Exchange... exchanges) {
+    return frame(support, exchanges).stream().map(FramePackerTest::ids).toList();
+  }
+
+  private static List<RequestFrame.Item> frame(PackSupport support, Exchange... exchanges) {
+    FramePacker frame = new FramePacker(support);
     for (int i = 0; i < exchanges.length; i++) {
       frame.add(i + 1, exchanges[i]);
     }
-    return frame.finish().getItemsList().stream().map(FramePackerTest::ids).toList();
+    return frame.finish().getItemsList();
   }
 
   private static List<Long> ids(RequestFrame.Item item) {
@@ -71,14 +97,13 @@ class FramePackerTest {
 
   @Test
   void getsArePackedByHeaderAndReplicaSet() {
-    Operation put = Operation.newBuilder().setPut(Put.newBuilder().setKey(KEY)).build();
 
     assertEquals(
         List.of(List.of(-2L), List.of(1L, 5L), List.of(3L), List.of(4L)),
         items(
             true,
             get(),
-            new Exchange(HEADER, put, 0, IGNORED),
+            strongPut(0, 1, 1, 1),
             get(HEADER.toBuilder().setSession(KEY).build(), 0, Get.newBuilder()),
             get(HEADER, 1, Get.newBuilder()),
             get()));
@@ -102,7 +127,7 @@ class FramePackerTest {
 
   private static Exchange put(OperationHeader header, String stamp, Put.Builder put) {
     return new Exchange(
-        header.toBuilder().setStamp(ByteString.copyFromUtf8(stamp)).build(),
+        split(header.toBuilder().setStamp(ByteString.copyFromUtf8(stamp)).build()),
         Operation.newBuilder().setPut(put.setKey(KEY)).build(),
         0,
         IGNORED);
@@ -136,6 +161,81 @@ class FramePackerTest {
             put(HEADER.toBuilder().setStampIsLater(true).build(), "3", Put.newBuilder()),
             put(HEADER.toBuilder().setSeenVersion(KEY).build(), "4", Put.newBuilder()),
             put(HEADER.toBuilder().setTraceparent("00").build(), "5", Put.newBuilder())));
+  }
+
+  private static Exchange strongPut(int shard, long session, long sequence, long firstIncomplete) {
+    var id =
+        RequestId.newBuilder()
+            .setSession(session)
+            .setSequence(sequence)
+            .setFirstIncomplete(firstIncomplete);
+    return put(HEADER.toBuilder().setShard(shard).setRequestId(id).build(), "", Put.newBuilder());
+  }
+
+  private static Exchange sessionGet(int shard, ByteString session) {
+    return get(
+        HEADER.toBuilder().setShard(shard).setSession(session).build(), shard, Get.newBuilder());
+  }
+
+  @Test
+  void aMixedPackListsOnlyTheFieldsThatDiffer() {
+    RequestFrame.Item shards = frame(ALL, sessionGet(2, KEY), sessionGet(0, KEY)).get(0);
+    assertEquals(HEADER.toBuilder().setSession(KEY).build(), shards.getHeader());
+    assertEquals(List.of(2, 0), shards.getGets().getShardsList());
+    assertEquals(List.of(), shards.getGets().getSessionsList());
+
+    RequestFrame.Item sessions =
+        frame(ALL, sessionGet(2, KEY), sessionGet(2, ByteString.EMPTY)).get(0);
+    assertEquals(HEADER.toBuilder().setShard(2).build(), sessions.getHeader());
+    assertEquals(List.of(), sessions.getGets().getShardsList());
+    assertEquals(List.of(KEY, ByteString.EMPTY), sessions.getGets().getSessionsList());
+  }
+
+  @Test
+  void aMixedPackSpansReplicaSetsButNotModes() {
+    assertEquals(
+        List.of(List.of(1L, 3L), List.of(2L)),
+        items(ALL, get(), sessionGet(0, KEY), get(HEADER, 7, Get.newBuilder())));
+  }
+
+  @Test
+  void strongPutsArePackedByShardAndSession() {
+    assertEquals(
+        List.of(List.of(1L, 4L), List.of(2L), List.of(3L)),
+        items(
+            ALL,
+            strongPut(0, 7, 1, 1),
+            strongPut(1, 7, 2, 1),
+            strongPut(0, 8, 3, 1),
+            strongPut(0, 7, 4, 1)));
+  }
+
+  @Test
+  void aPackHasTheWindowOfItsNewestPut() {
+    RequestFrame.Item item =
+        frame(ALL, strongPut(0, 7, 50, 1), strongPut(0, 7, 60, 9), strongPut(0, 7, 9, 2)).get(0);
+
+    assertEquals(9, item.getHeader().getRequestId().getFirstIncomplete());
+    assertEquals(List.of(50L, 60L, 9L), item.getPuts().getSequencesList());
+  }
+
+  @Test
+  void aPackNeverDeclaresOneOfItsPutsComplete() {
+    assertEquals(2, frame(ALL, strongPut(0, 7, 1, 1), strongPut(0, 7, 2, 2)).size());
+    assertEquals(2, frame(ALL, strongPut(0, 7, 2, 2), strongPut(0, 7, 1, 1)).size());
+  }
+
+  @Test
+  void anUnpackedStrongPutHasItsOwnVersion() {
+    var packed = ResponseFrame.Item.newBuilder();
+    packed.getPutsBuilder().addVersions(ByteString.EMPTY).addVersions(KEY);
+
+    assertEquals(
+        KEY,
+        FramePacker.unpack(packed.build(), 1, strongPut(0, 7, 1, 1))
+            .getOutcome()
+            .getPut()
+            .getVersion());
   }
 
   @Test

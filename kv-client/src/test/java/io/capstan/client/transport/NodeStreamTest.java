@@ -53,7 +53,12 @@ class NodeStreamTest {
 
   private void send(Operation operation, int count) {
     for (int i = 0; i < count; i++) {
-      stream.send(new Exchange(OperationHeader.getDefaultInstance(), operation, 0, new Ignored()));
+      stream.send(
+          new Exchange(
+              FramePackerTest.split(OperationHeader.getDefaultInstance()),
+              operation,
+              0,
+              new Ignored()));
     }
   }
 
