@@ -157,7 +157,8 @@ public enum Feature {
       10,
       "a region",
       "Regions, leader preferences and local quorums are refused. A node that still runs release 1, 2 or 3 reads a local quorum as `majority`, so plain gRPC clients must send none."),
-  FOLLOWER_READS(10, "a STRONG read at a follower", "Only leaders serve STRONG reads.");
+  FOLLOWER_READS(10, "a STRONG read at a follower", "Only leaders serve STRONG reads."),
+  PACKED_PUTS(10, "a pack of puts in a shard's log", "Concurrent STRONG puts use more CPU.");
 
   /** The latest metadata format, in which new clusters start. */
   public static final byte LATEST_FORMAT = 10;

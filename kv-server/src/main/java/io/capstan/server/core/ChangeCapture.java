@@ -42,6 +42,12 @@ record ChangeCapture(ShardFeeds feeds, ShardTime time, MutableRows rows) {
     }
   }
 
+  void put(int keyspace, ByteString key, Effect effect, LogVersion at) {
+    if (feeds.running(keyspace) != null) {
+      replace(keyspace, key, effect, at, event(), time.millis());
+    }
+  }
+
   void batch(int keyspace, Batch batch, Map<ByteString, Effect> effects, LogVersion at) {
     if (feeds.running(keyspace) != null && !effects.isEmpty()) {
       FeedTransaction transaction =

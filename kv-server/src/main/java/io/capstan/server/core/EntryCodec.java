@@ -27,7 +27,7 @@ public final class EntryCodec {
 
   /**
    * The format that adds kept and repeated expiries, loads, commit times, range locks, bounded
-   * increments, change feeds, and copies of idempotency records. It stops release 3.
+   * increments, change feeds, packs of puts, and copies of idempotency records. It stops release 3.
    */
   public static final int FORMAT_MAX = 3;
 
@@ -78,7 +78,7 @@ public final class EntryCodec {
           command.getIdempotency().getCopyKeyspacesCount() > 0
               || command.hasSummary()
               || needsFormat3(command.getTransaction());
-      case LOAD, CONFIGURE_FEED -> true;
+      case LOAD, CONFIGURE_FEED, PUTS -> true;
       default -> false;
     };
   }

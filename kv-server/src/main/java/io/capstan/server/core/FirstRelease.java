@@ -23,6 +23,7 @@ public final class FirstRelease {
           TRANSACTION,
           LOAD,
           CONFIGURE_FEED,
+          PUTS,
           KIND_NOT_SET ->
           false;
     };

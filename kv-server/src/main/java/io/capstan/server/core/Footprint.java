@@ -1,14 +1,14 @@
 package io.capstan.server.core;
 
+import com.google.protobuf.ByteString;
 import io.capstan.log.v1.Command;
 import io.capstan.log.v1.TransactionStep;
-import io.capstan.log.v1.Write;
 import io.capstan.ring.ShardLayout;
 import io.capstan.ring.SliceRanges;
+import io.capstan.server.core.transaction.Claim;
 import io.capstan.server.core.transaction.Steps;
 import io.capstan.v1.SliceRange;
 import java.util.BitSet;
-import java.util.List;
 
 /** The slices that a command reads or writes. */
 final class Footprint {
@@ -41,9 +41,8 @@ final class Footprint {
       return slices;
     }
     slices.set(command.getSlices().getFirst(), SliceRanges.end(command.getSlices()));
-    for (Write write :
-        command.hasWrite() ? List.of(command.getWrite()) : command.getBatch().getWritesList()) {
-      slices.set(ShardLayout.sliceOf(command.getHashTags(), write.getKey().toByteArray()));
+    for (ByteString key : Claim.writtenKeys(command)) {
+      slices.set(ShardLayout.sliceOf(command.getHashTags(), key.toByteArray()));
     }
     return slices;
   }

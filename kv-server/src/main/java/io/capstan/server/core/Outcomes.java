@@ -1,7 +1,9 @@
 package io.capstan.server.core;
 
+import com.google.protobuf.UnsafeByteOperations;
 import io.capstan.error.Failure;
 import io.capstan.log.v1.WriteOutcome;
+import io.capstan.version.LogVersion;
 
 /** Outcomes shared by several commands. */
 final class Outcomes {
@@ -25,6 +27,14 @@ final class Outcomes {
    */
   static WriteOutcome refused(Failure failure, String message) {
     return WriteOutcome.newBuilder().setError(failure.proto()).setMessage(message).build();
+  }
+
+  /** Returns the outcome of a put. */
+  static WriteOutcome written(LogVersion version) {
+    return WriteOutcome.newBuilder()
+        .setApplied(true)
+        .setVersion(UnsafeByteOperations.unsafeWrap(version.toBytes()))
+        .build();
   }
 
   static WriteOutcome dropped(int keyspace) {

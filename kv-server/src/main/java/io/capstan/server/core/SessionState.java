@@ -4,12 +4,15 @@ import com.google.protobuf.ByteString;
 import io.capstan.error.Failure;
 import io.capstan.limits.Limits;
 import io.capstan.log.v1.Command;
+import io.capstan.log.v1.Puts;
 import io.capstan.log.v1.SessionRecord;
 import io.capstan.log.v1.SessionRecord.Remembered;
 import io.capstan.log.v1.WriteOutcome;
+import io.capstan.version.LogVersion;
 import java.util.BitSet;
 import java.util.Map;
 import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The deduplication state of one client session: the outcomes of its recent requests, so that a
@@ -26,6 +29,8 @@ public final class SessionState {
   private final String user;
   private long firstIncomplete;
   private long lastUsedMillis;
+
+  // Disjoint runs by their first sequence number. Only the first may begin below the window.
   private final TreeMap<Long, Remembered> remembered = new TreeMap<>();
   // The slices whose outcomes may be missing, because another shard served them.
   private final BitSet unknownSlices = new BitSet(0);
@@ -84,24 +89,87 @@ public final class SessionState {
     if (sequence - firstIncomplete >= Limits.SESSION_WINDOW) {
       return new DeduplicationResult.Refused(Failure.SEQUENCE_TOO_FAR, tooFar(sequence));
     }
-    Remembered first = remembered.get(sequence);
-    return first == null
-        ? DeduplicationResult.FRESH
-        : new DeduplicationResult.Duplicate(first.getOutcome());
+    WriteOutcome first = outcomeOf(sequence);
+    return first == null ? DeduplicationResult.FRESH : new DeduplicationResult.Duplicate(first);
   }
 
   /**
    * Records the outcome of a request that was just admitted as {@link DeduplicationResult.Fresh}.
    */
   public void remember(long sequence, WriteOutcome outcome) {
-    if (sequence < firstIncomplete || sequence - firstIncomplete >= Limits.SESSION_WINDOW) {
+    if (!isInWindow(sequence)) {
       throw new IllegalStateException(
           "sequence " + sequence + " is outside the window from " + firstIncomplete);
     }
-    Remembered entry = Remembered.newBuilder().setSequence(sequence).setOutcome(outcome).build();
-    if (remembered.putIfAbsent(sequence, entry) != null) {
+    if (outcomeOf(sequence) != null) {
       throw new IllegalStateException("sequence " + sequence + " already has an outcome");
     }
+    remembered.put(sequence, run(sequence, 0, outcome));
+  }
+
+  /** Returns true if the sequence numbers are distinct, within the window, and without outcomes. */
+  boolean areNew(Puts puts) {
+    long highest = remembered.isEmpty() ? 0 : last(remembered.lastEntry().getValue());
+    BitSet seen = new BitSet(Limits.SESSION_WINDOW);
+    for (int i = 0; i < puts.getSequencesCount(); i++) {
+      long sequence = puts.getSequences(i);
+      if (!isInWindow(sequence) || (sequence <= highest && outcomeOf(sequence) != null)) {
+        return false;
+      }
+      seen.set((int) (sequence - firstIncomplete));
+    }
+    return seen.cardinality() == puts.getSequencesCount();
+  }
+
+  /** Records puts that {@link #areNew}, as one run per series of consecutive sequence numbers. */
+  void rememberWritten(Puts puts, LogVersion first) {
+    int start = 0;
+    for (int end = 1; end <= puts.getSequencesCount(); end++) {
+      if (end == puts.getSequencesCount()
+          || puts.getSequences(end) != puts.getSequences(end - 1) + 1) {
+        long sequence = puts.getSequences(start);
+        WriteOutcome outcome = Outcomes.written(PutPacks.following(first, start));
+        remembered.put(sequence, run(sequence, end - start - 1, outcome));
+        start = end;
+      }
+    }
+  }
+
+  /** Returns a stored session with a separate outcome for each request in its window. */
+  public static SessionRecord withoutRuns(SessionRecord row) {
+    SessionRecord.Builder expanded = row.toBuilder().clearRemembered();
+    for (Remembered run : row.getRememberedList()) {
+      for (int i = 0; i <= run.getFollowing(); i++) {
+        if (run.getSequence() + i >= row.getFirstIncomplete()) {
+          expanded.addRemembered(
+              run(run.getSequence() + i, 0, PutPacks.following(run.getOutcome(), i)));
+        }
+      }
+    }
+    return expanded.build();
+  }
+
+  private boolean isInWindow(long sequence) {
+    return sequence >= firstIncomplete && sequence - firstIncomplete < Limits.SESSION_WINDOW;
+  }
+
+  private @Nullable WriteOutcome outcomeOf(long sequence) {
+    Map.Entry<Long, Remembered> run = remembered.floorEntry(sequence);
+    return run == null || last(run.getValue()) < sequence
+        ? null
+        : PutPacks.following(run.getValue().getOutcome(), (int) (sequence - run.getKey()));
+  }
+
+  private static Remembered run(long sequence, int following, WriteOutcome first) {
+    return Remembered.newBuilder()
+        .setSequence(sequence)
+        .setFollowing(following)
+        .setOutcome(first)
+        .build();
+  }
+
+  private static long last(Remembered run) {
+    return run.getSequence() + run.getFollowing();
   }
 
   /** Returns true if the session would have the outcome of any earlier attempt of the command. */
@@ -117,15 +185,16 @@ public final class SessionState {
     unknownSlices.or(slices);
   }
 
-  /** Adds another shard's outcomes. A lookup also fences shards that the write was not for. */
+  /**
+   * Adds another shard's outcomes, which come {@link #withoutRuns}. A lookup also fences shards
+   * that the write was not for.
+   */
   void merge(SessionRecord other) {
     forgetBelow(other.getFirstIncomplete());
     for (Remembered outcome : other.getRememberedList()) {
-      if (outcome.getSequence() >= firstIncomplete) {
-        remembered.merge(
-            outcome.getSequence(),
-            outcome,
-            (own, theirs) -> Outcomes.isFence(own.getOutcome()) ? theirs : own);
+      WriteOutcome own = outcomeOf(outcome.getSequence());
+      if (outcome.getSequence() >= firstIncomplete && (own == null || Outcomes.isFence(own))) {
+        remembered.put(outcome.getSequence(), outcome);
       }
     }
   }
@@ -145,8 +214,9 @@ public final class SessionState {
   private void forgetBelow(long firstIncompleteSeen) {
     if (firstIncompleteSeen > firstIncomplete) {
       firstIncomplete = firstIncompleteSeen;
-      Map<Long, Remembered> complete = remembered.headMap(firstIncomplete, false);
-      complete.clear();
+      while (!remembered.isEmpty() && last(remembered.firstEntry().getValue()) < firstIncomplete) {
+        remembered.pollFirstEntry();
+      }
     }
   }
 

@@ -8,6 +8,7 @@ import io.capstan.log.v1.WriteOutcome;
 import io.capstan.ring.SliceRanges;
 import io.capstan.server.core.SessionTable.Eviction;
 import io.capstan.v1.SliceRange;
+import io.capstan.version.LogVersion;
 import java.util.BitSet;
 import java.util.LinkedHashMap;
 import java.util.Map;
@@ -62,7 +63,7 @@ final class ShardSessions {
 
   /** Applies a command at most once per request id, and returns the recorded outcome. */
   WriteOutcome once(Command command, long nowMillis, Supplier<WriteOutcome> effect) {
-    SessionTable table = command.hasSessionShard() ? table(SessionKey.of(command)) : own;
+    SessionTable table = tableOf(command);
     long id = command.getSession();
     DeduplicationResult admission =
         table.admit(
@@ -85,6 +86,28 @@ final class ShardSessions {
       table.remember(id, command.getSequence(), outcome);
     }
     return outcome;
+  }
+
+  /**
+   * Records a pack's puts as written from the given version onward, if {@link #once} would apply
+   * every one of them. Otherwise returns false, and has only the effect of looking up the first.
+   */
+  boolean rememberIfAllNew(Command pack, LogVersion first, long nowMillis) {
+    SessionTable table = tableOf(pack);
+    long id = pack.getSession();
+    DeduplicationResult admission =
+        table.admit(
+            id,
+            pack.getUser(),
+            pack.getPuts().getSequences(0),
+            pack.getFirstIncomplete(),
+            nowMillis);
+    SessionState session = admission instanceof DeduplicationResult.Fresh ? table.find(id) : null;
+    if (session == null || !session.covers(pack) || !session.areNew(pack.getPuts())) {
+      return false;
+    }
+    session.rememberWritten(pack.getPuts(), first);
+    return true;
   }
 
   /** Registers a session that another shard has just opened, and that has no outcomes yet. */
@@ -131,6 +154,10 @@ final class ShardSessions {
     table.open(key.id(), user, nowMillis, Eviction.SAME_USER);
     table.update(key.id(), nowMillis, session -> session.uncover(everything));
     return true;
+  }
+
+  private SessionTable tableOf(Command command) {
+    return command.hasSessionShard() ? table(SessionKey.of(command)) : own;
   }
 
   private SessionTable table(SessionKey key) {

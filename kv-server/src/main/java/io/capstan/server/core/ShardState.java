@@ -6,6 +6,7 @@ import io.capstan.log.v1.Command;
 import io.capstan.log.v1.HistoryHead;
 import io.capstan.log.v1.MigrationStep;
 import io.capstan.log.v1.OwnershipRecord;
+import io.capstan.log.v1.Puts;
 import io.capstan.log.v1.RaiseVersions;
 import io.capstan.log.v1.SessionRecord;
 import io.capstan.log.v1.ShardEntry;
@@ -42,11 +43,6 @@ import org.jspecify.annotations.Nullable;
  * <p>The state is undefined after an exception.
  */
 public final class ShardState {
-  /** The minimum quota of expired rows to remove per entry. It grows with the entry's writes. */
-  private static final int EXPIRED_ROWS_MIN = 256;
-
-  /** The number of rows that the range deletes of one entry may remove, divided evenly. */
-  private static final int RANGE_ROWS_MAX = 1000;
 
   /** The maximum time between entries while leases exist. Bounds a lease's gain in a failover. */
   private static final long LEASE_TICK_MILLIS = 5000;
@@ -215,62 +211,47 @@ public final class ShardState {
    *     number field
    */
   public List<WriteOutcome> apply(ShardEntry entry, long index, MutableRows rows) {
-    if (entry.getCommandsCount() > SessionTable.ENTRY_COMMANDS_MAX) {
-      throw new UnknownCommandException(
-          "%d commands in entry %d, limit ENTRY_COMMANDS_MAX = %d"
-              .formatted(entry.getCommandsCount(), index, SessionTable.ENTRY_COMMANDS_MAX));
-    }
+    EntryBudget budget = EntryBudget.of(entry, index);
     boolean hasLeases = histories.hasLeases();
     time =
         hasLeases && histories.stalled()
             ? time.advanceWithLeasesPaused(entry)
             : time.advance(entry, hasLeases);
     sessions.expire(time.millis());
-    int expiredMax = expiredRowsMax(entry);
+    int expiredMax = budget.expiredRows();
     feeds.begin(time, rows);
     rows.expire(
         time.millis(), expiredMax, new FeedExpiries(capture(rows), ownership, transactions));
     idempotency.expire(time.millis(), expiredMax, rows);
     histories.begin(time.leaseMillis(), index + versionOffset, rows);
-    rangeRowsMax = rangeRowsMax(entry);
+    rangeRowsMax = budget.rowsPerRange();
     touchedBytes = 0;
     format2 = EntryCodec.isFormat2(entry);
     format3 = EntryCodec.isFormat3(entry);
     transactions.beginEntry();
     entryIndex = index;
     List<WriteOutcome> outcomes = new ArrayList<>(entry.getCommandsCount());
-    for (int position = 0; position < entry.getCommandsCount(); position++) {
+    int position = 0;
+    for (Command command : entry.getCommandsList()) {
       LogVersion at = new LogVersion(index + versionOffset, position);
-      outcomes.add(apply(entry.getCommands(position), at, entry, rows));
+      outcomes.add(apply(command, at, entry, rows));
+      position += PutPacks.positions(command);
     }
     added = histories.finish();
     addedToFeeds = feeds.finish(time, rows);
     return outcomes;
   }
 
-  private static int expiredRowsMax(ShardEntry entry) {
-    int written = 0;
-    for (Command command : entry.getCommandsList()) {
-      written += command.hasBatch() ? command.getBatch().getWritesCount() : 1;
-      written += command.getTransaction().getStepsCount();
-    }
-    return Math.max(EXPIRED_ROWS_MIN, 2 * written);
-  }
-
-  private static int rangeRowsMax(ShardEntry entry) {
-    long ranges =
-        entry.getCommandsList().stream()
-            .filter(command -> command.hasDeleteRange() || command.getHistory().hasDeleteRange())
-            .count();
-    return (int) Math.max(1, RANGE_ROWS_MAX / Math.max(1, ranges));
-  }
-
   private WriteOutcome apply(Command command, LogVersion at, ShardEntry entry, MutableRows rows) {
     if (ownership != null && !Footprint.isWithin(Footprint.of(command), ownership.getServed())) {
-      return Outcomes.MIGRATING;
+      return command.hasPuts() ? applySingly(command, at, entry, rows) : Outcomes.MIGRATING;
     }
     return switch (command.getKindCase()) {
       case WRITE, BATCH, DELETE_RANGE, HISTORY -> deduplicatedWrite(command, at, rows);
+      case PUTS ->
+          admitsAll(command, at)
+              ? putAll(command, at, rows)
+              : applySingly(command, at, entry, rows);
       case OPEN_SESSION -> openSession(command.getUser(), at);
       case DROP_KEYSPACE -> dropKeyspace(command.getKeyspaceIncarnation(), rows);
       case RESET_TIME -> {
@@ -295,6 +276,36 @@ public final class ShardState {
       }
       case KIND_NOT_SET -> throw new UnknownCommandException("unknown kind of command");
     };
+  }
+
+  /** Returns true, and records the outcomes, if every put of a pack must be written. */
+  private boolean admitsAll(Command pack, LogVersion first) {
+    return !droppedKeyspaces.contains(pack.getKeyspaceIncarnation())
+        && !transactions.blocks(pack)
+        && (pack.getSession() == 0 || sessions.rememberIfAllNew(pack, first, time.millis()));
+  }
+
+  private WriteOutcome putAll(Command pack, LogVersion first, MutableRows rows) {
+    Puts puts = pack.getPuts();
+    long expiryMillis = Transition.expiry(time.millis(), puts.getTtlMillis());
+    for (int i = 0; i < puts.getKeysCount(); i++) {
+      LogVersion at = PutPacks.following(first, i);
+      Effect effect = new Effect.Store(new Row(0, expiryMillis, at, puts.getValues(i)));
+      if (feeds.anyRuns()) {
+        capture(rows).put(pack.getKeyspaceIncarnation(), puts.getKeys(i), effect, at);
+      }
+      rows.change(pack.getKeyspaceIncarnation(), puts.getKeys(i), effect);
+    }
+    return Outcomes.written(first);
+  }
+
+  private WriteOutcome applySingly(
+      Command pack, LogVersion first, ShardEntry entry, MutableRows rows) {
+    WriteOutcome.Builder outcome = WriteOutcome.newBuilder();
+    for (Command put : PutPacks.singles(pack)) {
+      outcome.addParts(apply(put, PutPacks.following(first, outcome.getPartsCount()), entry, rows));
+    }
+    return outcome.build();
   }
 
   private WriteOutcome configureFeed(Command command, MutableRows rows) {

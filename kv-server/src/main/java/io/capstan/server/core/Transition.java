@@ -1,6 +1,7 @@
 package io.capstan.server.core;
 
 import com.google.protobuf.ByteString;
+import com.google.protobuf.UnsafeByteOperations;
 import io.capstan.error.Failure;
 import io.capstan.limits.Limits;
 import io.capstan.log.v1.Batch;
@@ -97,7 +98,7 @@ public final class Transition {
   }
 
   /** Returns the expiry in shard time, or 0 for never. Saturates at {@link Long#MAX_VALUE}. */
-  private static long expiry(long shardTimeMillis, long ttlMillis) {
+  static long expiry(long shardTimeMillis, long ttlMillis) {
     if (ttlMillis == 0) {
       return 0;
     }
@@ -107,7 +108,7 @@ public final class Transition {
 
   private static AppliedWrite stored(ByteString payload, long expiryMillis, LogVersion version) {
     Row row = new Row(0, expiryMillis, version, payload);
-    return new AppliedWrite(done(version).build(), new Effect.Store(row));
+    return new AppliedWrite(Outcomes.written(version), new Effect.Store(row));
   }
 
   private static AppliedWrite delete(@Nullable Row current, LogVersion version) {
@@ -247,6 +248,6 @@ public final class Transition {
   }
 
   private static ByteString bytes(LogVersion version) {
-    return ByteString.copyFrom(version.toBytes());
+    return UnsafeByteOperations.unsafeWrap(version.toBytes());
   }
 }

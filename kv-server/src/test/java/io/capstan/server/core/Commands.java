@@ -118,6 +118,19 @@ public final class Commands {
         .build();
   }
 
+  /** Returns a pack of puts, with the other fields and the TTL of the first. */
+  public static Command pack(List<Command> puts) {
+    Command.Builder pack = puts.get(0).toBuilder().clearSequence();
+    pack.getPutsBuilder().setTtlMillis(puts.get(0).getWrite().getTtlMillis());
+    for (Command put : puts) {
+      pack.getPutsBuilder()
+          .addKeys(put.getWrite().getKey())
+          .addValues(put.getWrite().getPut())
+          .addSequences(put.getSequence());
+    }
+    return pack.build();
+  }
+
   public static Command openSession() {
     return Command.newBuilder().setOpenSession(OpenSession.getDefaultInstance()).build();
   }

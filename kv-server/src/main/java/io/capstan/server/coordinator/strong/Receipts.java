@@ -41,10 +41,17 @@ final class Receipts {
         operation.hasDeleteRange()
             ? RangeDeletes.forSlices(operation.getDeleteRange(), slices, written.outcome())
             : written.outcome();
-    Outcome outcome = StrongWrites.outcome(operation, done);
+    return new OperationResponse(
+        logged(written, written.outcome().getVersion()), StrongWrites.outcome(operation, done));
+  }
+
+  /** Builds the header for an applied command. The version is empty for a pack. */
+  OutcomeHeader logged(CommandResult written, ByteString version) {
     var header =
         OutcomeHeader.newBuilder()
-            .setSession(withFloors(sessionPart(written.position().index()), done.getFloorsList()));
+            .setSession(
+                withFloors(
+                    sessionPart(written.position().index()), written.outcome().getFloorsList()));
     if (request.header().getWantReceipt()) {
       header.setReceipt(
           common()
@@ -53,10 +60,10 @@ final class Receipts {
               .setByLeader(true)
               .setLogIndex(Math.max(0, written.position().index()))
               .setTerm(written.position().term())
-              .setVersion(written.outcome().getVersion())
+              .setVersion(version)
               .setPath(Receipt.Path.PATH_LOG));
     }
-    return new OperationResponse(header.build(), outcome);
+    return header.build();
   }
 
   /**

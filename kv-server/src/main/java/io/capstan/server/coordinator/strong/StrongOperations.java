@@ -14,15 +14,20 @@ import io.capstan.server.coordinator.request.OperationRequest;
 import io.capstan.server.coordinator.request.OperationResponse;
 import io.capstan.server.coordinator.request.PackedGetsResponse;
 import io.capstan.server.coordinator.request.RequestSpans;
+import io.capstan.server.core.SessionTable;
 import io.capstan.server.core.transaction.Plan;
 import io.capstan.server.observability.tracing.Span;
+import io.capstan.server.strong.apply.LockQueue;
 import io.capstan.server.strong.request.LockWaits;
 import io.capstan.v1.Keyspace;
 import io.capstan.v1.Level;
 import io.capstan.v1.Operation;
+import io.capstan.v1.OperationHeader;
+import io.capstan.v1.PackedPuts;
 import io.capstan.v1.Shard;
 import io.capstan.v1.Transact;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.IntFunction;
 import org.jspecify.annotations.Nullable;
@@ -79,6 +84,53 @@ public final class StrongOperations {
       ClusterState state, Keyspace keyspace, OperationRequest first, List<ByteString> keys) {
     return reads.getAll(
         state, replica(state.shard(first.header().getShard())), keyspace, first, keys);
+  }
+
+  /**
+   * Executes validated puts of the shard that their header names, as one log command (writes.md
+   * R32). An exception, thrown or in the stage, is the result of every put.
+   */
+  public CompletionStage<StrongPutsResponse> putAll(
+      ClusterState state, Keyspace keyspace, OperationRequest first, PackedPuts puts) {
+    ShardAddress address = ShardAddress.of(state, keyspace, first);
+    if (address.isDirect() && fitsOneCommand(state, keyspace, first.header(), puts)) {
+      ShardReplica replica = replica(address.direct().shard());
+      Command pack = StrongWrites.pack(keyspace, address.direct(), first, puts);
+      if (!waits.mustWait(replica.rows().transactions().locks(), pack)) {
+        return writePack(state, replica, first, pack);
+      }
+    }
+    return CompletableFuture.completedFuture(StrongPutsResponse.deferred(puts.getKeysCount()));
+  }
+
+  /** Checks the counts as well, because a malformed command would stop every replica. */
+  private static boolean fitsOneCommand(
+      ClusterState state, Keyspace keyspace, OperationHeader header, PackedPuts puts) {
+    int count = puts.getKeysCount();
+    return state.supports(Feature.PACKED_PUTS)
+        && !keyspace.hasHistory()
+        && count > 0
+        && count <= SessionTable.ENTRY_COMMANDS_MAX
+        && count == puts.getValuesCount()
+        && (count == puts.getSequencesCount() || header.getRequestId().getSession() == 0);
+  }
+
+  private CompletionStage<StrongPutsResponse> writePack(
+      ClusterState state, ShardReplica replica, OperationRequest first, Command pack) {
+    LockQueue locks = replica.rows().transactions().locks();
+    if (locks.count() > 0) {
+      locks.flush();
+    }
+    Receipts receipts = new Receipts(state, self, first, replica);
+    first.span().note(RequestSpans.SHARD, replica.shard().getId());
+    return first
+        .span()
+        .begin(Span.Kind.INTERNAL, "commit", "")
+        .endWith(replica.log().write(pack, first.deadlineNanos()))
+        .thenApply(
+            written ->
+                StrongPutsResponse.of(
+                    receipts.logged(written, ByteString.EMPTY), pack, written.outcome()));
   }
 
   private CompletionStage<OperationResponse> transact(

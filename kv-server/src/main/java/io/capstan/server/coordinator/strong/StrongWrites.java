@@ -6,6 +6,7 @@ import io.capstan.error.Failure;
 import io.capstan.limits.Limits;
 import io.capstan.log.v1.Batch;
 import io.capstan.log.v1.Command;
+import io.capstan.log.v1.Puts;
 import io.capstan.log.v1.Write;
 import io.capstan.log.v1.WriteOutcome;
 import io.capstan.protocol.TransactSteps;
@@ -31,6 +32,7 @@ import io.capstan.v1.Keyspace;
 import io.capstan.v1.OpenSessionResult;
 import io.capstan.v1.Operation;
 import io.capstan.v1.Outcome;
+import io.capstan.v1.PackedPuts;
 import io.capstan.v1.Put;
 import io.capstan.v1.PutResult;
 import io.capstan.v1.RequestId;
@@ -43,16 +45,8 @@ public final class StrongWrites {
 
   /** Returns the command for the log of the shard to which a write was routed. */
   static Command command(Keyspace keyspace, Part part, OperationRequest write) {
-    RequestId id = write.header().getRequestId();
-    Command.Builder plain =
-        command(write.operation(), id, keyspace.getIncarnation()).toBuilder()
-            .setUser(write.user())
-            .setReservation(write.header().getReservation())
-            .setHashTags(keyspace.getHashTags())
-            .setPinned(keyspace.getPinned());
-    if (id.hasShard() && id.getShard() != part.shard().getId()) {
-      plain.setSessionShard(id.getShard());
-    }
+    Command.Builder plain = withOperation(envelope(keyspace, part, write), write.operation());
+
     if (plain.hasFindOutcome()) {
       plain.setSlices(part.slices()).setPinned(write.header().getSlices().getCount() == 0);
     } else if (plain.hasDeleteRange()) {
@@ -67,12 +61,42 @@ public final class StrongWrites {
   }
 
   static Command command(Operation operation, RequestId id, int keyspaceIncarnation) {
-    var command =
-        Command.newBuilder()
-            .setKeyspaceIncarnation(keyspaceIncarnation)
-            .setSession(id.getSession())
-            .setSequence(id.getSequence())
-            .setFirstIncomplete(id.getFirstIncomplete());
+    return withOperation(identified(id, keyspaceIncarnation), operation).build();
+  }
+
+  /** Returns the command for puts that share the header of the first. */
+  static Command pack(Keyspace keyspace, Part part, OperationRequest first, PackedPuts puts) {
+    Puts.Builder pack =
+        Puts.newBuilder()
+            .addAllKeys(puts.getKeysList())
+            .addAllValues(puts.getValuesList())
+            .addAllSequences(puts.getSequencesList())
+            .setTtlMillis(puts.getTtlMillis());
+    return envelope(keyspace, part, first).clearSequence().setPuts(pack).build();
+  }
+
+  private static Command.Builder envelope(Keyspace keyspace, Part part, OperationRequest write) {
+    RequestId id = write.header().getRequestId();
+    Command.Builder command =
+        identified(id, keyspace.getIncarnation())
+            .setUser(write.user())
+            .setReservation(write.header().getReservation())
+            .setHashTags(keyspace.getHashTags())
+            .setPinned(keyspace.getPinned());
+    return id.hasShard() && id.getShard() != part.shard().getId()
+        ? command.setSessionShard(id.getShard())
+        : command;
+  }
+
+  private static Command.Builder identified(RequestId id, int keyspaceIncarnation) {
+    return Command.newBuilder()
+        .setKeyspaceIncarnation(keyspaceIncarnation)
+        .setSession(id.getSession())
+        .setSequence(id.getSequence())
+        .setFirstIncomplete(id.getFirstIncomplete());
+  }
+
+  private static Command.Builder withOperation(Command.Builder command, Operation operation) {
     switch (operation.getKindCase()) {
       case PUT -> command.setWrite(put(operation.getPut()));
       case DELETE -> command.setWrite(delete(operation.getDelete().getKey()));
@@ -90,7 +114,7 @@ public final class StrongWrites {
           command.setFindOutcome(io.capstan.log.v1.FindOutcome.getDefaultInstance());
       default -> throw new AssertionError(operation.getKindCase());
     }
-    return command.build();
+    return command;
   }
 
   private static Write put(Put put) {
@@ -187,10 +211,7 @@ public final class StrongWrites {
       return outcome.setFindOutcome(FindOutcomeResult.newBuilder().setOutcome(found)).build();
     }
     if (done.getErrorValue() != 0) {
-      return outcome
-          .setError(
-              Error.newBuilder().setCode(done.getError()).setMessage(done.getMessage()).build())
-          .build();
+      return outcome.setError(error(done)).build();
     }
     switch (operation.getKindCase()) {
       case PUT -> outcome.setPut(PutResult.newBuilder().setVersion(done.getVersion()));
@@ -221,6 +242,10 @@ public final class StrongWrites {
       default -> throw new AssertionError(operation.getKindCase());
     }
     return outcome.build();
+  }
+
+  static Error error(WriteOutcome refusal) {
+    return Error.newBuilder().setCode(refusal.getError()).setMessage(refusal.getMessage()).build();
   }
 
   private static OpenSessionResult opened(WriteOutcome done) {

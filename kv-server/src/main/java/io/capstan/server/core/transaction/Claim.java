@@ -110,9 +110,8 @@ public record Claim(Map<Key, Mode> keys, List<Range> ranges) {
       return range(keyspace, range.getPrefix(), range.getStart(), range.getEnd(), true);
     }
     Map<Key, Mode> keys = new HashMap<>();
-    for (Write write :
-        command.hasWrite() ? List.of(command.getWrite()) : command.getBatch().getWritesList()) {
-      keys.put(new Key(keyspace, write.getKey()), Mode.EXCLUSIVE);
+    for (ByteString key : writtenKeys(command)) {
+      keys.put(new Key(keyspace, key), Mode.EXCLUSIVE);
     }
     return new Claim(keys, List.of());
   }
@@ -135,6 +134,16 @@ public record Claim(Map<Key, Mode> keys, List<Range> ranges) {
       }
     }
     return new Claim(keys, ranges);
+  }
+
+  /** Returns the keys of a single write, a batch or a pack, and none for other commands. */
+  public static List<ByteString> writtenKeys(Command command) {
+    return switch (command.getKindCase()) {
+      case WRITE -> List.of(command.getWrite().getKey());
+      case PUTS -> command.getPuts().getKeysList();
+      case BATCH -> command.getBatch().getWritesList().stream().map(Write::getKey).toList();
+      default -> List.of();
+    };
   }
 
   /** Returns the claim with which a request queues after {@link Steps#ESCALATE}. */

@@ -9,6 +9,7 @@ import io.capstan.ring.SliceRanges;
 import io.capstan.server.core.IdempotencyTable;
 import io.capstan.server.core.Row;
 import io.capstan.server.core.SessionKey;
+import io.capstan.server.core.SessionState;
 import io.capstan.server.core.ShardTime;
 import io.capstan.server.storage.RecordCodec;
 import io.capstan.server.storage.RowCodec;
@@ -86,7 +87,9 @@ record MigratedItems(
 
   /** Returns the parts of a stored session, or none if it covers no migrating slice. */
   List<Item> ofSession(Entry stored) {
-    SessionRecord row = RecordCodec.decode(stored.key(), stored.value(), SessionRecord.parser());
+    SessionRecord row =
+        SessionState.withoutRuns(
+            RecordCodec.decode(stored.key(), stored.value(), SessionRecord.parser()));
     int covered =
         BitSet.valueOf(row.getUnknownSlices().toByteArray())
             .nextClearBit(migration.getSlices().getFirst());

@@ -14,7 +14,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * A shard's unfinished writes and barriers: a FIFO queue, bounded by count and bytes, and the
  * batches in flight. One lock covers both, so a request is either removed from the queue or
- * submitted, never both. Thread-safe; never blocks.
+ * submitted, never both. A pack counts as its puts, but is never divided. Thread-safe; never
+ * blocks.
  */
 final class BatchQueue {
   private final ShardSettings settings;
@@ -22,6 +23,7 @@ final class BatchQueue {
   // Guarded by this.
   private final ArrayDeque<Pending> queue = new ArrayDeque<>();
   private final Map<Long, Batch> inFlight = new LinkedHashMap<>();
+  private int queued;
   private int queuedBytes;
   private long inFlightBytes;
   private long batchCount;
@@ -30,7 +32,7 @@ final class BatchQueue {
   private boolean closed;
 
   /** The requests of one log entry. */
-  record Batch(long number, List<Pending> requests, int bytes, long takenNanos) {}
+  record Batch(long number, List<Pending> requests, int weight, int bytes, long takenNanos) {}
 
   BatchQueue(ShardSettings settings) {
     this.settings = settings;
@@ -41,11 +43,12 @@ final class BatchQueue {
     if (closed) {
       return CapstanException.of(Failure.UNAVAILABLE, "the shard is closing");
     }
-    if (queue.size() >= settings.queueMax()
+    if (queued >= settings.queueMax()
         || queuedBytes + (long) pending.bytes() > settings.queueBytesMax()) {
       return full();
     }
     queue.addLast(pending);
+    queued += pending.weight();
     queuedBytes += pending.bytes();
     return null;
   }
@@ -55,7 +58,7 @@ final class BatchQueue {
   }
 
   synchronized int size() {
-    return queue.size();
+    return queued;
   }
 
   /** Returns the time until the next batch is due, or {@link PipelinePolicy#NEVER}. */
@@ -64,7 +67,7 @@ final class BatchQueue {
       return PipelinePolicy.NEVER;
     }
     PipelinePolicy policy = new PipelinePolicy(roundTripNanos, commitNanos);
-    return policy.overlaps(inFlight.size(), inFlightBytes, queue.size())
+    return policy.overlaps(inFlight.size(), inFlightBytes, queued)
         ? 0
         : policy.delayNanos(
             inFlight.size(), inFlightBytes, nowNanos - lastTakenNanos, fillsAnEntry());
@@ -72,12 +75,11 @@ final class BatchQueue {
 
   /** Returns true if the next batch would gain little or nothing from waiting. */
   synchronized boolean hasLargeBatch() {
-    return queue.size() >= PipelinePolicy.LARGE_BATCH || fillsAnEntry();
+    return queued >= PipelinePolicy.LARGE_BATCH || fillsAnEntry();
   }
 
   private boolean fillsAnEntry() {
-    return queue.size() >= settings.entryCommandsMax()
-        || queuedBytes >= settings.entryBytesTarget();
+    return queued >= settings.entryCommandsMax() || queuedBytes >= settings.entryBytesTarget();
   }
 
   /** Returns the next batch, which is in flight until {@link #finish}, or null if none is due. */
@@ -85,9 +87,11 @@ final class BatchQueue {
     if (delayNanos(nowNanos, roundTripNanos) > 0) {
       return null;
     }
+    int before = queued;
     int bytesBefore = queuedBytes;
     List<Pending> requests = poll();
-    Batch batch = new Batch(batchCount++, requests, bytesBefore - queuedBytes, nowNanos);
+    Batch batch =
+        new Batch(batchCount++, requests, before - queued, bytesBefore - queuedBytes, nowNanos);
     inFlight.put(batch.number(), batch);
     inFlightBytes += batch.bytes();
     lastTakenNanos = nowNanos;
@@ -105,7 +109,7 @@ final class BatchQueue {
     int commands = 0;
     long bytes = 0;
     for (Pending next = queue.peekFirst(); next != null; next = queue.peekFirst()) {
-      commands += next instanceof Pending.Write ? 1 : 0;
+      commands += next instanceof Pending.Write ? next.weight() : 0;
       bytes += next.bytes();
       boolean fits =
           commands <= settings.entryCommandsMax() && bytes <= settings.entryBytesTarget();
@@ -113,10 +117,14 @@ final class BatchQueue {
         break;
       }
       batch.add(next);
-      queue.removeFirst();
-      queuedBytes -= next.bytes();
+      subtract(queue.removeFirst());
     }
     return batch;
+  }
+
+  private void subtract(Pending removed) {
+    queued -= removed.weight();
+    queuedBytes -= removed.bytes();
   }
 
   /** Returns a copy of the requests in flight. */
@@ -146,7 +154,7 @@ final class BatchQueue {
     Predicate<Pending> isLate = pending -> pending.deadlineNanos() - nowNanos <= 0;
     List<Pending> removed = queue.stream().filter(isLate).toList();
     queue.removeIf(isLate);
-    removed.forEach(pending -> queuedBytes -= pending.bytes());
+    removed.forEach(this::subtract);
     return new Expired(removed, submitted().stream().filter(isLate).toList(), unfinished());
   }
 
@@ -155,6 +163,7 @@ final class BatchQueue {
     closed = true;
     List<Pending> removed = List.copyOf(queue);
     queue.clear();
+    queued = 0;
     queuedBytes = 0;
     return new Expired(removed, submitted(), unfinished());
   }
@@ -165,7 +174,7 @@ final class BatchQueue {
             String.format(
                 "the shard's write queue is full with %d requests of %d bytes; limits queueMax ="
                     + " %d, queueBytesMax = %d",
-                queue.size(), queuedBytes, settings.queueMax(), settings.queueBytesMax()))
+                queued, queuedBytes, settings.queueMax(), settings.queueBytesMax()))
         .withRetryAfterMillis(settings.retryAfterMillis());
   }
 }

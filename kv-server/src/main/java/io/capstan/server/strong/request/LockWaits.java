@@ -83,6 +83,12 @@ public final class LockWaits {
                     : CompletableFuture.completedFuture(written));
   }
 
+  /** Returns true if a command without a reservation would have to wait for one of its keys. */
+  public boolean mustWait(LockQueue locks, Command command) {
+    return (locks.count() > 0 && locks.blocks(Claim.of(command)))
+        || reservations.obstacle(locks, command) != null;
+  }
+
   /**
    * Writes a prepare after the conflicting requests that arrived before it.
    *

@@ -2,10 +2,10 @@ package io.capstan.server.strong.request;
 
 import io.capstan.error.CapstanException;
 import io.capstan.log.v1.Command;
+import io.capstan.server.core.PutPacks;
 import io.capstan.server.strong.log.LogPosition;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
-import org.jspecify.annotations.Nullable;
 
 /** A write or read barrier waiting for an entry in the shard's log. */
 sealed interface Pending {
@@ -17,9 +17,14 @@ sealed interface Pending {
   /** Fails the request unless it has already completed. */
   void fail(CapstanException failure);
 
-  /** Returns a value that is equal for duplicates of a write, or null if the request has no id. */
-  default @Nullable Object requestId() {
-    return null;
+  /** Returns the number of client requests that this one stands for, which exceeds 1 for a pack. */
+  default int weight() {
+    return 1;
+  }
+
+  /** Returns a value for each write that has an id. The values of duplicates are equal. */
+  default List<?> requestIds() {
+    return List.of();
   }
 
   record Write(
@@ -30,13 +35,20 @@ sealed interface Pending {
     }
 
     @Override
-    public @Nullable Object requestId() {
+    public int weight() {
+      return PutPacks.positions(command);
+    }
+
+    @Override
+    public List<?> requestIds() {
       if (command.hasIdempotency()) {
-        return List.of(command.getKeyspaceIncarnation(), command.getIdempotency());
+        return List.of(List.of(command.getKeyspaceIncarnation(), command.getIdempotency()));
       }
+      List<Long> sequences =
+          command.hasPuts() ? command.getPuts().getSequencesList() : List.of(command.getSequence());
       return command.getSession() == 0
-          ? null
-          : List.of(command.getSession(), command.getSequence());
+          ? List.of()
+          : sequences.stream().map(sequence -> List.of(command.getSession(), sequence)).toList();
     }
 
     @Override

@@ -17,6 +17,7 @@ import io.capstan.server.strong.request.BatchQueue.Expired;
 import io.capstan.server.strong.scheduling.ShardScheduler;
 import io.capstan.server.strong.scheduling.ShardTurns;
 import io.capstan.server.strong.scheduling.SharedTimeouts.Alarm;
+import java.util.Collections;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
@@ -170,7 +171,7 @@ public final class WriteBatcher implements AutoCloseable {
                     runtime
                         .scheduler()
                         .completions()
-                        .add(batch.requests().size(), () -> finish(batch, result, failure)));
+                        .add(batch.weight(), () -> finish(batch, result, failure)));
       }
     } finally {
       submitting.set(false);
@@ -182,14 +183,16 @@ public final class WriteBatcher implements AutoCloseable {
     try {
       ShardEntry.Builder entry = ShardEntry.newBuilder();
       runtime.shardClock().stamp(entry, log::leaderAge);
+      int writes = 0;
       for (Pending pending : batch.requests()) {
         if (pending instanceof Pending.Write write) {
           entry.addCommands(write.command());
+          writes += write.weight();
         }
       }
       int commands = entry.getCommandsCount();
       byte[] encoded = EntryCodec.encode(entry.build());
-      runtime.events().entrySubmitted(commands, encoded.length);
+      runtime.events().entrySubmitted(writes, encoded.length);
       return log.submit(encoded).thenApply(result -> requireOutcomes(result, commands));
     } catch (RuntimeException e) {
       return CompletableFuture.failedFuture(e);
@@ -206,7 +209,7 @@ public final class WriteBatcher implements AutoCloseable {
   private void finish(Batch batch, @Nullable ShardApplied applied, @Nullable Throwable failure) {
     turn.release();
     queue.finish(batch, runtime.ticker().nanos());
-    if (batch.requests().size() >= PipelinePolicy.LARGE_BATCH && queue.size() > 0) {
+    if (batch.weight() >= PipelinePolicy.LARGE_BATCH && queue.size() > 0) {
       runtime.replies().execute(advance);
     } else {
       Flushes.soon(advance);
@@ -277,14 +280,14 @@ public final class WriteBatcher implements AutoCloseable {
   /** Fails requests. A write is not refused if it has a duplicate among {@code mayCommit}. */
   private static void fail(
       List<Pending> failed, CapstanException failure, List<Pending> mayCommit) {
-    Set<@Nullable Object> ids = new HashSet<>();
+    Set<Object> ids = new HashSet<>();
     if (failure.failure().definite() && !failed.isEmpty()) {
-      mayCommit.forEach(pending -> ids.add(pending.requestId()));
+      mayCommit.forEach(pending -> ids.addAll(pending.requestIds()));
     }
     for (Pending pending : failed) {
-      Object id = pending.requestId();
+
       pending.fail(
-          id != null && ids.contains(id)
+          !ids.isEmpty() && !Collections.disjoint(ids, pending.requestIds())
               ? unknown("a duplicate of the request is still pending and may be applied")
               : reasonFor(pending, failure));
     }

@@ -75,6 +75,25 @@ class IntentsTest {
   }
 
   @Test
+  void aLockBlocksOnlyItsOwnPutOfAPack() {
+    long session = replica.openSession();
+    Command free =
+        Commands.by(session, 1, 1, Commands.in(Replica.KEYSPACE, Commands.put("j", "1")));
+    Command pack = Commands.pack(List.of(free, Commands.by(session, 2, 1, PUT)));
+    long index = prepare("0+");
+    assertTrue(waits.mustWait(locks, pack));
+    assertFalse(waits.mustWait(locks, Commands.pack(List.of(free))));
+
+    WriteOutcome first = replica.one(pack);
+    assertTrue(first.getParts(0).getApplied());
+    assertTrue(first.getParts(1).getConflict());
+    resolve(index);
+
+    assertEquals(first.getParts(0), replica.one(pack).getParts(0));
+    assertEquals("7", replica.get("k"));
+  }
+
+  @Test
   void laterWritesGetHigherVersionsThanACommitFromAnotherShard() {
     resolve(prepare("0+"));
 

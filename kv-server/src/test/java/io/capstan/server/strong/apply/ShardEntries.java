@@ -6,6 +6,7 @@ import io.capstan.log.v1.Command;
 import io.capstan.log.v1.ShardEntry;
 import io.capstan.log.v1.Write;
 import io.capstan.log.v1.WriteOutcome;
+import io.capstan.server.core.EntryCodec;
 import io.capstan.server.strong.log.LogPosition;
 import java.util.Arrays;
 import java.util.List;
@@ -25,7 +26,7 @@ public final class ShardEntries {
   }
 
   public static ShardEntry parse(byte[] entry) {
-    if (entry[0] != 1) {
+    if (entry[0] != 1 && entry[0] != EntryCodec.FORMAT_MAX) {
       throw new AssertionError("format " + entry[0]);
     }
     try {

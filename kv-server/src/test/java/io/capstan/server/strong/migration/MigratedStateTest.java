@@ -17,12 +17,14 @@ import io.capstan.log.v1.Write;
 import io.capstan.log.v1.WriteOutcome;
 import io.capstan.ring.SliceRanges;
 import io.capstan.server.core.Commands;
+import io.capstan.server.core.PutPacks;
 import io.capstan.server.core.Row;
 import io.capstan.server.core.SessionTable;
 import io.capstan.v1.CreateKeyspaceRequest;
 import io.capstan.v1.Mode;
 import io.capstan.v1.SliceRange;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Random;
@@ -138,6 +140,51 @@ class MigratedStateTest {
     for (int i = 1; i <= 101; i++) {
       assertEquals(i, cluster.apply(1, asGuest(increment(session, i, MOVES))).getNumber());
     }
+  }
+
+  @Test
+  void packedPutsKeepTheirVersionsThroughASplitAndAMerge() {
+    long session = cluster.apply(0, Commands.openSession()).getNumber();
+    List<Command> puts =
+        IntStream.rangeClosed(1, 100)
+            .mapToObj(
+                i ->
+                    Commands.by(
+                        session,
+                        i,
+                        1,
+                        Commands.in(KEYSPACE, Commands.put(i % 2 == 0 ? MOVES : STAYS, "v" + i))))
+            .toList();
+    Command pack = Commands.pack(puts);
+    List<WriteOutcome> first = PutPacks.outcomes(pack, cluster.apply(0, pack));
+
+    cluster.migrate(0, 1, UPPER);
+    List<WriteOutcome> retries = List.of(cluster.apply(0, pack), cluster.apply(1, asGuest(pack)));
+    for (int i = 0; i < puts.size(); i++) {
+      assertEquals(first.get(i), retries.get(i % 2).getParts(i));
+      assertEquals(Failure.UNAVAILABLE.proto(), retries.get(1 - i % 2).getParts(i).getError());
+    }
+
+    cluster.migrate(1, 0, UPPER);
+    assertEquals(first, cluster.apply(0, pack).getPartsList());
+  }
+
+  @Test
+  void aPackIsAppliedOnlyInTheSlicesThatItsSessionCovers() {
+    cluster.migrate(0, 1, UPPER);
+    long session = cluster.apply(0, Commands.openSession()).getNumber();
+    cluster.migrate(1, 0, UPPER);
+
+    WriteOutcome outcome =
+        cluster.apply(
+            0,
+            Commands.pack(
+                List.of(
+                    Commands.by(session, 1, 1, Commands.in(KEYSPACE, Commands.put(STAYS, "v"))),
+                    Commands.by(session, 2, 1, Commands.in(KEYSPACE, Commands.put(MOVES, "v"))))));
+
+    assertTrue(outcome.getParts(0).getApplied());
+    assertEquals(Failure.SESSION_EXPIRED.proto(), outcome.getParts(1).getError());
   }
 
   @Test

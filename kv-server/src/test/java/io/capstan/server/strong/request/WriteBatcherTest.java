@@ -10,6 +10,7 @@ import io.capstan.error.Failure;
 import io.capstan.log.v1.Command;
 import io.capstan.log.v1.ShardEntry;
 import io.capstan.runtime.Flushes;
+import io.capstan.server.core.Commands;
 import io.capstan.server.strong.apply.ShardApplied;
 import io.capstan.server.strong.apply.ShardEntries;
 import io.capstan.server.strong.log.EntryLog;
@@ -148,6 +149,38 @@ class WriteBatcherTest {
     CompletionStage<CommandResult> duplicate = batcher.write(once, fake.in(Duration.ofMillis(100)));
     fake.advance(Duration.ofMillis(101));
     assertEquals(Failure.OUTCOME_UNKNOWN, Await.code(duplicate));
+  }
+
+  @Test
+  void aPutIsNotRefusedWhileAnotherPackWithItIsInFlight() {
+    write(pack(1, 3));
+    log.next();
+    long deadline = fake.in(Duration.ofMillis(100));
+    var overlapping = batcher.write(pack(3, 4), deadline);
+    var alone = batcher.write(Commands.by(7, 2, 1, ShardEntries.put("k")), deadline);
+    var unrelated = batcher.write(pack(5, 6), deadline);
+
+    fake.advance(Duration.ofMillis(101));
+
+    assertEquals(Failure.OUTCOME_UNKNOWN, Await.code(overlapping));
+    assertEquals(Failure.OUTCOME_UNKNOWN, Await.code(alone));
+    assertEquals(Failure.UNAVAILABLE, Await.code(unrelated));
+    assertEquals(0, batcher.queued());
+  }
+
+  @Test
+  void aPackCountsAsItsPutsInAnEntry() {
+    Flushes.after(() -> List.of(pack(1, 300), pack(301, 512), pack(513, 515)).forEach(this::write));
+
+    assertEquals(2, log.next().entry().getCommandsCount());
+    assertEquals(3, batcher.queued());
+  }
+
+  private static Command pack(int first, int last) {
+    return Commands.pack(
+        IntStream.rangeClosed(first, last)
+            .mapToObj(sequence -> Commands.by(7, sequence, 1, ShardEntries.put("k")))
+            .toList());
   }
 
   @Test
