@@ -5,7 +5,6 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.SortedMap;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
@@ -25,7 +24,7 @@ import org.jspecify.annotations.Nullable;
 final class BoundedFloors<K extends Comparable<K>, F extends Comparable<F>> {
   private final int limit;
 
-  /** Sorted by key. A list, because it is copied for every response that a client receives. */
+  /** Sorted by key, and never modified. Always an ArrayList, so that its calls are inlined. */
   private final List<Map.Entry<K, F>> floors;
 
   private final @Nullable F forgotten;
@@ -55,25 +54,25 @@ final class BoundedFloors<K extends Comparable<K>, F extends Comparable<F>> {
   }
 
   static <K extends Comparable<K>, F extends Comparable<F>> BoundedFloors<K, F> none(int limit) {
-    return new BoundedFloors<K, F>(limit, List.of(), null);
+    return new BoundedFloors<K, F>(limit, new ArrayList<>(0), null);
   }
 
   /**
-   * Creates a map from its listed floors and its highest evicted floor.
+   * Creates a map from its highest evicted floor and a list sorted by key, which it does not copy.
    *
    * @throws IllegalArgumentException if the floors violate the invariant or exceed the limit
    */
   static <K extends Comparable<K>, F extends Comparable<F>> BoundedFloors<K, F> of(
-      int limit, SortedMap<K, F> listed, @Nullable F forgotten) {
+      int limit, List<Map.Entry<K, F>> listed, @Nullable F forgotten) {
     if (listed.size() > limit) {
       throw new IllegalArgumentException(listed.size() + " floors, limit " + limit);
     }
-    for (Map.Entry<K, F> entry : listed.entrySet()) {
+    for (Map.Entry<K, F> entry : listed) {
       if (forgotten != null && entry.getValue().compareTo(forgotten) <= 0) {
         throw new IllegalArgumentException("floor " + entry + " is not above " + forgotten);
       }
     }
-    return new BoundedFloors<>(limit, byKey(listed), forgotten);
+    return new BoundedFloors<>(limit, listed, forgotten);
   }
 
   private static <K extends Comparable<K>, F> List<Map.Entry<K, F>> byKey(Map<K, F> floors) {
@@ -133,17 +132,26 @@ final class BoundedFloors<K extends Comparable<K>, F extends Comparable<F>> {
 
   /** Returns a map in which the key's floor is at least {@code floor}. */
   BoundedFloors<K, F> raise(K key, F floor) {
-    return merge(List.of(Map.entry(key, floor)), null);
+    if (isEmpty()) {
+      return new BoundedFloors<>(limit, listOf(Map.entry(key, floor)), null, floor);
+    }
+    return merge(listOf(Map.entry(key, floor)), null);
+  }
+
+  private static <T> List<T> listOf(T element) {
+    List<T> list = new ArrayList<>(1);
+    list.add(element);
+    return list;
   }
 
   /** Returns a map in which each given key's floor is at least the given one. */
   BoundedFloors<K, F> raiseAll(Map<K, F> more) {
-    return merge(byKey(more), null);
+    return more.isEmpty() ? this : merge(byKey(more), null);
   }
 
   /** Returns a map in which {@link #forgotten} is at least {@code floor}. */
   BoundedFloors<K, F> forgetThrough(F floor) {
-    return merge(List.of(), floor);
+    return merge(new ArrayList<>(0), floor);
   }
 
   /** Returns the per-key maximum of both maps. */
@@ -187,15 +195,16 @@ final class BoundedFloors<K extends Comparable<K>, F extends Comparable<F>> {
   /** Returns a map with only the given key's floor and the highest evicted floor. */
   BoundedFloors<K, F> only(K key) {
     int at = find(floors, key);
-    return new BoundedFloors<>(limit, at < 0 ? List.of() : List.of(floors.get(at)), forgotten);
+    return new BoundedFloors<>(
+        limit, at < 0 ? new ArrayList<>(0) : listOf(floors.get(at)), forgotten);
   }
 
   /** Returns a map with only the floors of some keys, and the highest evicted floor. */
   BoundedFloors<K, F> filter(Predicate<K> wanted) {
-    return floors.isEmpty()
-        ? this
-        : new BoundedFloors<>(
-            limit, floors.stream().filter(each -> wanted.test(each.getKey())).toList(), forgotten);
+    List<Map.Entry<K, F>> kept = new ArrayList<>(floors);
+    return kept.removeIf(each -> !wanted.test(each.getKey()))
+        ? new BoundedFloors<>(limit, kept, forgotten)
+        : this;
   }
 
   /**
@@ -229,7 +238,7 @@ final class BoundedFloors<K extends Comparable<K>, F extends Comparable<F>> {
     return lowestFirst.get(wanted.size() - limit - 1).getValue();
   }
 
-  private static <F extends Comparable<F>> F higher(F a, F b) {
+  static <F extends Comparable<F>> F higher(F a, F b) {
     return a.compareTo(b) >= 0 ? a : b;
   }
 

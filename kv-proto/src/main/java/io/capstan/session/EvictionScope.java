@@ -4,7 +4,6 @@ import io.capstan.version.HybridTime;
 import io.capstan.version.Stamp;
 import java.util.Map;
 import java.util.Optional;
-import java.util.SortedMap;
 import java.util.TreeMap;
 
 /**
@@ -41,18 +40,20 @@ record EvictionScope(Map<Integer, HybridTime> times) {
   }
 
   /** Decodes the scope from the group entries for which {@link #isEntry} is true. */
-  static EvictionScope fromGroups(SortedMap<Long, Long> groups) {
+  static EvictionScope fromGroups(Iterable<Map.Entry<Long, Long>> groups) {
     Map<Integer, HybridTime> times = new TreeMap<>();
-    groups.forEach(
-        (lineage, index) -> {
-          if (isEntry(lineage, index)) {
-            times.put(lineage.intValue(), new HybridTime(index - INDEX_TAG));
-          }
-        });
+    for (Map.Entry<Long, Long> group : groups) {
+      if (isEntry(group.getKey(), group.getValue())) {
+        times.put(group.getKey().intValue(), new HybridTime(group.getValue() - INDEX_TAG));
+      }
+    }
     return new EvictionScope(times);
   }
 
   Map<Long, Long> toGroups() {
+    if (times.isEmpty()) {
+      return Map.of();
+    }
     Map<Long, Long> groups = new TreeMap<>();
     times.forEach(
         (keyspace, time) ->

@@ -3,15 +3,12 @@ package io.capstan.session;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.ring.Token;
-import io.capstan.version.HybridTime;
 import io.capstan.version.Stamp;
 import java.nio.charset.StandardCharsets;
 import java.util.Comparator;
 import java.util.HashMap;
-import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Optional;
-import java.util.function.BinaryOperator;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -66,33 +63,35 @@ public final class SessionToken {
   /** The stand-in for a keyspace incarnation that denotes every keyspace. */
   public static final int ALL_KEYSPACES = 0;
 
-  static final BoundedFloors<KeyId, Stamp> NO_MARKS = BoundedFloors.none(KEYS_MAX);
+  static final BoundedFloors<KeyId, Stamp> NO_KEYS = BoundedFloors.none(KEYS_MAX);
+  private static final BoundedFloors<Long, Long> NO_GROUPS = BoundedFloors.none(GROUPS_MAX);
 
   private final long clusterFingerprint;
   private final BoundedFloors<Long, Long> groups;
   private final BoundedFloors<KeyId, Stamp> keys;
-
-  /** The marks, with the id of their scope in place of a key's hash. */
-  private final BoundedFloors<KeyId, Stamp> marks;
-
+  private final Marks marks;
   private final EvictionScope scope;
+
+  /** The incarnation that {@link #groups} encodes. Cached because every request checks it. */
+  private final long clusterIncarnation;
 
   SessionToken(
       long clusterFingerprint, BoundedFloors<Long, Long> groups, BoundedFloors<KeyId, Stamp> keys) {
-    this(clusterFingerprint, groups, keys, NO_MARKS, EvictionScope.NONE);
+    this(clusterFingerprint, groups, keys, Marks.NONE, EvictionScope.NONE);
   }
 
   private SessionToken(
       long clusterFingerprint,
       BoundedFloors<Long, Long> groups,
       BoundedFloors<KeyId, Stamp> keys,
-      BoundedFloors<KeyId, Stamp> marks,
+      Marks marks,
       EvictionScope scope) {
     this.clusterFingerprint = clusterFingerprint;
     this.groups = groups;
     this.keys = keys;
     this.marks = marks;
     this.scope = scope;
+    this.clusterIncarnation = incarnationIn(groups);
   }
 
   /** Returns an empty token that is valid in any incarnation of the cluster. */
@@ -102,15 +101,13 @@ public final class SessionToken {
 
   /** Returns an empty token for one incarnation of the cluster. */
   public static SessionToken empty(long clusterFingerprint, long clusterIncarnation) {
-    return new SessionToken(
-        clusterFingerprint, incarnation(clusterIncarnation), BoundedFloors.none(KEYS_MAX));
+    return new SessionToken(clusterFingerprint, incarnation(clusterIncarnation), NO_KEYS);
   }
 
   private static BoundedFloors<Long, Long> incarnation(long incarnation) {
-    BoundedFloors<Long, Long> none = BoundedFloors.none(GROUPS_MAX);
     return incarnation == ClusterIncarnation.UNKNOWN
-        ? none
-        : none.raise(incarnation, IS_INCARNATION);
+        ? NO_GROUPS
+        : NO_GROUPS.raise(incarnation, IS_INCARNATION);
   }
 
   /** Returns the hash that identifies a cluster name in tokens. */
@@ -141,7 +138,7 @@ public final class SessionToken {
    * Returns the cluster incarnation, if known. If code that is unaware of incarnations has merged
    * tokens of several clusters, the result matches none of them.
    */
-  private long clusterIncarnation() {
+  private static long incarnationIn(BoundedFloors<Long, Long> groups) {
     long incarnation = ClusterIncarnation.UNKNOWN;
     for (Map.Entry<Long, Long> group : groups.listed()) {
       if (group.getValue() == IS_INCARNATION) {
@@ -154,35 +151,36 @@ public final class SessionToken {
   /** Returns true if the other token definitely belongs to a different cluster. */
   public boolean isForeign(SessionToken other) {
     return other.clusterFingerprint != clusterFingerprint
-        || ClusterIncarnation.differ(clusterIncarnation(), other.clusterIncarnation());
+        || ClusterIncarnation.differ(clusterIncarnation, other.clusterIncarnation);
   }
 
   /** Returns true if the session has seen nothing. */
   public boolean isEmpty() {
     return !hasStamps()
         && groups.forgotten().isEmpty()
-        && groups.size() == (clusterIncarnation() == ClusterIncarnation.UNKNOWN ? 0 : 1);
+        && groups.size() == (clusterIncarnation == ClusterIncarnation.UNKNOWN ? 0 : 1);
   }
 
   /** Returns the latest stamp seen. The session's next write must have a later stamp. */
   public Optional<Stamp> latestStamp() {
     return marks.isEmpty()
         ? keys.highest()
-        : Stream.of(keys, marks).flatMap(each -> each.highest().stream()).reduce(later());
+        : Stream.concat(keys.highest().stream(), marks.latest().stream())
+            .reduce(BoundedFloors::higher);
   }
 
   /** Returns the part of this token that is needed to read one key of an EVENTUAL keyspace. */
   public SessionToken projectKey(int keyspaceIncarnation, long keyHash) {
     BoundedFloors<KeyId, Stamp> key = keys.only(new KeyId(keyspaceIncarnation, keyHash));
     return with(
-        incarnation(clusterIncarnation()),
+        incarnation(clusterIncarnation),
         key.merge(keys.only(settled(keyspaceIncarnation))),
-        marksIn(keyspaceIncarnation));
+        marks.in(keyspaceIncarnation));
   }
 
   /** Returns the part of this token that is needed to read multiple keys of EVENTUAL keyspaces. */
   public SessionToken projectKeys() {
-    return with(incarnation(clusterIncarnation()), keys);
+    return withGroups(incarnation(clusterIncarnation));
   }
 
   /**
@@ -195,9 +193,9 @@ public final class SessionToken {
     Map<KeyId, Stamp> exact = new HashMap<>();
     floors.exact().forEach((hash, stamp) -> exact.put(new KeyId(keyspaceIncarnation, hash), stamp));
     return with(
-        incarnation(clusterIncarnation()),
+        incarnation(clusterIncarnation),
         floors.evicted().map(base::forgetThrough).orElse(base).raiseAll(exact),
-        marksIn(keyspaceIncarnation));
+        marks.in(keyspaceIncarnation));
   }
 
   /** Returns true if the session has seen any stamp of an EVENTUAL keyspace. */
@@ -243,7 +241,7 @@ public final class SessionToken {
 
   /** Returns a token whose {@link #evicted} stamp is at least the given one, in every keyspace. */
   public SessionToken withEvicted(Stamp stamp) {
-    return with(groups, keys.forgetThrough(stamp));
+    return withKeys(keys.forgetThrough(stamp));
   }
 
   /**
@@ -251,36 +249,12 @@ public final class SessionToken {
    * #withoutUnsettled} returns the rest of the token.
    */
   public Map<Integer, UnsettledFloors> unsettled() {
-    Map<Integer, Map<Long, Stamp>> exact = new HashMap<>();
-    scope.times().keySet().forEach(keyspace -> exact.put(keyspace, new HashMap<>()));
-    for (Map.Entry<KeyId, Stamp> each : keys.listed()) {
-      exact
-          .computeIfAbsent(each.getKey().incarnation(), unused -> new HashMap<>())
-          .put(each.getKey().keyHash(), each.getValue());
-    }
-    exact.remove(ALL_KEYSPACES);
-    Map<Integer, UnsettledFloors> floors = new HashMap<>();
-    exact.forEach(
-        (keyspace, stamps) ->
-            floors.put(
-                keyspace,
-                new UnsettledFloors(stamps, evicted().flatMap(all -> scope.bound(keyspace, all)))));
-    return floors;
+    return UnsettledPart.of(this);
   }
 
   /** Returns this token without the floors that {@link #unsettled} returns. */
   public SessionToken withoutUnsettled() {
-    if (keys.isEmpty()) {
-      return this;
-    }
-    Map<KeyId, Stamp> pseudoKeys = stamps();
-    pseudoKeys.keySet().removeIf(key -> key.incarnation() != 0);
-    for (int keyspace : scope.times().keySet()) {
-      pseudoKeys.putIfAbsent(settled(keyspace), evicted().orElseThrow());
-    }
-    SessionToken rest =
-        with(groups, BoundedFloors.<KeyId, Stamp>none(KEYS_MAX).raiseAll(pseudoKeys));
-    return evictedIn(ALL_KEYSPACES).map(rest::withEvicted).orElse(rest);
+    return hasKeys() ? UnsettledPart.remove(this) : this;
   }
 
   /**
@@ -288,41 +262,7 @@ public final class SessionToken {
    * fit. This is the inverse of {@link #unsettled} and {@link #withoutUnsettled}.
    */
   public SessionToken withUnsettled(Map<Integer, UnsettledFloors> floors) {
-    if (floors.isEmpty()) {
-      return this;
-    }
-    Map<KeyId, Stamp> all = stamps();
-    Map<Integer, HybridTime> times = new HashMap<>();
-    evicted().ifPresent(stamp -> times.put(ALL_KEYSPACES, stamp.time()));
-    BoundedFloors<KeyId, Stamp> merged = keys;
-    for (Map.Entry<Integer, UnsettledFloors> each : floors.entrySet()) {
-      int keyspace = each.getKey();
-      each.getValue()
-          .exact()
-          .forEach((hash, stamp) -> all.merge(new KeyId(keyspace, hash), stamp, later()));
-      Stamp evicted = each.getValue().evicted().orElse(null);
-      if (evicted != null) {
-        merged = merged.forgetThrough(evicted);
-        times.put(keyspace, evicted.time());
-      }
-    }
-    merged = merged.raiseAll(all);
-    for (Map.Entry<KeyId, Stamp> each : all.entrySet()) {
-      KeyId key = each.getKey();
-      if (merged.get(key) != null) {
-        continue;
-      }
-      if (key.incarnation() == 0) {
-        times.putIfAbsent((int) key.keyHash(), HybridTime.ZERO);
-      } else {
-        times.merge(key.incarnation(), each.getValue().time(), later());
-      }
-    }
-    return with(groups, merged).within(new EvictionScope(times));
-  }
-
-  private static <T extends Comparable<T>> BinaryOperator<T> later() {
-    return BinaryOperator.maxBy(Comparator.naturalOrder());
+    return floors.isEmpty() ? this : UnsettledPart.add(this, floors);
   }
 
   /** Returns this token with a scope for its evicted stamp, if it has one and the scope fits. */
@@ -341,7 +281,7 @@ public final class SessionToken {
     if (index < 0 || index >= IS_INCARNATION) {
       throw new IllegalArgumentException("log index " + index + " cannot be a floor");
     }
-    return index == 0 ? this : with(groups.raise(lineage, index), keys);
+    return index == 0 ? this : withGroups(groups.raise(lineage, index));
   }
 
   /**
@@ -349,7 +289,7 @@ public final class SessionToken {
    * that cannot know the indexes of one of its writes.
    */
   public SessionToken withUnknownFloors() {
-    return with(groups.forgetThrough(UNKNOWN_INDEX), keys);
+    return withGroups(groups.forgetThrough(UNKNOWN_INDEX));
   }
 
   /** Returns true if this token derives from {@link #withUnknownFloors}. */
@@ -359,12 +299,12 @@ public final class SessionToken {
 
   /** Returns a token that also records a stamp that was read or written for a key. */
   public SessionToken withStamp(int keyspaceIncarnation, long keyHash, Stamp stamp) {
-    return with(groups, keys.raise(new KeyId(keyspaceIncarnation, keyHash), stamp));
+    return withKeys(keys.raise(new KeyId(keyspaceIncarnation, keyHash), stamp));
   }
 
   /** Returns a token that also records the stamps of several keys. */
   public SessionToken withStamps(Map<KeyId, Stamp> stamps) {
-    return stamps.isEmpty() ? this : with(groups, keys.raiseAll(stamps));
+    return stamps.isEmpty() ? this : withKeys(keys.raiseAll(stamps));
   }
 
   /** Returns a copy of the exact stamps. */
@@ -376,7 +316,7 @@ public final class SessionToken {
 
   /** Returns this token without its {@link #stamps}, for a caller that stores them elsewhere. */
   public SessionToken withoutStamps() {
-    return with(groups, keys.without(keys));
+    return withKeys(keys.without(keys));
   }
 
   /**
@@ -388,7 +328,7 @@ public final class SessionToken {
    */
   public SessionToken merge(SessionToken other) {
     checkNotForeign(other);
-    return equals(other)
+    return !scope.times().isEmpty() && equals(other)
         ? this
         : with(groups.merge(other.groups), keys.merge(other.keys), marks.merge(other.marks));
   }
@@ -428,8 +368,7 @@ public final class SessionToken {
    * whether any groups were dropped.
    */
   public SessionToken projectStrong(long lineage) {
-    BoundedFloors<Long, Long> incarnation = incarnation(clusterIncarnation());
-    return with(groups.only(lineage).merge(incarnation), BoundedFloors.none(KEYS_MAX), NO_MARKS);
+    return with(groups.only(lineage).merge(incarnation(clusterIncarnation)), NO_KEYS, Marks.NONE);
   }
 
   /**
@@ -438,7 +377,7 @@ public final class SessionToken {
    * readers that are unaware of it treat as a key that is never read.
    */
   public SessionToken withTime(Stamp stamp) {
-    return with(groups, keys.raise(TIME, stamp));
+    return withKeys(keys.raise(TIME, stamp));
   }
 
   /** Returns the latest stamp that {@link #withTime} has recorded, unless it was evicted. */
@@ -507,7 +446,7 @@ public final class SessionToken {
       int keyspace = each.getKey().incarnation();
       if (keyspace == 0) {
         merged = merged.raise(each.getKey(), each.getValue());
-      } else if (answer.marksIn(keyspace).isEmpty()) {
+      } else if (answer.marks.in(keyspace).isEmpty()) {
         merged = merged.raise(settled(keyspace), each.getValue());
       }
     }
@@ -517,46 +456,35 @@ public final class SessionToken {
   /** Returns a token that also records rows up to a stamp that are settled in the given scope. */
   public SessionToken withSettled(int keyspaceIncarnation, SettledScope where, Stamp stamp) {
     return where.equals(SettledScope.GLOBAL)
-        ? with(groups, keys.raise(settled(keyspaceIncarnation), stamp))
-        : with(groups, keys, marks.raise(new KeyId(keyspaceIncarnation, where.id()), stamp));
+        ? withKeys(keys.raise(settled(keyspaceIncarnation), stamp))
+        : with(groups, keys, marks.raise(keyspaceIncarnation, where, stamp));
   }
 
   /** Returns the latest stamp of a keyspace's rows in each scope other than the global one. */
   public Map<SettledScope, Stamp> settledInRegions(int keyspaceIncarnation) {
-    if (marks.isEmpty()) {
-      return Map.of();
-    }
-    Map<SettledScope, Stamp> stamps = new LinkedHashMap<>();
-    marksIn(keyspaceIncarnation)
-        .listed()
-        .forEach(each -> stamps.put(new SettledScope(each.getKey().keyHash()), each.getValue()));
-    return stamps;
+    return marks.byScope(keyspaceIncarnation);
   }
 
   /** Returns the latest stamp of a keyspace's marks, including any that were evicted. */
   public Optional<Stamp> latestMark(int keyspaceIncarnation) {
-    return marksIn(keyspaceIncarnation).highest();
+    return marks.in(keyspaceIncarnation).latest();
   }
 
   /** Returns the latest stamp of the evicted marks, whose keyspaces and regions are unknown. */
   public Optional<Stamp> evictedMarks() {
-    return marks.forgotten();
-  }
-
-  private BoundedFloors<KeyId, Stamp> marksIn(int keyspaceIncarnation) {
-    return marks.filter(mark -> mark.incarnation() == keyspaceIncarnation);
+    return marks.floors().forgotten();
   }
 
   /** Returns the pseudo-key for a keyspace's settled rows, or {@link #TIME} for incarnation 0. */
-  private static KeyId settled(int keyspaceIncarnation) {
+  static KeyId settled(int keyspaceIncarnation) {
     return new KeyId(0, keyspaceIncarnation);
   }
 
-  BoundedFloors<KeyId, Stamp> marks() {
+  Marks marks() {
     return marks;
   }
 
-  SessionToken withMarks(BoundedFloors<KeyId, Stamp> newMarks) {
+  SessionToken withMarks(Marks newMarks) {
     return new SessionToken(clusterFingerprint, groups, keys, newMarks, scope);
   }
 
@@ -572,16 +500,21 @@ public final class SessionToken {
     return keys;
   }
 
-  private SessionToken with(
-      BoundedFloors<Long, Long> newGroups, BoundedFloors<KeyId, Stamp> newKeys) {
-    return with(newGroups, newKeys, marks);
+  SessionToken withKeys(BoundedFloors<KeyId, Stamp> newKeys) {
+    return with(groups, newKeys, marks);
   }
 
+  private SessionToken withGroups(BoundedFloors<Long, Long> newGroups) {
+    return with(newGroups, keys, marks);
+  }
+
+  /** Returns this instance if nothing changes, which keeps its cached projections valid. */
+  @SuppressWarnings("ReferenceEquality") // a false mismatch only creates an equal token
   private SessionToken with(
-      BoundedFloors<Long, Long> newGroups,
-      BoundedFloors<KeyId, Stamp> newKeys,
-      BoundedFloors<KeyId, Stamp> newMarks) {
-    return new SessionToken(clusterFingerprint, newGroups, newKeys, newMarks, EvictionScope.NONE);
+      BoundedFloors<Long, Long> newGroups, BoundedFloors<KeyId, Stamp> newKeys, Marks newMarks) {
+    return newGroups == groups && newKeys == keys && newMarks == marks && scope.times().isEmpty()
+        ? this
+        : new SessionToken(clusterFingerprint, newGroups, newKeys, newMarks, EvictionScope.NONE);
   }
 
   @Override
@@ -602,6 +535,6 @@ public final class SessionToken {
   @Override
   public String toString() {
     return String.format("session of %016x: groups %s, keys %s", clusterFingerprint, groups, keys)
-        + (marks.isEmpty() ? "" : ", marks " + marks);
+        + (marks.isEmpty() ? "" : ", marks " + marks.floors());
   }
 }

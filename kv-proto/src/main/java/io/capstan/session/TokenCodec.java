@@ -5,10 +5,10 @@ import io.capstan.error.Failure;
 import io.capstan.version.Stamp;
 import java.nio.BufferUnderflowException;
 import java.nio.ByteBuffer;
+import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.List;
 import java.util.Map;
-import java.util.SortedMap;
-import java.util.TreeMap;
 import java.util.zip.CRC32C;
 
 /**
@@ -81,7 +81,7 @@ final class TokenCodec {
   static byte[] encode(SessionToken token) {
     Map<Long, Long> scope = token.scope().toGroups();
     BoundedFloors<Long, Long> groups = token.groups().raiseAll(scope);
-    BoundedFloors<KeyId, Stamp> marks = token.marks();
+    BoundedFloors<KeyId, Stamp> marks = token.marks().floors();
     ByteBuffer out =
         ByteBuffer.allocate(
             BYTES_MAX
@@ -164,37 +164,39 @@ final class TokenCodec {
     int groupCount = readCount(in, SessionToken.GROUPS_MAX);
     boolean padded = in.position() - countStart > 1;
     int keyCount = readCount(in, SessionToken.KEYS_MAX);
-    SortedMap<Long, Long> groups = readGroups(in, groupCount);
-    SortedMap<KeyId, Stamp> keys = readKeys(in, keyCount);
+    List<Map.Entry<Long, Long>> groups = readGroups(in, groupCount);
+    List<Map.Entry<KeyId, Stamp>> keys = readKeys(in, keyCount);
     Long dropped = (flags & GROUPS_DROPPED) == 0 ? null : Long.valueOf(readVarint(in));
     Stamp evicted = (flags & KEYS_EVICTED) == 0 ? null : Stamp.read(in);
     EvictionScope scope = padded ? EvictionScope.fromGroups(groups) : EvictionScope.NONE;
-    groups.entrySet().removeIf(group -> EvictionScope.isEntry(group.getKey(), group.getValue()));
+    groups.removeIf(group -> EvictionScope.isEntry(group.getKey(), group.getValue()));
     SessionToken token =
         new SessionToken(
                 fingerprint,
                 BoundedFloors.of(SessionToken.GROUPS_MAX, groups, dropped),
-                BoundedFloors.of(SessionToken.KEYS_MAX, keys, evicted))
+                keys.isEmpty() && evicted == null
+                    ? SessionToken.NO_KEYS
+                    : BoundedFloors.of(SessionToken.KEYS_MAX, keys, evicted))
             .within(scope);
-    return hasMarks ? token.withMarks(readMarks(in, flags)) : token;
+    return hasMarks ? token.withMarks(new Marks(readMarks(in, flags))) : token;
   }
 
   private static BoundedFloors<KeyId, Stamp> readMarks(ByteBuffer in, int flags) {
-    SortedMap<KeyId, Stamp> marks = readKeys(in, readCount(in, SessionToken.KEYS_MAX));
+    List<Map.Entry<KeyId, Stamp>> marks = readKeys(in, readCount(in, SessionToken.KEYS_MAX));
     return BoundedFloors.of(
         SessionToken.KEYS_MAX, marks, (flags & MARKS_EVICTED) == 0 ? null : Stamp.read(in));
   }
 
-  private static SortedMap<Long, Long> readGroups(ByteBuffer in, int count) {
-    SortedMap<Long, Long> groups = new TreeMap<>();
+  private static List<Map.Entry<Long, Long>> readGroups(ByteBuffer in, int count) {
+    List<Map.Entry<Long, Long>> groups = new ArrayList<>(count);
     for (int i = 0; i < count; i++) {
       append(groups, in.getLong(), readVarint(in));
     }
     return groups;
   }
 
-  private static SortedMap<KeyId, Stamp> readKeys(ByteBuffer in, int count) {
-    SortedMap<KeyId, Stamp> keys = new TreeMap<>();
+  private static List<Map.Entry<KeyId, Stamp>> readKeys(ByteBuffer in, int count) {
+    List<Map.Entry<KeyId, Stamp>> keys = new ArrayList<>(count);
     for (int i = 0; i < count; i++) {
       append(keys, new KeyId(in.getInt(), in.getLong()), Stamp.read(in));
     }
@@ -202,11 +204,12 @@ final class TokenCodec {
   }
 
   /** Adds an entry whose key must be greater than all existing keys. */
-  private static <K extends Comparable<K>, F> void append(SortedMap<K, F> map, K key, F floor) {
-    if (!map.isEmpty() && map.lastKey().compareTo(key) >= 0) {
+  private static <K extends Comparable<K>, F> void append(
+      List<Map.Entry<K, F>> entries, K key, F floor) {
+    if (!entries.isEmpty() && entries.get(entries.size() - 1).getKey().compareTo(key) >= 0) {
       throw malformed("its entries are not in ascending order");
     }
-    map.put(key, floor);
+    entries.add(Map.entry(key, floor));
   }
 
   private static int readCount(ByteBuffer in, int max) {

@@ -37,7 +37,7 @@ public final class TokenCompaction {
     }
     // An evicted stamp requires all replicas, which covers every mark.
     SessionToken keyless =
-        token.latestStamp().map(token::withEvicted).orElse(token).withMarks(SessionToken.NO_MARKS);
+        token.latestStamp().map(token::withEvicted).orElse(token).withMarks(Marks.NONE);
     return fits(keyless, bytesMax) ? keyless : keyless.withUnknownFloors();
   }
 

@@ -168,7 +168,7 @@ class SessionTokenTest {
     SessionToken mixed =
         new SessionToken(
             CLUSTER,
-            BoundedFloors.of(SessionToken.GROUPS_MAX, groups, null),
+            BoundedFloors.of(SessionToken.GROUPS_MAX, List.copyOf(groups.entrySet()), null),
             BoundedFloors.none(SessionToken.KEYS_MAX));
     assertTrue(SessionToken.empty(CLUSTER, 1).isForeign(mixed));
     assertTrue(SessionToken.empty(CLUSTER, 2).isForeign(mixed));

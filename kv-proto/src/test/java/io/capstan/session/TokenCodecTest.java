@@ -13,9 +13,9 @@ import io.capstan.version.Stamp;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.HexFormat;
+import java.util.List;
 import java.util.Map;
 import java.util.Random;
-import java.util.TreeMap;
 import java.util.zip.CRC32C;
 import org.junit.jupiter.api.Test;
 
@@ -79,10 +79,10 @@ class TokenCodecTest {
     SessionToken token =
         new SessionToken(
             1,
-            BoundedFloors.of(SessionToken.GROUPS_MAX, new TreeMap<>(Map.of(2L, 600L)), 300L),
+            BoundedFloors.of(SessionToken.GROUPS_MAX, List.of(Map.entry(2L, 600L)), 300L),
             BoundedFloors.of(
                 SessionToken.KEYS_MAX,
-                new TreeMap<>(Map.of(new KeyId(9, 10), new Stamp(new HybridTime(8), 1, 2, 3))),
+                List.of(Map.entry(new KeyId(9, 10), new Stamp(new HybridTime(8), 1, 2, 3))),
                 new Stamp(new HybridTime(7), 4, 5, 6)));
     assertEquals(
         "0103"
