@@ -73,30 +73,40 @@ public final class AsyncKeyspace {
     this.header = Operations.header(name, options);
   }
 
-  private AsyncKeyspace(AsyncKeyspace original, OperationHeader header, Duration deadline) {
+  private AsyncKeyspace(
+      AsyncKeyspace original,
+      OperationHeader header,
+      long deadlineNanos,
+      @Nullable NearCache cache,
+      Optional<HeldToken> session) {
     this.requests = original.requests;
     this.watchCalls = original.watchCalls;
     this.expiries = original.expiries;
     this.crdts = original.crdts;
-    this.cache = null; // a node must check the incarnation or reservation
-    this.session = original.session;
+    this.cache = cache;
+    this.session = session;
     this.name = original.name;
     this.options = original.options;
-    this.deadlineNanos = deadline.toNanos();
+    this.deadlineNanos = deadlineNanos;
     this.header = header;
+  }
+
+  /** Returns a view without the cache, because a node must check an incarnation or reservation. */
+  private AsyncKeyspace uncached(OperationHeader header, Duration deadline) {
+    return new AsyncKeyspace(this, header, deadline.toNanos(), null, session);
   }
 
   /**
    * Returns a view whose requests fail with KEYSPACE_GONE in any other incarnation, unless it is 0.
    */
   AsyncKeyspace confinedTo(int incarnation, Duration deadline) {
-    return new AsyncKeyspace(this, header(incarnation), deadline);
+    return uncached(header(incarnation), deadline);
   }
 
   AsyncKeyspace withReservation(long id) {
     return id == header.getReservation()
         ? this
-        : new AsyncKeyspace(this, header.toBuilder().setReservation(id).build(), deadline());
+        : uncached(header.toBuilder().setReservation(id).build(), deadline());
   }
 
   public String name() {
@@ -109,26 +119,14 @@ public final class AsyncKeyspace {
 
   /** Returns a view of this keyspace with the given request options. */
   public AsyncKeyspace with(RequestOptions options) {
-    return view(options, session);
+    return new AsyncKeyspace(
+            requests, watchCalls, expiries, crdts, cache, name, options, deadline(), session)
+        .withReservation(header.getReservation());
   }
 
   /** Returns a view whose requests belong to {@code session} instead of the default session. */
   public AsyncKeyspace in(Session session) {
-    return view(options, Optional.of(session.held()));
-  }
-
-  private AsyncKeyspace view(RequestOptions options, Optional<HeldToken> session) {
-    return new AsyncKeyspace(
-            requests,
-            watchCalls,
-            expiries,
-            crdts,
-            cache,
-            name,
-            options,
-            Duration.ofNanos(deadlineNanos),
-            session)
-        .withReservation(header.getReservation());
+    return new AsyncKeyspace(this, header, deadlineNanos, cache, Optional.of(session.held()));
   }
 
   public CompletionStage<Answer<Optional<Value>>> get(byte[] key) {

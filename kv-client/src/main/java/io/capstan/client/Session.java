@@ -2,10 +2,9 @@ package io.capstan.client;
 
 import com.google.protobuf.ByteString;
 import io.capstan.client.session.HeldToken;
+import io.capstan.client.session.SessionText;
 import io.capstan.error.CapstanException;
-import io.capstan.error.Failure;
 import io.capstan.session.SessionToken;
-import java.util.Base64;
 import java.util.Optional;
 
 /**
@@ -33,21 +32,14 @@ public final class Session {
    * @throws CapstanException TOKEN_MALFORMED if the text is truncated or corrupt
    */
   public static Session parse(String text) {
-    byte[] bytes;
-    try {
-      bytes = Base64.getUrlDecoder().decode(text);
-    } catch (IllegalArgumentException e) {
-      throw CapstanException.of(
-          Failure.TOKEN_MALFORMED, "not a session: " + e.getMessage() + "; start a new one");
-    }
-    return new Session(new HeldToken(Optional.of(SessionToken.parse(bytes))));
+    return new Session(new HeldToken(Optional.of(SessionText.parse(text))));
   }
 
   /**
    * Returns the session's current state as URL-safe text: letters, digits, hyphens and underscores.
    */
   public String text() {
-    return Base64.getUrlEncoder().withoutPadding().encodeToString(token().toBytes());
+    return SessionText.of(token());
   }
 
   /**

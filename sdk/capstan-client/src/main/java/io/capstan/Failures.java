@@ -88,6 +88,18 @@ final class Failures {
   /** Formats a key for a message, escaping control characters and truncating long keys. */
   static String printed(Object key) {
     String text = key instanceof byte[] bytes ? HexFormat.of().formatHex(bytes) : key.toString();
+    return isShortAscii(text) ? text : escaped(text);
+  }
+
+  private static boolean isShortAscii(String text) {
+    boolean plain = text.length() <= KEY_CHARACTERS_MAX;
+    for (int i = 0; plain && i < text.length(); i++) {
+      plain = text.charAt(i) >= ' ' && text.charAt(i) <= '~';
+    }
+    return plain;
+  }
+
+  private static String escaped(String text) {
     StringBuilder line = new StringBuilder();
     text.codePoints()
         .limit(KEY_CHARACTERS_MAX)

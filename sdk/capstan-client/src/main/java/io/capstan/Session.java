@@ -1,9 +1,9 @@
 package io.capstan;
 
 import io.capstan.client.CapstanClient;
+import io.capstan.client.session.SessionText;
 import io.capstan.session.SessionToken;
 import io.capstan.session.TokenCompaction;
-import java.util.Base64;
 import java.util.Objects;
 
 /**
@@ -64,16 +64,14 @@ public final class Session {
     if (bytesMax < TokenCompaction.BYTES_MIN) {
       throw new IllegalArgumentException("a session needs 100 characters, not " + maxLength);
     }
-    return Base64.getUrlEncoder()
-        .withoutPadding()
-        .encodeToString(TokenCompaction.fit(session.token(), bytesMax).toBytes());
+    return SessionText.of(TokenCompaction.fit(session.token(), bytesMax));
   }
 
   static Session resume(CapstanClient client, String... texts) {
     io.capstan.client.Session merged = client.newSession();
     try {
       for (String text : texts) {
-        SessionToken token = parse(text).session.token();
+        SessionToken token = SessionText.parse(Objects.requireNonNull(text, "text"));
         client.session().checkNotForeign(token);
         merged.merge(token);
       }

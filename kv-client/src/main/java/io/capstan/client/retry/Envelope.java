@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 import io.capstan.client.routing.Affinity;
 import io.capstan.client.routing.ClusterView;
 import io.capstan.client.routing.Target;
+import io.capstan.client.session.FragmentParser;
 import io.capstan.client.session.HeldToken;
 import io.capstan.client.session.InDoubtRows;
 import io.capstan.client.session.Stamps;
@@ -31,6 +32,7 @@ final class Envelope {
   private final HeldToken defaultToken;
   private final Ticker ticker;
   private final SharedHeaders headers = new SharedHeaders();
+  private final FragmentParser fragments = new FragmentParser();
 
   /** The client's region, or an empty string. */
   private final String region;
@@ -62,12 +64,16 @@ final class Envelope {
    */
   boolean answered(@Nullable ClusterView view, Request request, ResponseFrame.Item answer) {
     HeldToken token = token(request);
-    token.merge(answer.getHeader());
+    ByteString version = SeenRows.version(answer.getOutcome());
+    if (answer.getHeader().hasRowFloors() && version.isEmpty()) {
+      return false; // the header describes only the pack's other rows
+    }
+    token.merge(answer.getHeader(), fragments);
     if (view != null) {
       SeenRows.note(token, view, request, answer);
     }
-    ByteString version = SeenRows.version(answer.getOutcome());
-    if (answer.getHeader().hasRowFloors() && !version.isEmpty()) {
+
+    if (answer.getHeader().hasRowFloors()) {
       Operation operation = request.operation();
       ByteString key =
           operation.hasPut() ? operation.getPut().getKey() : operation.getGet().getKey();

@@ -40,14 +40,23 @@ final class IdentityAssignment implements IdWaiter {
   /** Returns true if the write now has its identity, or false if the call was parked to wait. */
   boolean assign(Target target, ClusterView view) {
     if (!target.eventual()) {
-      call.park(deadline.endNanos(), () -> context.ids.acquire(target.number(), this));
-      return false;
+      return takeId(target.number());
     }
     if (FirstPhase.isNeeded(view, request)) {
       call.park(deadline.endNanos(), () -> readLatestStamp(view));
       return false;
     }
     return stamp(view, false);
+  }
+
+  private boolean takeId(int shard) {
+    WriteId id = context.ids.tryAcquire(shard);
+    if (id == null) {
+      call.park(deadline.endNanos(), () -> context.ids.acquire(shard, this));
+      return false;
+    }
+    write.identify(route.identityOf(id));
+    return true;
   }
 
   /** Leaves the queue for a request id, if the write is in it. */

@@ -44,6 +44,10 @@ public final class ClusterView {
   /** For each slice, the lowest slice that has the same replicas. */
   private final int[] replicaSets;
 
+  // Computed in advance, because every request needs them.
+  private final Map<Integer, List<Node>> nodesByReplicaSet = new HashMap<>();
+  private final Map<Integer, List<Node>> nodesByShard = new HashMap<>();
+
   public ClusterView(GetClusterResponse response) {
     this.response = response;
     this.layout = ShardLayout.of(response);
@@ -66,6 +70,19 @@ public final class ClusterView {
       lowest.putIfAbsent(replicas, slice);
       replicaSets[slice] = lowest.getOrDefault(replicas, slice);
     }
+    lowest
+        .values()
+        .forEach(
+            set ->
+                nodesByReplicaSet.put(
+                    set, nodesNamed(response.getSliceReplicas(set).getReplicasList())));
+    layout
+        .shards()
+        .forEach(shard -> nodesByShard.put(shard.getId(), nodesNamed(shard.getReplicasList())));
+  }
+
+  private List<Node> nodesNamed(List<String> ids) {
+    return ids.stream().flatMap(id -> node(id).stream()).toList();
   }
 
   private static <T> Map<String, T> byName(List<T> items, Function<T, String> name) {
@@ -255,6 +272,14 @@ public final class ClusterView {
     return target.eventual()
         ? response.getSliceReplicas(target.number()).getReplicasList()
         : holderOf(target).getReplicasList();
+  }
+
+  /** Returns a target's nodes. Slices with the same replicas share one order, and so one frame. */
+  List<Node> nodesOf(Target target) {
+    return Objects.requireNonNull(
+        target.eventual()
+            ? nodesByReplicaSet.get(replicaSetOf(target))
+            : nodesByShard.get(holderOf(target).getId()));
   }
 
   /** Returns a number that targets of one mode share only if they have the same replicas. */

@@ -68,10 +68,13 @@ public final class Router {
   public Optional<Node> route(
       ClusterView view, Target target, Affinity affinity, Collection<String> tried) {
     String leader = target.eventual() ? null : leaders.leader(view.holderOf(target));
-    List<Node> untried = untried(view, replicas(view, target, leader), tried);
+    List<Node> untried = replicas(view, target, leader);
+    if (!tried.isEmpty()) {
+      untried = filter(untried, node -> !tried.contains(node.getId()));
+    }
     if (affinity == Affinity.OWN_REGION && !tried.isEmpty() && respondsLocally(view, target)) {
       // A distant coordinator needs the same replicas, and would use up the deadline during a cut.
-      untried.removeIf(node -> !locality.isLocal(node));
+      untried = filter(untried, locality::isLocal);
     }
     List<Node> healthy = filter(untried, this::isHealthy);
     List<Node> candidates = healthy.isEmpty() ? untried : healthy;
@@ -88,7 +91,7 @@ public final class Router {
   }
 
   private boolean respondsLocally(ClusterView view, Target target) {
-    return untried(view, view.replicasOf(target), List.of()).stream()
+    return view.nodesOf(target).stream()
         .anyMatch(node -> locality.isLocal(node) && isHealthy(node));
   }
 
@@ -101,18 +104,15 @@ public final class Router {
     return view.regions().size() > 1 ? locality.nearest(nodes) : nodes;
   }
 
-  private static List<String> replicas(ClusterView view, Target target, @Nullable String leader) {
-    if (target.eventual()) {
-      // Slices with the same replicas share one order, so that their requests join the same pack.
-      return view.toProto().getSliceReplicas(view.replicaSetOf(target)).getReplicasList();
-    }
-    List<String> listed = view.replicasOf(target);
+  private static List<Node> replicas(ClusterView view, Target target, @Nullable String leader) {
+    List<Node> listed = view.nodesOf(target);
     // A new voter can win an election before the metadata lists it as a replica.
-    boolean isNew =
-        leader != null
-            && !listed.contains(leader)
-            && view.holderOf(target).getNextReplicasList().contains(leader);
-    return isNew ? Stream.concat(listed.stream(), Stream.of(leader)).toList() : listed;
+    if (leader != null
+        && view.holderOf(target).getNextReplicasList().contains(leader)
+        && named(listed, leader).isEmpty()) {
+      return Stream.concat(listed.stream(), view.node(leader).stream()).toList();
+    }
+    return listed;
   }
 
   private Node reader(
@@ -128,17 +128,33 @@ public final class Router {
     nodes = orAll(load.nearest(nodes), nodes);
     nodes = orAll(preference.nodesOfZone(nodes), nodes);
     nodes = hasRegion ? nodes : nearest(view, nodes);
-    if (affinity == Affinity.ANY_LEADER_FIRST || affinity == Affinity.ANY_LEADER_LAST) {
-      boolean wantsLeader = affinity == Affinity.ANY_LEADER_FIRST;
-      List<Node> best = filter(nodes, node -> node.getId().equals(leader) == wantsLeader);
-      nodes = orAll(best, nodes);
-    }
-    for (Node node : nodes) {
-      if (load.hasOpenFrame(node.getAddress())) {
-        return node;
+    // With a shard per node, every node leads one, so sparing a leader is not worth another frame.
+    Node open =
+        affinity == Affinity.ANY_LEADER_LAST && view.shards().size() >= view.nodes().size()
+            ? withOpenFrame(nodes)
+            : null;
+    return open != null ? open : cheapest(byRole(nodes, affinity, leader));
+  }
+
+  private static List<Node> byRole(List<Node> nodes, Affinity affinity, @Nullable String leader) {
+    boolean wantsLeader = affinity == Affinity.ANY_LEADER_FIRST;
+    return wantsLeader || affinity == Affinity.ANY_LEADER_LAST
+        ? orAll(filter(nodes, node -> node.getId().equals(leader) == wantsLeader), nodes)
+        : nodes;
+  }
+
+  private Node cheapest(List<Node> nodes) {
+    Node open = withOpenFrame(nodes);
+    return open != null ? open : lessBusyOfTwo(nodes);
+  }
+
+  private @Nullable Node withOpenFrame(List<Node> nodes) {
+    for (int i = 0; i < nodes.size(); i++) {
+      if (load.hasOpenFrame(nodes.get(i).getAddress())) {
+        return nodes.get(i);
       }
     }
-    return lessBusyOfTwo(nodes);
+    return null;
   }
 
   private static List<Node> orAll(List<Node> preferred, List<Node> all) {
@@ -154,35 +170,29 @@ public final class Router {
     return load.inFlight(a.getAddress()) <= load.inFlight(b.getAddress()) ? a : b;
   }
 
-  private static List<Node> untried(
-      ClusterView view, List<String> replicas, Collection<String> tried) {
-    List<Node> nodes = new ArrayList<>(replicas.size());
-    for (String id : replicas) {
-      if (!tried.contains(id)) {
-        view.node(id).ifPresent(nodes::add);
-      }
-    }
-    return nodes;
-  }
-
   private boolean isHealthy(Node node) {
     return !healths.of(node.getAddress()).isAvoided()
         && (locality.isLocal(node) || !locality.isSilent(node));
   }
 
   private static Optional<Node> named(List<Node> nodes, @Nullable String id) {
-    for (Node node : nodes) {
-      if (node.getId().equals(id)) {
-        return Optional.of(node);
+    for (int i = 0; id != null && i < nodes.size(); i++) {
+      if (nodes.get(i).getId().equals(id)) {
+        return Optional.of(nodes.get(i));
       }
     }
     return Optional.empty();
   }
 
-  /** Filters nodes without a stream, because this runs for every request. */
+  /** Filters nodes, and copies them only if necessary, because this runs for every request. */
   private static List<Node> filter(List<Node> nodes, Predicate<Node> wanted) {
-    List<Node> found = new ArrayList<>(nodes);
-    found.removeIf(wanted.negate());
+    List<Node> found = nodes;
+    for (int i = nodes.size() - 1; i >= 0; i--) {
+      if (!wanted.test(nodes.get(i))) {
+        found = found.size() == nodes.size() ? new ArrayList<>(nodes) : found;
+        found.remove(i);
+      }
+    }
     return found;
   }
 

@@ -1,6 +1,7 @@
 package io.capstan.client.session;
 
 import com.google.protobuf.ByteString;
+import com.google.protobuf.UnsafeByteOperations;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.ring.KeySlices;
@@ -167,12 +168,17 @@ public final class HeldToken {
 
   /** Raises the floors to those in a response header. */
   public void merge(OutcomeHeader answer) {
+    merge(answer, new FragmentParser());
+  }
+
+  /** Like {@link #merge(OutcomeHeader)}, with a parser that the sessions of a client share. */
+  public void merge(OutcomeHeader answer, FragmentParser parser) {
     ByteString session = answer.getSession();
     if (session.isEmpty() || addsNothingTo(lastMerged, answer)) {
       return;
     }
+    SessionToken seen = parser.parse(session);
     if (answer.hasUnsettled()) {
-      SessionToken seen = SessionToken.parse(session.toByteArray());
       ByteString unsettledBytes = answer.getUnsettled();
       mergeRows(
           seen,
@@ -181,7 +187,7 @@ public final class HeldToken {
               : SessionToken.parse(unsettledBytes.toByteArray()),
           answer.getCrdt());
     } else {
-      merge(session); // the node does not report unsettled rows
+      merge(seen); // the node does not report unsettled rows
     }
     lastMerged = answer;
   }
@@ -192,6 +198,9 @@ public final class HeldToken {
    * @return false if the row gives no reason to settle any key
    */
   public boolean mergeRow(RowFloors floors, ByteString key, ByteString version) {
+    if (floors.getSettled() && unsettled.latestStamp() == null) {
+      return false; // the session has never had a row to remove
+    }
     if (!(Version.parse(version.toByteArray()) instanceof Stamp stamp)) {
       throw CapstanException.of(Failure.MALFORMED_FRAME, "a row's version is not a stamp");
     }
@@ -270,8 +279,8 @@ public final class HeldToken {
 
   /** Returns the floor for a read of one EVENTUAL key, or empty if there is none. */
   public ByteString floorOfKey(int keyspaceIncarnation, ByteString key) {
-    List<Long> hash = List.of(KeySlices.sessionHash(keyspaceIncarnation, key));
-    return floorsIn(keyspaceIncarnation, () -> unsettled.of(keyspaceIncarnation, hash));
+
+    return floorsIn(keyspaceIncarnation, () -> unsettled.ofKey(keyspaceIncarnation, key));
   }
 
   /** Returns the floors to send with a read of several keys in an EVENTUAL keyspace. */
@@ -353,7 +362,7 @@ public final class HeldToken {
   }
 
   private static ByteString bytes(SessionToken part) {
-    return part.isEmpty() ? ByteString.EMPTY : ByteString.copyFrom(part.toBytes());
+    return part.isEmpty() ? ByteString.EMPTY : UnsafeByteOperations.unsafeWrap(part.toBytes());
   }
 
   /** Returns whether the token dropped this group's exact floor, so reads must be STRONG. */

@@ -32,7 +32,9 @@ public final class SettleQueue {
 
   /** Records that the session reads at level SESSION. */
   public void enable() {
-    enabled = true;
+    if (!enabled) { // a volatile write costs far more than a read
+      enabled = true;
+    }
   }
 
   boolean isEnabled() {

@@ -43,12 +43,17 @@ final class ShardIds {
     this.opener = opener;
   }
 
+  /** Returns an id, or null if the write must wait for one. */
+  synchronized @Nullable WriteId tryAcquire() {
+    return waiters.isEmpty() ? take() : null;
+  }
+
   /** Grants an id now or later; the waiter may be called before this returns. */
   void acquire(IdWaiter waiter) {
     WriteId id;
     boolean open = false;
     synchronized (this) {
-      id = waiters.isEmpty() ? take() : null;
+      id = tryAcquire();
       if (id == null) {
         waiters.add(waiter);
         retireIfStuck();

@@ -1,5 +1,7 @@
 package io.capstan.client.session;
 
+import com.google.protobuf.ByteString;
+import io.capstan.ring.KeySlices;
 import io.capstan.session.KeyId;
 import io.capstan.session.SessionToken;
 import io.capstan.session.UnsettledFloors;
@@ -109,6 +111,11 @@ final class UnsettledRows {
     if (get(key).filter(stamp::equals).isPresent()) {
       removeThrough(key, stamp);
     }
+  }
+
+  UnsettledFloors ofKey(int keyspaceIncarnation, ByteString key) {
+    KeyspaceFloors rows = keyspaces.get(keyspaceIncarnation);
+    return rows == null ? NONE : rows.of(List.of(KeySlices.sessionHash(keyspaceIncarnation, key)));
   }
 
   /** Returns the floors of the given key hashes. */

@@ -5,6 +5,7 @@ import io.capstan.v1.OpenSessionResult;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import org.jspecify.annotations.Nullable;
 
 /** Allocates the request ids for all writes of one client, per shard. Thread-safe. */
 public final class WriteIds {
@@ -19,6 +20,12 @@ public final class WriteIds {
 
   public WriteIds(Opener opener) {
     this.opener = opener;
+  }
+
+  /** Returns an id, or null if the write must wait for one. */
+  public @Nullable WriteId tryAcquire(int shard) {
+    ShardIds ids = byShard.get(shard);
+    return ids == null ? null : ids.tryAcquire();
   }
 
   /** Grants an id now or later; the waiter may be called before this returns. */

@@ -123,7 +123,8 @@ public final class NodeStream {
       events.frameArrived(frame);
       frame.getItemsList().forEach(from::answer);
     } finally {
-      if (elected) {
+      // A scheduled write also collects the requests that other nodes' responses trigger.
+      if (elected && !(writeScheduled.get() && work.compareAndSet(1, 0))) {
         drainForAll();
       }
     }
