@@ -146,6 +146,7 @@ class ServerArchitectureTest extends ModuleRules {
                 "cluster.metadata",
                 "cluster.resharding",
                 "node.config",
+                "node.scheduling",
                 "observability.metrics",
                 "security",
                 "transport.budget")));

@@ -460,6 +460,7 @@ public final class ClusterState {
 
   public boolean isDropped(int incarnation) {
     return wasCreated(incarnation)
+        && !eventual.containsKey(incarnation)
         && metadata.getKeyspacesList().stream()
             .noneMatch(keyspace -> keyspace.getIncarnation() == incarnation);
   }

@@ -10,6 +10,8 @@ import io.capstan.server.eventual.quorum.ForwardingReplica;
 import io.capstan.server.eventual.quorum.PeerTimeout;
 import io.capstan.server.eventual.quorum.Replica;
 import io.capstan.server.eventual.quorum.ReplicaLostException;
+import io.capstan.server.eventual.quorum.ReplicaWrite;
+import io.capstan.server.eventual.quorum.Stored;
 import io.capstan.server.eventual.replica.Completeness;
 import io.capstan.server.eventual.replica.ReplicaWriter;
 import io.capstan.server.storage.Damage;
@@ -122,6 +124,11 @@ public final class FileRepair implements AutoCloseable {
   /** Wraps the local replica to reject digest requests while a repair is starting or running. */
   public Replica guard(Replica local) {
     return new ForwardingReplica(local) {
+      @Override
+      public CompletionStage<List<Stored>> storeAll(List<ReplicaWrite> rows) {
+        return local.storeAll(rows);
+      }
+
       @Override
       public CompletionStage<SliceSum> sum(int keyspaceIncarnation, int slice) {
         return inFlight

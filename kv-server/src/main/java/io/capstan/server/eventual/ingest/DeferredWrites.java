@@ -1,10 +1,13 @@
 package io.capstan.server.eventual.ingest;
 
+import io.capstan.runtime.Threads;
 import io.capstan.server.core.Row;
+import io.capstan.server.core.quorum.Footprints;
 import io.capstan.server.core.quorum.LastWriteWins;
 import io.capstan.server.eventual.merkle.KeyspaceSlice;
 import io.capstan.server.eventual.quorum.ReplicaKey;
 import io.capstan.server.eventual.quorum.ReplicaLostException;
+import io.capstan.server.eventual.quorum.ReplicaWrite;
 import io.capstan.server.eventual.quorum.Stored;
 import io.capstan.server.eventual.replica.ClosedStamps;
 import java.util.List;
@@ -74,7 +77,17 @@ public final class DeferredWrites extends GuardedReplica {
     backlogs.putIfAbsent(slice, new Backlog());
   }
 
-  /** Reads the key on the calling thread if its slice awaits rows or has deferred writes. */
+  @Override
+  public CompletionStage<List<Stored>> storeAll(List<ReplicaWrite> writes) {
+    for (ReplicaWrite write : writes) {
+      if (!backlogs.isEmpty() || arrivals.id(write.key().slice()) != Arrivals.NONE) {
+        return super.storeAll(writes);
+      }
+    }
+    return rows.target().storeAll(writes);
+  }
+
+  /** Reads the key first if its slice awaits rows or has deferred writes. */
   @Override
   public CompletionStage<Stored> store(ReplicaKey key, Row row) {
     long arrival = arrivals.id(key.slice());
@@ -82,7 +95,15 @@ public final class DeferredWrites extends GuardedReplica {
         arrival != Arrivals.NONE
             && !hasEnded(new KeyspaceSlice(key.keyspaceIncarnation(), key.slice()), arrival);
     boolean hasOnePlace = !mayDefer && !hasDeferred(key.keyspaceIncarnation(), key.slice());
-    Row before = hasOnePlace || row.isCrdt() || !isReachable() ? null : rows.latest(key);
+    if (hasOnePlace || row.isCrdt() || !isReachable()) {
+      return storeOrDefer(key, row, arrival);
+    }
+    if (!Threads.mayBlock()) {
+      return rows.writer()
+          .diskReads()
+          .run(key.key().size() + Footprints.of(row), () -> store(key, row));
+    }
+    Row before = rows.latest(key);
     CompletionStage<Stored> result = storeOrDefer(key, row, arrival);
     return before == null ? result : result.thenApply(stored -> corrected(stored, before, row));
   }

@@ -28,6 +28,11 @@ public abstract class ForwardingReplica implements Replica {
   }
 
   @Override
+  public boolean isLocal() {
+    return delegate.isLocal();
+  }
+
+  @Override
   public long distanceNanos() {
     return delegate.distanceNanos();
   }

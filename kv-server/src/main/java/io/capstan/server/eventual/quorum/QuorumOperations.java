@@ -45,6 +45,7 @@ public final class QuorumOperations implements SliceQuorums, AutoCloseable {
   private final HedgeDelay pageHedgeDelay;
   private final IntPredicate hasRegisters;
   private final InFlightRuns runs;
+  private final SpareCopies spareCopies;
   private final Confirmations confirmations;
   private final LongPredicate memory;
 
@@ -75,6 +76,7 @@ public final class QuorumOperations implements SliceQuorums, AutoCloseable {
     this.hedgeDelay = HedgeDelay.ofPointReads(hedgeAfter, ticker.nanos());
     this.pageHedgeDelay = HedgeDelay.ofPages(hedgeAfter, ticker.nanos());
     this.runs = new InFlightRuns(ticker, timers);
+    this.spareCopies = new SpareCopies(timers);
     this.confirmations = new Confirmations(ticker);
     this.memory = bytes -> true;
   }
@@ -117,6 +119,7 @@ public final class QuorumOperations implements SliceQuorums, AutoCloseable {
     this.pageHedgeDelay = all.pageHedgeDelay;
     this.hasRegisters = all.hasRegisters;
     this.runs = all.runs;
+    this.spareCopies = all.spareCopies;
     this.confirmations = all.confirmations;
   }
 
@@ -207,14 +210,24 @@ public final class QuorumOperations implements SliceQuorums, AutoCloseable {
   @Override
   public CompletionStage<PackedWriteResult> writeAll(
       List<ReplicaWrite> rows, QuorumRule needed, long deadlineNanos) {
-    Optional<WriteRoute> route = access.routes().apply(needed.replicas());
-    WriteRun run =
-        route.isPresent()
-            ? new RoutedWriteRun(this, rows, needed, route.get(), deadlineNanos)
-            : new WriteRun(this, rows, new QuorumWrite(needed), deadlineNanos);
+    WriteRun run = newWrite(rows, needed, deadlineNanos);
     run.begin(needed.replicas());
     runs.add(run); // An earlier sweep would find nothing pending, and end the write.
     return run.result();
+  }
+
+  private WriteRun newWrite(List<ReplicaWrite> rows, QuorumRule needed, long deadlineNanos) {
+    Optional<WriteRoute> route = access.routes().apply(needed.replicas());
+    if (route.isPresent()) {
+      return new RoutedWriteRun(this, rows, needed, route.get(), deadlineNanos);
+    }
+    boolean localSuffices =
+        needed.isAnyOne()
+            && !sharesResponses()
+            && replicas.apply(needed.replicas().get(0)).filter(Replica::isLocal).isPresent();
+    return localSuffices
+        ? new LocalWriteRun(this, rows, needed, spareCopies, deadlineNanos)
+        : new WriteRun(this, rows, new QuorumWrite(needed), deadlineNanos);
   }
 
   @Override
@@ -359,6 +372,9 @@ public final class QuorumOperations implements SliceQuorums, AutoCloseable {
   <T> CompletionStage<T> ask(String node, Function<Replica, CompletionStage<T>> call) {
     try {
       Replica replica = replica(node);
+      if (!replica.isLocal()) {
+        spareCopies.release(); // otherwise a read would repair the rows that they carry
+      }
       if (replica.isReachable()) {
         long sentNanos = ticker.nanos();
         return call.apply(replica)
@@ -380,6 +396,7 @@ public final class QuorumOperations implements SliceQuorums, AutoCloseable {
 
   @Override
   public void close() {
+    spareCopies.close();
     runs.close();
   }
 }

@@ -9,7 +9,6 @@ import io.capstan.server.eventual.merkle.MerkleRequest;
 import io.capstan.server.eventual.merkle.MerkleResponse;
 import io.capstan.server.eventual.merkle.SliceSum;
 import io.capstan.server.observability.tracing.Span;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -26,6 +25,11 @@ public interface Replica {
   /** Returns true if the replica currently appears able to respond. */
   boolean isReachable();
 
+  /** Returns true if the replica is on this node. */
+  default boolean isLocal() {
+    return false;
+  }
+
   /** Returns 0 in this node's region, and otherwise the round trip, which is at least 1. */
   default long distanceNanos() {
     return 0;
@@ -41,7 +45,7 @@ public interface Replica {
     return true;
   }
 
-  /** Stores a row unless the replica has a newer one. */
+  /** Stores a row unless the replica has a newer one. May be called on an event loop. */
   CompletionStage<Stored> store(ReplicaKey key, Row row);
 
   /**
@@ -49,12 +53,7 @@ public interface Replica {
    * fails if any row fails.
    */
   default CompletionStage<List<Stored>> storeAll(List<ReplicaWrite> rows) {
-    List<CompletableFuture<Stored>> each = new ArrayList<>(rows.size());
-    rows.forEach(write -> each.add(store(write.key(), write.row()).toCompletableFuture()));
-    return each.size() == 1
-        ? each.get(0).thenApply(List::of)
-        : CompletableFuture.allOf(each.toArray(new CompletableFuture<?>[0]))
-            .thenApply(all -> each.stream().map(CompletableFuture::join).toList());
+    return Stored.ofEach(rows, write -> store(write.key(), write.row()));
   }
 
   /** Returns the row of a key, even if it is a tombstone or has expired. */
@@ -67,7 +66,7 @@ public interface Replica {
 
   /**
    * Returns the rows of keys of one keyspace, skipping those that cannot be returned at once and
-   * those beyond {@link KeyRows#BYTES_MAX}.
+   * those beyond {@link KeyRows#BYTES_MAX}. May be called on an event loop.
    */
   default CompletionStage<KeyRows> readAll(List<ReplicaKey> keys) {
     return CompletableFuture.completedFuture(new KeyRows());

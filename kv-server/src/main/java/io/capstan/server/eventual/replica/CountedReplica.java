@@ -13,6 +13,7 @@ import io.capstan.server.eventual.quorum.KnownRows;
 import io.capstan.server.eventual.quorum.PageRequest;
 import io.capstan.server.eventual.quorum.Replica;
 import io.capstan.server.eventual.quorum.ReplicaKey;
+import io.capstan.server.eventual.quorum.ReplicaWrite;
 import io.capstan.server.eventual.quorum.RowPage;
 import io.capstan.server.eventual.quorum.Stored;
 import io.capstan.server.eventual.quorum.TracedReplica;
@@ -31,10 +32,12 @@ import org.jspecify.annotations.Nullable;
  * Thread-safe.
  */
 public final class CountedReplica extends ForwardingReplica {
+  private final Replica local;
   private final Completeness completeness;
 
   public CountedReplica(Replica local, Completeness completeness) {
     super(local);
+    this.local = local;
     this.completeness = completeness;
   }
 
@@ -51,6 +54,11 @@ public final class CountedReplica extends ForwardingReplica {
   @Override
   public CompletionStage<Stored> store(ReplicaKey key, Row row) {
     return super.store(key, row).thenApply(this::requireComplete);
+  }
+
+  @Override
+  public CompletionStage<List<Stored>> storeAll(List<ReplicaWrite> rows) {
+    return local.storeAll(rows).thenApply(this::requireComplete);
   }
 
   @Override

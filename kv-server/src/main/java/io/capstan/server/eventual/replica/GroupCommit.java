@@ -1,6 +1,7 @@
 package io.capstan.server.eventual.replica;
 
 import io.capstan.error.CapstanException;
+import io.capstan.runtime.Flushes;
 import io.capstan.runtime.Futures;
 import io.capstan.runtime.Ticker;
 import io.capstan.server.node.scheduling.DiskStalls;
@@ -139,8 +140,8 @@ final class GroupCommit {
         flush(),
         (done, failure) -> {
           runtime.lock().release();
+          endSync(); // first, so that the next sync overlaps the callbacks
           finish(covered, failure);
-          endSync();
         });
   }
 
@@ -186,7 +187,7 @@ final class GroupCommit {
     return alarm != null || !pending.isEmpty();
   }
 
-  /** Responds in one task, so that the responses to each peer share a frame. */
+  /** Responds in one series, so that the responses to each peer share a frame. */
   private void finish(List<WrittenBatch> batches, @Nullable Throwable failure) {
     if (batches.isEmpty()) {
       return;
@@ -194,7 +195,7 @@ final class GroupCommit {
     batches.forEach(batch -> runtime.budget().release(batch.tasks()));
     if (failure == null) {
       batches.forEach(batch -> state.unsynced().end(batch.rows()));
-      runtime.replies().execute(() -> batches.forEach(WrittenBatch::complete));
+      Flushes.after(() -> batches.forEach(batch -> batch.complete(runtime.replies())));
     } else {
       CapstanException refusal = WriterHealth.refusal(Futures.unwrap(failure));
       runtime.replies().execute(() -> batches.forEach(batch -> batch.fail(refusal)));

@@ -14,6 +14,7 @@ import io.capstan.server.eventual.quorum.KeyRows;
 import io.capstan.server.eventual.quorum.PageRequest;
 import io.capstan.server.eventual.quorum.Replica;
 import io.capstan.server.eventual.quorum.ReplicaKey;
+import io.capstan.server.eventual.quorum.ReplicaWrite;
 import io.capstan.server.eventual.quorum.RowPage;
 import io.capstan.server.eventual.quorum.Stored;
 import io.capstan.server.eventual.replica.MergedBatch.Source;
@@ -118,6 +119,11 @@ public final class LocalReplica implements Replica {
     return writer.failure().isEmpty() && !writer.stalls().hasSteppedAside();
   }
 
+  @Override
+  public boolean isLocal() {
+    return true;
+  }
+
   /** Accepts removals even on a full disk, because they are small and free space later. */
   @Override
   public boolean hasRoomFor(Row row) {
@@ -134,6 +140,21 @@ public final class LocalReplica implements Replica {
       requireResponsiveDisk();
       return writer.store(key.toBytes(), row, source, syncWithin.apply(key.keyspaceIncarnation()));
     } catch (CapstanException refusal) { // or the keyspace was dropped concurrently
+      return CompletableFuture.failedFuture(refusal);
+    }
+  }
+
+  @Override
+  public CompletionStage<List<Stored>> storeAll(List<ReplicaWrite> writes) {
+    if (writes.size() < 2 || full.get().isPresent()) {
+      return Replica.super.storeAll(writes);
+    }
+    try {
+      requireResponsiveDisk();
+      Duration within = syncWithin.apply(writes.get(0).key().keyspaceIncarnation());
+      return Stored.ofEach(
+          writes, write -> writer.store(write.key().toBytes(), write.row(), source, within));
+    } catch (CapstanException refusal) {
       return CompletableFuture.failedFuture(refusal);
     }
   }
@@ -187,29 +208,12 @@ public final class LocalReplica implements Replica {
         .thenApply(wanted -> translatingFailures(() -> rows.get(wanted)));
   }
 
-  /** Reads on the calling thread, and leaves unsynced and unreadable rows to {@link #read}. */
+  /** Leaves unsynced and unreadable rows to {@link #read}. An event loop reads only cached rows. */
   @Override
   public CompletionStage<KeyRows> readAll(List<ReplicaKey> keys) {
-    if (writer.stalls().hasSteppedAside()) {
-      return CompletableFuture.failedFuture(stalled());
-    }
-    KeyRows found = new KeyRows();
-    long bytes = 0;
-    for (int i = 0; i < keys.size() && bytes < KeyRows.BYTES_MAX; i++) {
-      byte[] diskKey = keys.get(i).toBytes();
-      try {
-        Row row = rows.get(diskKey);
-        if (writer.unsynced().contains(diskKey)) {
-          found.skip();
-        } else {
-          found.add(row);
-          bytes += row == null ? 0 : row.payload().size();
-        }
-      } catch (CorruptRowException | StoreException e) {
-        found.skip();
-      }
-    }
-    return CompletableFuture.completedFuture(found);
+    return writer.stalls().hasSteppedAside()
+        ? CompletableFuture.failedFuture(stalled())
+        : new KeyLookups(rows.store(), writer, keys).read();
   }
 
   /** Checks for a pending sync after reading the leaf, as {@link #read} does after the row. */

@@ -21,7 +21,6 @@ import io.capstan.server.storage.RowStore;
 import io.capstan.server.storage.StoreException;
 import io.capstan.server.storage.StoreUnreadableException;
 import io.capstan.version.Version;
-import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -50,38 +49,41 @@ final class MergedBatch {
 
   private final ReplicaState state;
   private final ReadAhead.Fetched fetched;
-  private final List<Task> tasks = new ArrayList<>();
-  private final List<Stored> results = new ArrayList<>();
+  private final List<Task> tasks;
+  private final List<Stored> results;
   private final List<Task> postponed = new ArrayList<>();
-  private final List<MerkleTrees.Change> rows = new ArrayList<>();
+  private final List<MerkleTrees.Change> rows;
   private final Set<KeyspaceSlice> unreadable = new HashSet<>();
   private final List<ConflictJournal.Merge> journaled = new ArrayList<>();
   private final HintTotals.Changes hints;
   private final RowStore.Batch changes = new RowStore.Batch();
-  private final Map<ByteBuffer, Optional<EncodedRow>> changed = new HashMap<>();
+  private final Map<DiskKey, Optional<EncodedRow>> changed;
   private long heldBytes;
   private final Map<Integer, Long> extraBytes = new HashMap<>();
 
   /** The updates of each CRDT, so that a batch rewrites a large state only once. */
-  private final Map<ByteBuffer, List<Task>> updates = new LinkedHashMap<>();
+  private final Map<DiskKey, List<Task>> updates = new LinkedHashMap<>();
 
   /**
    * A store, replace or remove operation on one key.
    *
    * @param row the new row, or null to remove one. If {@code removes} is null too, all hints with
-   *     {@code key} as their prefix are removed
+   *     the key as their prefix are removed
    * @param removes if set, the task applies only to the row with this version, and replaces that
    *     row without a merge
    * @param source the origin of the row
    */
-  @SuppressWarnings("ArrayRecordComponent") // never compared
   record Task(
-      byte[] key,
+      DiskKey id,
       @Nullable Row row,
       @Nullable Version removes,
       Source source,
       Duration syncWithin,
       CompletableFuture<Stored> promise) {
+    byte[] key() {
+      return id.bytes();
+    }
+
     boolean removesAll() {
       return row == null && removes == null;
     }
@@ -92,7 +94,7 @@ final class MergedBatch {
 
     /** Returns the heap that the task and its waiting caller occupy. */
     long bytes() {
-      return Footprints.REQUEST_BYTES + 2L * key.length + payloadBytes();
+      return Footprints.REQUEST_BYTES + 2L * key().length + payloadBytes();
     }
 
     int payloadBytes() {
@@ -113,6 +115,10 @@ final class MergedBatch {
   private MergedBatch(ReplicaState state, ReadAhead.Fetched fetched) {
     this.state = state;
     this.fetched = fetched;
+    this.tasks = new ArrayList<>(fetched.tasks());
+    this.results = new ArrayList<>(fetched.tasks());
+    this.rows = new ArrayList<>(fetched.tasks());
+    this.changed = new HashMap<>(2 * fetched.tasks());
     this.hints = state.hints().newChanges();
   }
 
@@ -173,7 +179,7 @@ final class MergedBatch {
 
   /** Returns null if the task does not fit. No later task of its key then does. */
   private @Nullable Stored addIfRoom(Task task) {
-    if (heldBytes < HELD_BYTES_MAX || updates.containsKey(ByteBuffer.wrap(task.key()))) {
+    if (heldBytes < HELD_BYTES_MAX || updates.containsKey(task.id())) {
       return add(task);
     }
     int keyspace = RowKey.parse(task.key()).keyspaceIncarnation();
@@ -217,7 +223,7 @@ final class MergedBatch {
       return null;
     }
     // A summary holds only for the first task of its key, which may not be the one that fetched it.
-    Summary before = fetched.summaries().remove(ByteBuffer.wrap(task.key()));
+    Summary before = fetched.summaries().remove(task.id());
     Row row = task.row();
     if (before == null
         || row == null
@@ -227,7 +233,7 @@ final class MergedBatch {
       return null;
     }
     heldBytes += row.payload().size();
-    EncodedRow after = put(task.key(), row);
+    EncodedRow after = put(task.id(), row);
     changes.shrinks(task.key(), before.valueBytes() - row.payload().size());
     index(task, key, before.header(), after);
     rows.add(new MerkleTrees.Change(key, null, after, before.sum()));
@@ -236,7 +242,7 @@ final class MergedBatch {
   }
 
   private @Nullable EncodedRow before(Task task) {
-    ByteBuffer wrapped = ByteBuffer.wrap(task.key());
+    DiskKey wrapped = task.id();
     Optional<EncodedRow> present = changed.get(wrapped);
     if (present != null) {
       return present.orElse(null);
@@ -282,8 +288,8 @@ final class MergedBatch {
     // Use the write's own time, not the local clock, so that all replicas give the same answer.
     long writtenMillis = LastWriteWins.stamp(row).time().millis();
     if (row.isCrdt() && task.source() != Source.ALL_REPLICAS && !isClosed(key, row)) {
-      changed.put(ByteBuffer.wrap(task.key()), Optional.ofNullable(stored));
-      updates.computeIfAbsent(ByteBuffer.wrap(task.key()), unused -> new ArrayList<>()).add(task);
+      changed.put(task.id(), Optional.ofNullable(stored));
+      updates.computeIfAbsent(task.id(), unused -> new ArrayList<>()).add(task);
       return new Stored(LastWriteWins.Fate.STORED, false);
     }
     Row before = EncodedRow.rowOf(stored);
@@ -385,9 +391,9 @@ final class MergedBatch {
 
   /** Adds a key's new row to the batch, or its removal if {@code row} is null. */
   private void set(Task task, RowKey key, @Nullable EncodedRow before, @Nullable Row row) {
-    EncodedRow after = row == null ? null : put(task.key(), row);
+    EncodedRow after = row == null ? null : put(task.id(), row);
     if (after == null) {
-      changed.put(ByteBuffer.wrap(task.key()), Optional.empty());
+      changed.put(task.id(), Optional.empty());
       changes.delete(task.key(), requireNonNull(before).value().length);
     }
     if (before != null && row != null) {
@@ -401,10 +407,10 @@ final class MergedBatch {
     }
   }
 
-  private EncodedRow put(byte[] key, Row row) {
-    EncodedRow encoded = EncodedRow.encode(key, row);
-    changed.put(ByteBuffer.wrap(key), Optional.of(encoded));
-    changes.put(key, encoded.value());
+  private EncodedRow put(DiskKey key, Row row) {
+    EncodedRow encoded = EncodedRow.encode(key.bytes(), row);
+    changed.put(key, Optional.of(encoded));
+    changes.put(key.bytes(), encoded.value());
     return encoded;
   }
 

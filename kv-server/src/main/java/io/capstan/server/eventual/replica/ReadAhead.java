@@ -5,7 +5,6 @@ import io.capstan.server.eventual.index.StampIndex.Summary;
 import io.capstan.server.eventual.replica.MergedBatch.Task;
 import io.capstan.server.storage.RowStore;
 import io.capstan.server.storage.StoreException;
-import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -51,7 +50,7 @@ final class ReadAhead {
    * @param summaries the rows that were found in the stamp index instead
    */
   record Fetched(
-      int tasks, Map<ByteBuffer, Optional<byte[]>> values, Map<ByteBuffer, Summary> summaries) {}
+      int tasks, Map<DiskKey, Optional<byte[]>> values, Map<DiskKey, Summary> summaries) {}
 
   ReadAhead(
       RowStore store, Function<Task, @Nullable Summary> index, Ticker ticker, Executor readers) {
@@ -113,9 +112,9 @@ final class ReadAhead {
   /** A cursor over the tasks, which the reading threads share. */
   private final class Lookups {
     private final List<Task> tasks;
-    private final Set<ByteBuffer> claimed;
-    private final Map<ByteBuffer, Optional<byte[]>> values;
-    private final Map<ByteBuffer, Summary> summaries = new ConcurrentHashMap<>();
+    private final Set<DiskKey> claimed;
+    private final Map<DiskKey, Optional<byte[]>> values;
+    private final Map<DiskKey, Summary> summaries = new ConcurrentHashMap<>();
     private final AtomicInteger next = new AtomicInteger();
     private final AtomicLong bytes = new AtomicLong();
 
@@ -149,7 +148,7 @@ final class ReadAhead {
     /** Reads a row unless an earlier task has the same key, and returns the bytes read. */
     private long read(Task task) {
       byte[] key = task.key();
-      ByteBuffer wrapped = ByteBuffer.wrap(key);
+      DiskKey wrapped = task.id();
       if (!claimed.add(wrapped)) {
         return 0;
       }

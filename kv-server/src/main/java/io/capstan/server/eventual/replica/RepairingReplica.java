@@ -9,6 +9,7 @@ import io.capstan.server.eventual.merkle.SliceSum;
 import io.capstan.server.eventual.quorum.ForwardingReplica;
 import io.capstan.server.eventual.quorum.Replica;
 import io.capstan.server.eventual.quorum.ReplicaKey;
+import io.capstan.server.eventual.quorum.ReplicaWrite;
 import io.capstan.server.eventual.quorum.Stored;
 import io.capstan.version.HybridTime;
 import io.capstan.version.Stamp;
@@ -91,6 +92,22 @@ public final class RepairingReplica extends ForwardingReplica {
                 CapstanException.from(failure).failure() == Failure.CORRUPT_ROW
                     ? repair(key, row, failure)
                     : CompletableFuture.failedFuture(failure));
+  }
+
+  /** Repeats the rows singly if one needs the other replicas. Storing a row twice is harmless. */
+  @Override
+  public CompletionStage<List<Stored>> storeAll(List<ReplicaWrite> rows) {
+    return own.storeAll(rows)
+        .exceptionallyCompose(
+            failure ->
+                switch (CapstanException.from(failure).failure()) {
+                  case CORRUPT_ROW, STAMP_TOO_OLD -> Stored.ofEach(rows, this::storeAgain);
+                  default -> CompletableFuture.failedFuture(failure);
+                });
+  }
+
+  private CompletionStage<Stored> storeAgain(ReplicaWrite write) {
+    return storeIfHeld(write.key(), () -> store(write.key(), write.row()));
   }
 
   /** Stores a row. A row that is too old is accepted only if enough other replicas have it. */

@@ -27,6 +27,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.IntPredicate;
 import java.util.function.IntUnaryOperator;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The writer of this node's rows and hints in EVENTUAL keyspaces. Slices are divided among {@link
@@ -42,6 +43,7 @@ public final class ReplicaWriter implements AutoCloseable {
   private final WriterRuntime runtime;
   private final GroupCommit commit;
   private final BulkDeletes deletes;
+  private final DiskReads diskReads;
   private final List<WriterPartition> partitions = new ArrayList<>();
 
   /**
@@ -51,7 +53,7 @@ public final class ReplicaWriter implements AutoCloseable {
    * @param closedStamps the watermarks below which rows are rejected
    * @param conflictsMax maps a keyspace incarnation to its journal's capacity: 0 if it has no
    *     journal, negative if currently unknown
-   * @param replies completes callers' futures
+   * @param replies runs the callbacks that may be slow. Those of a stored row must not block
    * @param readers prefetches rows that are about to be replaced
    * @param stalls the monitor to which writes and syncs are reported
    * @param queuedBytesMax the maximum heap of unfinished tasks, beyond which writes are rejected
@@ -76,6 +78,7 @@ public final class ReplicaWriter implements AutoCloseable {
         new WriterRuntime(
             threads.pool(), replies, lock, new WriterBudget(queuedBytesMax), health, stalls);
     commit = new GroupCommit(state, runtime, ticker, this::isWriting);
+    diskReads = new DiskReads(replies);
     deletes = new BulkDeletes(state, runtime);
     ReadAhead readAhead = new ReadAhead(store, state::summaryFor, ticker, readers);
     for (int i = 0; i < threads.partitions(); i++) {
@@ -96,28 +99,25 @@ public final class ReplicaWriter implements AutoCloseable {
   }
 
   CompletionStage<Stored> store(byte[] key, Row row, Source source, Duration syncWithin) {
-    return enqueue(new Task(key, row, null, source, syncWithin, new CompletableFuture<>()));
+    return enqueue(key, row, null, source, syncWithin);
   }
 
   /**
    * Removes a row if it still has the given version. The sync follows within {@code syncWithin}.
    */
   public CompletionStage<Stored> remove(byte[] key, Version version, Duration syncWithin) {
-    return enqueue(
-        new Task(key, null, version, Source.WRITE, syncWithin, new CompletableFuture<>()));
+    return enqueue(key, null, version, Source.WRITE, syncWithin);
   }
 
   /** Replaces a row if it still has the given version. Syncs like {@link #store}. */
   public CompletionStage<Stored> replace(
       byte[] key, Version version, Row row, Duration syncWithin) {
-    return enqueue(
-        new Task(key, row, version, Source.WRITE, syncWithin, new CompletableFuture<>()));
+    return enqueue(key, row, version, Source.WRITE, syncWithin);
   }
 
   /** Removes all hints with the given key prefix, even if they are unreadable. */
   public CompletionStage<Stored> removeHints(byte[] prefix, Duration syncWithin) {
-    return enqueue(
-        new Task(prefix, null, null, Source.WRITE, syncWithin, new CompletableFuture<>()));
+    return enqueue(prefix, null, null, Source.WRITE, syncWithin);
   }
 
   /**
@@ -176,6 +176,10 @@ public final class ReplicaWriter implements AutoCloseable {
 
   public long queuedBytesMax() {
     return runtime.budget().bytesMax();
+  }
+
+  public DiskReads diskReads() {
+    return diskReads;
   }
 
   public DiskStalls stalls() {
@@ -245,7 +249,14 @@ public final class ReplicaWriter implements AutoCloseable {
   }
 
   /** Queues a task by its key's slice. That is 0 for all hints, so their totals have one writer. */
-  private CompletionStage<Stored> enqueue(Task task) {
+  private CompletionStage<Stored> enqueue(
+      byte[] key,
+      @Nullable Row row,
+      @Nullable Version removes,
+      Source source,
+      Duration syncWithin) {
+    Task task =
+        new Task(new DiskKey(key), row, removes, source, syncWithin, new CompletableFuture<>());
     Throwable cause = runtime.health().failure();
     CapstanException refusal =
         cause == null

@@ -62,6 +62,10 @@ public final class SliceRows {
     return value == null ? null : RowCodec.decode(diskKey, value);
   }
 
+  RowStore store() {
+    return store;
+  }
+
   /** Returns a page from one snapshot, merged in scan order across the requested slices. */
   RowPage page(PageRequest request) {
     if (PageKeys.applyTo(request)) {

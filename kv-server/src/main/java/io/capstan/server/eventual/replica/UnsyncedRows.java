@@ -4,7 +4,6 @@ import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.server.core.quorum.Footprints;
 import io.capstan.server.eventual.replica.MergedBatch.Task;
-import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
@@ -32,7 +31,7 @@ final class UnsyncedRows {
 
   private final AtomicLong waitingBytes = new AtomicLong();
   // The sync of each key's latest batch, which also covers its earlier batches.
-  private final Map<ByteBuffer, CompletableFuture<Void>> latest = new ConcurrentHashMap<>();
+  private final Map<DiskKey, CompletableFuture<Void>> latest = new ConcurrentHashMap<>();
   // Guarded by this.
   private final Set<CompletableFuture<Void>> syncs = new LinkedHashSet<>();
   // Lets reads skip the lookup. The map's own size is only an estimate during updates.
@@ -45,8 +44,8 @@ final class UnsyncedRows {
    * @param synced resumes or fails the waiting reads when the writer completes it
    */
   record Batch(
-      List<ByteBuffer> keys,
-      Map<ByteBuffer, CompletableFuture<Void>> earlier,
+      List<DiskKey> keys,
+      Map<DiskKey, CompletableFuture<Void>> earlier,
       CompletableFuture<Void> synced) {}
 
   /** Registers the rows of a batch. Must be called before they become readable. */
@@ -55,7 +54,7 @@ final class UnsyncedRows {
         new Batch(new ArrayList<>(tasks.size()), new HashMap<>(), new CompletableFuture<>());
     for (Task task : tasks) {
       if (task.syncWithin().isZero()) {
-        ByteBuffer key = ByteBuffer.wrap(task.key());
+        DiskKey key = task.id();
         batch.keys().add(key);
         CompletableFuture<Void> earlier = latest.put(key, batch.synced());
         if (earlier != null && !earlier.equals(batch.synced())) {
@@ -105,7 +104,7 @@ final class UnsyncedRows {
         !hasBatches
             ? List.of()
             : responseKeys
-                .map(key -> latest.get(ByteBuffer.wrap(key)))
+                .map(key -> latest.get(new DiskKey(key)))
                 .filter(Objects::nonNull)
                 .toList();
     if (awaited.isEmpty()) {
@@ -125,7 +124,7 @@ final class UnsyncedRows {
 
   /** Returns true if a row of the key that was read before this call may be unsynced. */
   boolean contains(byte[] key) {
-    return hasBatches && latest.containsKey(ByteBuffer.wrap(key));
+    return hasBatches && latest.containsKey(new DiskKey(key));
   }
 
   /** Returns the response once all current batches are synced. */

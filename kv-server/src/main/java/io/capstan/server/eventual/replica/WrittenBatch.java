@@ -5,6 +5,7 @@ import io.capstan.server.eventual.quorum.Stored;
 import io.capstan.server.eventual.replica.MergedBatch.Task;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 
 /**
  * A batch that is in the store, and whose callers wait for their results.
@@ -28,11 +29,20 @@ record WrittenBatch(
     return nanos;
   }
 
-  void complete() {
-    rows.synced().complete(null);
+  /** Acknowledges the rows on this thread, and leaves waiting reads and flushes to the workers. */
+  void complete(Executor workers) {
+    if (flushes.isEmpty() && rows.synced().getNumberOfDependents() == 0) {
+      resumeWaiters();
+    } else {
+      workers.execute(this::resumeWaiters);
+    }
     for (int i = 0; i < tasks.size(); i++) {
       tasks.get(i).promise().complete(results.get(i));
     }
+  }
+
+  private void resumeWaiters() {
+    rows.synced().complete(null);
     flushes.forEach(flush -> flush.complete(null));
   }
 

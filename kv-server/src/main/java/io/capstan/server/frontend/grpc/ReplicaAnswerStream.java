@@ -12,6 +12,7 @@ import io.capstan.runtime.Flushes;
 import io.capstan.runtime.Futures;
 import io.capstan.server.cluster.metadata.RecoveryTransition;
 import io.capstan.server.coordinator.admission.InboundQueue;
+import io.capstan.server.node.scheduling.LoopTasks;
 import io.capstan.server.transport.budget.ParsedSize;
 import io.capstan.server.transport.budget.StreamMemory;
 import io.grpc.stub.ServerCallStreamObserver;
@@ -130,7 +131,9 @@ final class ReplicaAnswerStream
   private static int operations(ReplicaFrame frame) {
     int operations = 0;
     for (ReplicaRequest request : frame.getRequestsList()) {
-      operations += Math.max(1, request.getMutations().getMutationsCount());
+      operations +=
+          Math.max(
+              1, request.getMutations().getMutationsCount() + request.getReadKeys().getKeysCount());
     }
     return operations;
   }
@@ -174,22 +177,33 @@ final class ReplicaAnswerStream
             Failure.OUTCOME_UNKNOWN, memory.requests().shortage().error().getMessage()));
   }
 
-  /** Charges requests until a worker has passed them on to a queue with a limit of its own. */
+  /** Charges requests until they have moved on to a queue with a limit of its own. */
   private void enqueue(List<ReplicaRequest> requests, int operations, long bytes) {
     if (memory.requests().tryAdd(bytes)) {
-      inbound.add(
-          operations,
+      Runnable task =
           () -> {
             try {
               execute(requests);
             } finally {
               memory.requests().release(bytes);
             }
-          });
+          };
+      if (!neverBlock(requests) || !LoopTasks.offer(LoopTasks.cost(operations, bytes), task)) {
+        inbound.add(operations, task);
+      }
     } else {
       CapstanException shortage = memory.requests().shortage();
       Flushes.after(() -> requests.forEach(request -> answer(refused(request, shortage))));
     }
+  }
+
+  private static boolean neverBlock(List<ReplicaRequest> requests) {
+    for (ReplicaRequest request : requests) {
+      if (!request.hasMutation() && !request.hasMutations() && !request.hasReadKeys()) {
+        return false;
+      }
+    }
+    return true;
   }
 
   private void execute(List<ReplicaRequest> requests) {

@@ -1,9 +1,12 @@
 package io.capstan.server.storage.files;
 
+import io.capstan.runtime.Threads;
 import io.capstan.runtime.Ticker;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.concurrent.Executor;
+import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.ScheduledFuture;
 import java.util.concurrent.TimeUnit;
@@ -28,6 +31,7 @@ public final class DiskGuard implements AutoCloseable {
   private final Path path;
   private final DiskReserve reserve;
   private final ScheduledFuture<?> checks;
+  private final Executor scheduler;
   private final Ticker ticker;
   private final long intervalNanos;
   private final AtomicLong admissionCheckNanos;
@@ -53,6 +57,7 @@ public final class DiskGuard implements AutoCloseable {
     this.files = files;
     this.path = path;
     this.reserve = reserve;
+    this.scheduler = scheduler;
     this.ticker = ticker;
     this.intervalNanos = interval.toNanos();
     this.admissionCheckNanos = new AtomicLong(ticker.nanos());
@@ -61,14 +66,29 @@ public final class DiskGuard implements AutoCloseable {
     checks = scheduler.scheduleWithFixedDelay(this::check, nanos, nanos, TimeUnit.NANOSECONDS);
   }
 
-  /** Returns whether a write is allowed. One caller per interval measures the disk first. */
+  /**
+   * Returns whether a write is allowed. One caller per interval measures the disk first, or has it
+   * measured if it must not block.
+   */
   public boolean admitsWrite() {
     long last = admissionCheckNanos.get();
     long now = ticker.nanos();
     if (now - last >= intervalNanos && admissionCheckNanos.compareAndSet(last, now)) {
-      check();
+      checkSoon();
     }
     return writesAllowed;
+  }
+
+  private void checkSoon() {
+    if (Threads.mayBlock()) {
+      check();
+      return;
+    }
+    try {
+      scheduler.execute(this::check);
+    } catch (RejectedExecutionException stopping) {
+      // The last measurement stands.
+    }
   }
 
   /** Returns whether writes were allowed at the last check. */

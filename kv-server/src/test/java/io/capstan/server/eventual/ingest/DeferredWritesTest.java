@@ -2,8 +2,10 @@ package io.capstan.server.eventual.ingest;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.protobuf.ByteString;
+import io.capstan.runtime.Threads;
 import io.capstan.runtime.Ticker;
 import io.capstan.server.core.Row;
 import io.capstan.server.core.quorum.LastWriteWins.Fate;
@@ -13,6 +15,7 @@ import io.capstan.server.eventual.quorum.PeerTimeout;
 import io.capstan.server.eventual.quorum.Replica;
 import io.capstan.server.eventual.quorum.ReplicaKey;
 import io.capstan.server.eventual.quorum.ReplicaLostException;
+import io.capstan.server.eventual.quorum.ReplicaWrite;
 import io.capstan.server.eventual.quorum.Stored;
 import io.capstan.server.eventual.replica.ClosedStamps;
 import io.capstan.server.eventual.replica.LocalReplica;
@@ -26,9 +29,11 @@ import io.capstan.server.storage.RowKey;
 import io.capstan.server.storage.RowStore;
 import io.capstan.server.storage.StoreException;
 import io.capstan.server.testing.Await;
+import io.capstan.server.testing.TestLoop;
 import io.capstan.version.HybridTime;
 import io.capstan.version.Stamp;
 import java.time.Duration;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -58,7 +63,7 @@ class DeferredWritesTest {
           keyspace -> false,
           ClosedStamps.none(),
           keyspace -> journalRows,
-          Runnable::run,
+          task -> Threads.start("test-worker", task),
           Runnable::run,
           new DiskStalls(),
           1 << 24);
@@ -128,6 +133,16 @@ class DeferredWritesTest {
     assertResultsAroundRowFive();
 
     assertEquals(0, disk.deferredReads.get());
+  }
+
+  @Test
+  void anEventLoopLeavesTheLookupOfAPackedWriteToAWorker() {
+    var unused = write(row(5));
+    try (TestLoop loop = new TestLoop()) {
+      var results = loop.inTurn(() -> replica.storeAll(List.of(new ReplicaWrite(KEY, row(4)))));
+      assertEquals(List.of(new Stored(Fate.SUPERSEDED, true)), Await.result(results));
+    }
+    assertEquals(Optional.empty(), Await.result(local.read(KEY)));
   }
 
   private void assertResultsAroundRowFive() {
@@ -201,6 +216,7 @@ class DeferredWritesTest {
     @Override
     public byte @Nullable [] get(byte[] key) {
       if (RowKey.Kind.DEFERRED.isKindOf(key)) {
+        assertTrue(Threads.mayBlock());
         deferredReads.incrementAndGet();
       }
       return rows.get(key);

@@ -65,7 +65,12 @@ class ConflictJournalTest {
 
   private static Task task(ReplicaKey key, Row row) {
     return new Task(
-        key.toBytes(), row, null, Source.WRITE, Duration.ZERO, new CompletableFuture<>());
+        new DiskKey(key.toBytes()),
+        row,
+        null,
+        Source.WRITE,
+        Duration.ZERO,
+        new CompletableFuture<>());
   }
 
   private void inOneBatch(Task... tasks) {

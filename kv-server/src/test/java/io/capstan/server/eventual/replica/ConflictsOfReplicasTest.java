@@ -50,7 +50,12 @@ class ConflictsOfReplicasTest {
   private record Sent(ReplicaKey key, Row row) {
     Task task() {
       return new Task(
-          key.toBytes(), row, null, Source.WRITE, Duration.ZERO, new CompletableFuture<>());
+          new DiskKey(key.toBytes()),
+          row,
+          null,
+          Source.WRITE,
+          Duration.ZERO,
+          new CompletableFuture<>());
     }
   }
 

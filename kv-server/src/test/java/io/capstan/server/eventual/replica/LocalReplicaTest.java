@@ -7,18 +7,33 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import com.google.protobuf.ByteString;
 import io.capstan.error.Failure;
 import io.capstan.runtime.Ticker;
+import io.capstan.server.core.Row;
 import io.capstan.server.eventual.crdt.PartPages;
+import io.capstan.server.eventual.quorum.FakeReplica;
+import io.capstan.server.eventual.quorum.KeyRows;
 import io.capstan.server.eventual.quorum.PageRequest;
+import io.capstan.server.eventual.quorum.ReplicaKey;
+import io.capstan.server.eventual.quorum.ReplicaWrite;
 import io.capstan.server.eventual.quorum.RowPage;
 import io.capstan.server.storage.MemoryRowStore;
+import io.capstan.server.storage.RowStore;
 import io.capstan.server.storage.ScanOrder;
+import io.capstan.server.storage.cache.BoundedRowCache;
+import io.capstan.server.storage.cache.CachedRowStore;
 import io.capstan.server.testing.Await;
+import io.capstan.server.testing.TestLoop;
+import io.capstan.version.HybridTime;
+import io.capstan.version.Stamp;
 import java.time.Duration;
 import java.util.ArrayDeque;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
 import java.util.Queue;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.function.Supplier;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
@@ -35,9 +50,13 @@ class LocalReplicaTest {
           1 << 20,
           false);
 
-  private final MemoryRowStore store = new MemoryRowStore();
+  private static final Row ROW = Row.of(new Stamp(new HybridTime(1), 0, 0, 0), ByteString.EMPTY);
+
+  private final RowStore store =
+      new CachedRowStore(new MemoryRowStore(), new BoundedRowCache(1 << 20));
+  private final Queue<Runnable> workers = new ConcurrentLinkedQueue<>();
   private final ReplicaWriter writer =
-      TestWriters.start(store, Ticker.system(), dropped -> false, Runnable::run, 1 << 20);
+      TestWriters.start(store, Ticker.system(), dropped -> false, workers::add, 1 << 20);
   private final Queue<Runnable> waiting = new ArrayDeque<>();
   private long millis;
   private final LocalReplica replica =
@@ -54,6 +73,53 @@ class LocalReplicaTest {
   void close() {
     writer.close();
     store.close();
+  }
+
+  private static ReplicaKey key(String key) {
+    return ReplicaKey.of(2, ByteString.copyFromUtf8(key));
+  }
+
+  @Test
+  void onlyAnUncachedRowNeedsAWorker() {
+    var unused =
+        Await.result(
+            replica.storeAll(
+                List.of(new ReplicaWrite(key("a"), ROW), new ReplicaWrite(key("c"), ROW))));
+    List<ReplicaKey> keys = List.of(key("a"), key("b"), key("c"));
+    try (TestLoop loop = new TestLoop()) {
+      var cold = loop.inTurn(() -> replica.readAll(keys)).toCompletableFuture();
+      assertFalse(cold.isDone());
+      workers.remove().run();
+      var warm = loop.inTurn(() -> replica.readAll(keys));
+      assertTrue(workers.isEmpty());
+      for (KeyRows rows : List.of(Await.result(cold), Await.result(warm))) {
+        assertEquals(
+            Arrays.asList(ROW, null, ROW), Arrays.asList(rows.row(0), rows.row(1), rows.row(2)));
+      }
+    }
+  }
+
+  @Test
+  void theReadsThatWaitForAWorkerAreLimitedInBytes() {
+    Supplier<CompletionStage<Row>> read =
+        () -> writer.diskReads().run(20 << 20, () -> CompletableFuture.completedFuture(ROW));
+    for (int i = 0; i < 2; i++) {
+      var admitted = read.get();
+      assertEquals(Failure.OVERLOADED, Await.code(read.get()));
+      workers.remove().run();
+      assertEquals(ROW, Await.result(admitted));
+    }
+  }
+
+  @Test
+  void aCorruptRowInAPackIsRepairedFromTheOtherReplicas() {
+    try (FakeReplica own = new FakeReplica();
+        FakeReplica peer = new FakeReplica()) {
+      own.store.write(new RowStore.Batch().put(key("a").toBytes(), new byte[9]));
+      var pack = List.of(new ReplicaWrite(key("a"), ROW), new ReplicaWrite(key("b"), ROW));
+      assertEquals(2, Await.result(own.among(List.of(peer, peer)).storeAll(pack)).size());
+      pack.forEach(write -> assertEquals(Optional.of(ROW), own.held(write.key())));
+    }
   }
 
   @Test

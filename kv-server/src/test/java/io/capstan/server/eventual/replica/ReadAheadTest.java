@@ -67,7 +67,7 @@ class ReadAheadTest {
             .mapToObj(
                 i ->
                     new Task(
-                        ("k" + i % 100).getBytes(UTF_8),
+                        new DiskKey(("k" + i % 100).getBytes(UTF_8)),
                         null,
                         null,
                         Source.WRITE,

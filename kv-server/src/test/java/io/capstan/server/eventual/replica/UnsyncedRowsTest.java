@@ -18,7 +18,12 @@ class UnsyncedRowsTest {
 
   private static Task write(String key, Duration syncWithin) {
     return new Task(
-        key.getBytes(UTF_8), null, null, Source.WRITE, syncWithin, new CompletableFuture<>());
+        new DiskKey(key.getBytes(UTF_8)),
+        null,
+        null,
+        Source.WRITE,
+        syncWithin,
+        new CompletableFuture<>());
   }
 
   private CompletableFuture<String> read(String... keys) {
