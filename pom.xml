@@ -580,6 +580,7 @@
         <module>deploy/bench/peers/libraries/ignite</module>
         <module>deploy/bench/peers/libraries/rheakv</module>
         <module>deploy/bench/peers/libraries/valkey</module>
+        <module>deploy/bench/peers/libraries/ycsb</module>
       </modules>
     </profile>
   </profiles>

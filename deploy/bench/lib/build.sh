@@ -44,7 +44,7 @@ build_harness() {
   mkdir -p "$work/harness"
   cp "$home"/deploy/target/dist/lib/{HdrHistogram,jackson-core,jspecify,picocli}-*.jar \
     "$work/harness"
-  compile "$work/harness" "$work/harness/*" "$sources"/*.java "$sources"/report/*.java
+  compile "$work/harness" "$work/harness/*" "$sources"/*.java "$sources"/{http,report}/*.java
 }
 
 harness_path() {
@@ -101,6 +101,14 @@ build_capstan() {
     "$bench"/harness/src/main/java/bench/capstan/*.java
 }
 
+# add_sdk SIDE [HASH]: adds sdk/ and the web service's adapter to what build_capstan created.
+add_sdk() {
+  [ -n "${2:-}" ] || build_sdk "$home" "$work/$1/sdk"
+  [ -d "$work/$1/sdk" ] || fail 2 "commit ${2:0:8} has no capstan-client; use release 3 or later"
+  compile "$work/$1/adapter" "$(class_path "$1"):$(harness_path)" \
+    "$bench"/harness/src/main/java/bench/web/*.java
+}
+
 # fetch_libraries NAME: links $work/NAME/lib to the jars of peers/libraries/NAME/pom.xml.
 fetch_libraries() {
   local pom=$bench/peers/libraries/$1/pom.xml entry staged
@@ -128,5 +136,5 @@ build_peer() {
 
 # class_path NAME: prints the class path of what build_capstan or build_peer created.
 class_path() {
-  echo "$work/$1/adapter:$work/$1/lib/*"
+  echo "$work/$1/adapter:$work/$1/sdk:$work/$1/lib/*"
 }

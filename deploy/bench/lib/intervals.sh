@@ -6,7 +6,8 @@
 
 # start_generator LABEL CASES [OPTION...]: returns once the cluster is loaded and warm.
 start_generator() {
-  local generator=$work/generators/$step-$1
+  local generator
+  printf -v generator %s/generators/%03d-%s "$work" "$step" "$1"
   mkdir -p "$generator"
   mkfifo "$generator"/{in,out}
   tr , '\n' <<<"$2" >"$generator/cases"
@@ -43,6 +44,8 @@ run_intervals() {
   mapfile -t all < <(awk '!seen[$0]++' "$work"/generators/*/cases)
   for item in "${all[@]}"; do
     for ((interval = 0; interval <= intervals; interval++)); do
+      # A search for the highest rate takes many intervals itself.
+      [[ $item != *@max || $interval = [123] ]] || continue
       for i in "${!generators[@]}"; do
         run_interval "${generators[interval % 2 ? i : -1 - i]}" "$item" "$interval"
       done

@@ -16,13 +16,21 @@ Stores, measured in the given order (default: all that are installed):
   local               Capstan, gets from any replica     beside valkey, echo (a bare gRPC stream)
   eventual-majority   Capstan, EVENTUAL keyspace         beside strong, cassandra, valkey
   eventual-one        the same at quorum ONE             beside strong, cassandra, valkey
-  eventual-interval   the same, synced once per second   beside valkey
+  eventual-interval   the same, synced once per second   beside valkey-interval
   eventual            those three on one cluster
 Only if named:
   eventual-quorums    majority and ONE on the same rows
   strong-N            strong with N shards: strong-12    beside strong
   strong-Nms          strong with a round trip of N ms between nodes: strong-20ms
   failover            the time from SIGKILL of Capstan's leader to the next acknowledged write
+  rheakv-defaults     rheakv without the JVM options of Capstan's nodes; also for ignite, cassandra
+Only if named, with three shards and a blocking thread for each operation in flight:
+  web-strong          capstan-client with a session cookie per user, STRONG keyspace
+  web-eventual        the same in an EVENTUAL keyspace
+  web-tls             web-strong with TLS and a token    beside web-strong
+  http                the HTTP API, STRONG keyspace
+  ycsb-strong         YCSB through its binding, with the cases ycsb-a:THREADS to ycsb-f:THREADS
+  ycsb-eventual       the same in an EVENTUAL keyspace   beside ycsb-strong
 etcd needs etcd on the PATH, valkey needs valkey-server and valkey-cli, and cassandra needs Java 17
 (or CASSANDRA_JAVA=/path/to/java). Everything else is downloaded by Maven.
 
@@ -34,6 +42,7 @@ Options:
   --candidate COMMIT  with --baseline, measure this commit instead of the working tree
   --cases LIST        cases for every store, as put|get|GET_PERCENT:IN_FLIGHT[:zipf][@RATE],...
                       With @RATE, that many operations start per second, up to IN_FLIGHT at once.
+                      @max searches for the highest rate with p99 under 50 ms, in about 30 s.
                       For Capstan, the operation can also be scan (20 rows), ttlN (puts of new keys
                       that expire after N seconds) or mixed (all of these, and deletes).
                       The case idle measures CPU usage after 15 s without requests.
@@ -41,7 +50,9 @@ Options:
   --kills N           leader kills in each round of failover (20; with --quick, 3)
   --rounds N          repetitions of the list of stores (1; with --baseline, 3)
   --intervals N       instead of rounds, keep all clusters running and alternate N short intervals
-                      of each case; from 6 on, ratios have a confidence interval
+                      of each case; from 6 on, ratios have a confidence interval. @max runs at
+                      most three times
+  --share             with --intervals, use one cluster for Capstan's stores with equal settings
   --warm-up SECONDS   load before a store is measured (WARM_UP or 60; with --quick, 15)
   --seconds SECONDS   measured time of each case (SECONDS_EACH or 8; --quick: 4; --intervals: 2)
   --keys N            number of keys (100000, fewer for slow stores; with --quick, 10000)
@@ -52,7 +63,9 @@ Options:
   --data DIRECTORY    for the clusters and results.jsonl (DATA or ${TMPDIR:-/tmp}/kv-bench)
   --keep              add to results.jsonl instead of replacing it (KEEP=1)
   --json              print the report as JSON lines
-  --report FILE       print the report of an earlier results file, and measure nothing
+  --report FILE       print the report of an earlier results file, and measure nothing; repeatable
+  --svg               with --report, print a chart of the ratios instead
+  --rows REGEX        chart only the rows whose text "HEADING: ROW" contains a match
   HARNESS             a directory with an external load generator (bench.sh) to use instead
 
 Examples:
@@ -67,8 +80,9 @@ missing or a build failed; 128+N ended by signal N. docs/verification/benchmarks
 EOF
 }
 
-capstan_stores=(strong etcd-api session local eventual eventual-{majority,one,interval,quorums} failover)
-other_stores=(rheakv ignite etcd cassandra valkey echo)
+capstan_stores=(strong etcd-api session local eventual eventual-{majority,one,interval,quorums} failover
+  web-{strong,eventual,tls} http ycsb-{strong,eventual})
+other_stores=({rheakv,ignite,cassandra}{,-defaults} etcd valkey{,-interval} echo)
 
 is_capstan() {
   [[ $1 =~ ^strong-[0-9]+(ms)?$ ]] || [[ $1 != *' '* && " ${capstan_stores[*]} " == *" $1 "* ]]
@@ -88,7 +102,8 @@ set_option() {
     --value-bytes) value_bytes=$2 ;;
     --base-port) base_port=$2 ;;
     --data) data=$2 ;;
-    --report) report=$2 ;;
+    --report) reports+=("$2") ;;
+    --rows) rows=$2 ;;
     *) fail 2 "unknown option $1; see --help" ;;
   esac
   [ -n "$2" ] || fail 2 "$1 needs a value"
@@ -123,16 +138,18 @@ add_operand() {
 }
 
 parse_options() {
-  stores=() harness='' quick='' baseline='' candidate='' cases='' rounds='' keys='' report=''
+  stores=() harness='' quick='' baseline='' candidate='' cases='' rounds='' keys='' reports=()
   warm_up=${WARM_UP:-} seconds=${SECONDS_EACH:-} keep=${KEEP:-} format=markdown
   data=${DATA:-${TMPDIR:-/tmp}/kv-bench} value_bytes=100 base_port=7400 store_cases=() kills=''
-  intervals='' tagged='' reuse=''
+  intervals='' tagged='' reuse='' share='' rows=''
   while [ $# -gt 0 ]; do
     case $1 in
       -h | --help) usage && exit 0 ;;
       --quick) quick=1 ;;
       --keep) keep=1 ;;
       --reuse) reuse=1 ;;
+      --share) share=1 ;;
+      --svg) format=svg ;;
       --tags) tagged=1 ;;
       --json) format=json ;;
       --*=*) set_option "${1%%=*}" "${1#*=}" ;;
@@ -169,26 +186,41 @@ check_cases() {
     fail 2 "idle, ttlN and mixed need a continuous run; omit --intervals"
 }
 
-check_peer_cases() {
-  local index store
-  for index in "${!stores[@]}"; do
-    store=${stores[index]}
-    [[ ${store_cases[index]:-$cases} =~ scan|mixed|ttl ]] || continue
-    { is_capstan "$store" && [ "$store" != etcd-api ]; } ||
-      fail 2 "$store runs only puts and gets; give it cases of its own, such as $store=put:256,get:256"
-  done
+# check_store STORE CASES
+check_store() {
+  local advice="give it cases of its own, such as $1"
+  if [[ $1 =~ ^(web|http|ycsb) ]]; then
+    [ -z "$harness" ] || fail 2 "an external harness cannot run $1"
+    [[ $2 != *@* ]] || fail 2 "$1 has blocking threads, which cannot keep a rate; omit the @"
+  fi
+  if [[ $1 = ycsb-* ]]; then
+    [[ $2 =~ ^(ycsb-.:[0-9]+,?)*$ ]] || fail 2 "$1 runs only YCSB's workloads; $advice=ycsb-a:64"
+  elif [[ $2 = *ycsb* ]]; then
+    fail 2 "$1 cannot run YCSB's workloads; $advice=put:256,get:256"
+  elif [[ $2 =~ scan|mixed|ttl ]] && { ! is_capstan "$1" || [[ $1 =~ ^(etcd|web|http) ]]; }; then
+    fail 2 "$1 runs only puts and gets; $advice=put:256,get:256"
+  fi
+}
+
+check_reports() {
+  local file
+  for file in "${reports[@]}"; do [ -f "$file" ] || fail 2 "there is no results file $file"; done
+  [[ $format != svg || ${#reports[@]} -gt 0 ]] || fail 2 "--svg needs results; measure first, and name them with --report"
+  [[ $format = svg || -z $rows ]] || fail 2 "--rows needs --svg"
 }
 
 check_intervals() {
   check_number --intervals "$intervals" 1 1000
   [ "$rounds" = 1 ] || fail 2 "--intervals replaces --rounds; give only one of them"
   [ ${#stores[@]} -gt 0 ] || fail 2 "--intervals runs all clusters at once, so name the stores"
-  [[ ! " ${stores[*]} " =~ \ (valkey|failover|echo|strong-[0-9]+ms)\  ]] ||
+  [[ ! " ${stores[*]} " =~ \ (failover|echo|strong-[0-9]+ms)\  ]] ||
     fail 2 "${BASH_REMATCH[1]} cannot be measured with --intervals"
+  [[ ! ${stores[*]} =~ ignite.*ignite|cassandra.*cassandra ]] ||
+    fail 2 "two clusters of Ignite or Cassandra would need the same ports; use --rounds"
 }
 
 check_options() {
-  local list
+  local list index
   check_number --kills "$kills" 1 1000
   check_number --rounds "$rounds" 1 1000
   check_number --warm-up "$warm_up" 0 86400
@@ -197,10 +229,12 @@ check_options() {
   check_number --value-bytes "$value_bytes" 0 1000000
   check_number --base-port "$base_port" 1024 65000
   for list in ${cases:+"$cases"} "${store_cases[@]}"; do check_cases "$list"; done
-  check_peer_cases
+  for index in "${!stores[@]}"; do check_store "${stores[index]}" "${store_cases[index]:-$cases}"; done
+  [[ ${#stores[@]} -gt 0 || $cases != *ycsb* ]] || fail 2 "YCSB's workloads need ycsb-strong or ycsb-eventual"
+  [[ -z $share || -n $intervals ]] || fail 2 "--share needs --intervals"
   [ -z "$intervals" ] || check_intervals
   [[ -z $harness || -z $intervals$tagged$reuse ]] ||
     fail 2 "an external harness does not support --intervals, --tags or --reuse"
-  [ -z "$report" ] || [ -f "$report" ] || fail 2 "there is no results file $report"
+  check_reports
   [ -z "$candidate" ] || [ -n "$baseline" ] || fail 2 "--candidate needs --baseline"
 }

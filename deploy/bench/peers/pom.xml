@@ -59,5 +59,11 @@
       <version>1</version>
       <type>pom</type>
     </dependency>
+    <dependency>
+      <groupId>io.capstan.bench</groupId>
+      <artifactId>ycsb</artifactId>
+      <version>1</version>
+      <type>pom</type>
+    </dependency>
   </dependencies>
 </project>

@@ -14,11 +14,22 @@ addresses() {
 
 # start_capstan [KV_UP_OPTION...]
 start_capstan() {
+  use_client "$side" capstan
+  [ -z "${running:-}" ] || return 0
   kv up --base-port "$base_port" --heap "${HEAP:-1g}" "$@" >"$cluster/up.log" 2>&1 ||
     fail 1 "Capstan did not start: $(<"$cluster/up.log")"
   # A long run must keep its shard count. Releases 1 and 2 have no policy.
   kv admin shard policy off >/dev/null 2>&1 || true
-  use_client "$side" capstan
+}
+
+# choose_jvm_options JAVA: sets $jvm_options for another store's servers to those of the candidate's
+# nodes, or only to the heap size if $defaults is set.
+choose_jvm_options() {
+  local options="-Xms${HEAP:-1g} -Xmx${HEAP:-1g}"
+  [ -n "$defaults" ] || options=$("$1" -XX:TieredStopAtLevel=1 -cp "$work/candidate/lib/*" \
+    "$bench/harness/src/main/java/bench/capstan/NodeOptions.java" "${HEAP:-1g}")
+  read -ra jvm_options <<<"$options"
+  say "JVM options: ${jvm_options[*]}"
 }
 
 # use_keyspace NAME [OPTION...]: creates the keyspace unless a reused cluster has it.

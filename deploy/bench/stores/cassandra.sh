@@ -43,7 +43,7 @@ start_cassandra() {
   local lib=$work/cassandra-server/lib
   local agent=("$lib"/jamm-*.jar)
   configure_cassandra "$1"
-  start_node "$1" "$cassandra_java" -Xms"${HEAP:-1g}" -Xmx"${HEAP:-1g}" \
+  start_node "$1" "$cassandra_java" "${jvm_options[@]}" \
     "@$bench/stores/cassandra.options" "-javaagent:${agent[0]}" \
     -Dcassandra.config="file://$cluster/n$1/cassandra.yaml" -Dcassandra.storagedir=. \
     -Dcassandra.logdir=. -Dlogback.configurationFile=logback.xml \
@@ -54,6 +54,8 @@ start_cassandra() {
 run_cassandra() {
   local i
   require_free_ports 7000 7199 7200 7201 9042
+  choose_jvm_options "$cassandra_java"
+  [[ ${jvm_options[*]} =~ \+Use[[:alnum:]]+GC ]] || jvm_options+=("@$bench/stores/cassandra-gc.options")
   for i in 1 2 3; do
     # Nodes must join the ring one at a time.
     start_cassandra "$i"
@@ -61,6 +63,6 @@ run_cassandra() {
   done
   use_client cassandra cassandra
   keys=${keys:-20000}
-  measure cassandra-majority "$quorum_cases" --prop cl=QUORUM
-  measure cassandra-one "$quorum_cases" --prop cl=ONE
+  measure "cassandra-majority$defaults" "$quorum_cases" --prop cl=QUORUM
+  measure "cassandra-one$defaults" "$quorum_cases" --prop cl=ONE
 }

@@ -5,8 +5,9 @@
 run_ignite() {
   local i
   require_free_ports {334,1030,1080}{1,2,3}
+  choose_jvm_options "$java"
   for i in 1 2 3; do
-    start_node "$i" "$java" -Xms"${HEAP:-1g}" -Xmx"${HEAP:-1g}" -XX:MaxDirectMemorySize=2g \
+    start_node "$i" "$java" "${jvm_options[@]}" -XX:MaxDirectMemorySize=2g \
       --add-opens=java.base/java.{lang,lang.invoke,lang.reflect,io,nio,math,util,time}=ALL-UNNAMED \
       --add-opens=java.base/{jdk.internal.misc,jdk.internal.access,sun.nio.ch}=ALL-UNNAMED \
       -Dmicronaut.server.host=127.0.0.1 -Dio.netty.tryReflectionSetAccessible=true \
@@ -15,5 +16,5 @@ run_ignite() {
   await all_logged 'node is ready'
   use_client ignite ignite
   keys=${keys:-10000}
-  measure ignite put:256,put:64,get:256,get:64
+  measure "ignite$defaults" put:256,put:64,get:256,get:64
 }

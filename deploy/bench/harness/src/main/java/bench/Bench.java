@@ -39,7 +39,7 @@ public final class Bench implements Callable<Integer> {
       names = "--cases",
       split = ",",
       description =
-          "GET_PERCENT|scan|mixed|ttlSECONDS:BYTES:uniform|zipf:IN_FLIGHT[@RATE], or idle")
+          "GET_PERCENT|scan|mixed|ycsb-LETTER|ttlSECONDS:BYTES:uniform|zipf:IN_FLIGHT[@RATE|@max], or idle")
   private List<Workload> cases = new ArrayList<>();
 
   @Option(names = "--pids", split = ",", description = "The servers, for their CPU usage.")
@@ -57,7 +57,7 @@ public final class Bench implements Callable<Integer> {
   @Option(names = "--load", description = "First write every key, with values of this size.")
   private @Nullable Integer loadBytes;
 
-  @Option(names = "--mixed-warmup", description = "Seconds of puts and gets before all cases.")
+  @Option(names = "--mixed-warmup", description = "Seconds of unmeasured load before all cases.")
   private double mixedWarmUp;
 
   @Option(names = "--warmup", description = "Unmeasured seconds at the start of the first case.")
@@ -116,27 +116,48 @@ public final class Bench implements Callable<Integer> {
     int failed = delete ? dataset.writeEach(store::delete) : 0;
     if (loadBytes != null) {
       progress("loading " + keys + " keys");
-      failed += dataset.load(store, loadBytes);
+      failed +=
+          isYcsb()
+              ? dataset.load(store, key -> store.ycsb(KvAdapter.YCSB_LOAD))
+              : dataset.load(store, loadBytes);
     }
     if (failed > 0) {
       progress(failed + " keys could not be written");
     }
   }
 
-  /** Lets the JIT compile puts, gets and, if a case needs them, scans. Rows keep their size. */
-  private void warmUp(CaseRunner runner) throws IOException, InterruptedException {
-    if (mixedWarmUp > 0) {
-      progress("warming up for " + Math.round(mixedWarmUp) + " s");
-      int bytes =
-          cases.stream()
-              .filter(each -> !each.isIdle())
-              .mapToInt(Workload::valueBytes)
-              .findFirst()
-              .orElse(100);
-      int scans = cases.stream().anyMatch(each -> each.mix().scans() > 0) ? 10 : 0;
-      Mix mix = new Mix("warm-up", 30, scans, 0, 0, 0);
-      runner.measure(new Workload(mix, bytes, false, 128, 0), 0, mixedWarmUp, 1, unused -> {});
+  private boolean isYcsb() {
+    return cases.stream().anyMatch(each -> each.mix().isYcsb());
+  }
+
+  /**
+   * Lets the JIT compile a general load for half of the time, and then the paths of each case, such
+   * as those of a lone request. Cases that leave expiring rows behind are omitted.
+   */
+  private void warmUp(CaseRunner runner) throws InterruptedException {
+    if (mixedWarmUp <= 0) {
+      return;
     }
+    progress("warming up for " + Math.round(mixedWarmUp) + " s");
+    List<Workload> own =
+        cases.stream().filter(each -> !each.isIdle() && each.mix().inserts() == 0).toList();
+    runner.warmUp(
+        isYcsb() ? cases.get(0) : generalLoad(), own.isEmpty() ? mixedWarmUp : mixedWarmUp / 2);
+    for (Workload each : own) {
+      runner.warmUp(each, mixedWarmUp / 2 / own.size());
+    }
+  }
+
+  /** Returns a load of puts, gets and, if a case needs them, scans. Rows keep their size. */
+  private Workload generalLoad() {
+    int bytes =
+        cases.stream()
+            .filter(each -> !each.isIdle())
+            .mapToInt(Workload::valueBytes)
+            .findFirst()
+            .orElse(100);
+    int scans = cases.stream().anyMatch(each -> each.mix().scans() > 0) ? 10 : 0;
+    return new Workload(new Mix("warm-up", 30, scans, 0, 0, 0), bytes, false, 128, 0);
   }
 
   private void serveRequests(CaseRunner runner) throws IOException, InterruptedException {

@@ -4,6 +4,7 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.Executor;
+import java.util.stream.Stream;
 
 /**
  * The measurement of cases against one store.
@@ -29,6 +30,10 @@ record CaseRunner(
   /** Runs a case without a pause, and reports each of its consecutive windows. */
   void measure(Workload workload, double warmUp, double seconds, int windows, Results results)
       throws IOException, InterruptedException {
+    if (workload.isSearch()) {
+      results.add(search(workload));
+      return;
+    }
     Loop loop = loop(workload);
     loop.start(starter);
     sleep(workload.isIdle() ? Math.max(warmUp, IDLE_DELAY_SECONDS) : warmUp);
@@ -50,6 +55,9 @@ record CaseRunner(
    * counts toward this interval's CPU time and I/O, and does not slow the next store.
    */
   Measurement interval(Workload workload, double seconds) throws IOException, InterruptedException {
+    if (workload.isSearch()) {
+      return search(workload);
+    }
     Loop loop = loop(workload);
     Usage before = Usage.now(pids);
     long startNanos = System.nanoTime();
@@ -62,18 +70,50 @@ record CaseRunner(
     return measurement(loop, loop.currentInterval(), usage, drained);
   }
 
-  /** Waits up to two minutes until the servers use little CPU. */
+  private Measurement search(Workload workload) throws IOException, InterruptedException {
+    return RateSearch.run(
+        workload,
+        probe -> {
+          Measurement result = interval(probe, RateSearch.PROBE_SECONDS);
+          System.out.println("    probe: " + result.describe());
+          return result;
+        });
+  }
+
+  /** Runs a case without measuring it. A search runs as a closed loop. */
+  void warmUp(Workload workload, double seconds) throws InterruptedException {
+    Loop loop = loop(workload.isSearch() ? workload.at(0) : workload);
+    loop.start(starter);
+    sleep(seconds);
+    var unused = loop.stop(DRAIN_TIMEOUT);
+  }
+
+  /**
+   * Waits up to two minutes until the servers and this client use little CPU, and no server has a
+   * child process, in which Valkey rewrites its log.
+   */
   void awaitQuiet() throws InterruptedException {
+    List<Long> all =
+        Stream.concat(pids.stream(), Stream.of(ProcessHandle.current().pid())).toList();
     for (int check = 0; check < QUIET_CHECKS_MAX; check++) {
-      double before = Usage.cpuSeconds(pids);
+      double before = Usage.cpuSeconds(all);
       sleep(QUIET_CHECK_SECONDS);
-      if (Usage.cpuSeconds(pids) - before < QUIET_CORES * QUIET_CHECK_SECONDS) {
+      if (Usage.cpuSeconds(all) - before < QUIET_CORES * QUIET_CHECK_SECONDS && !hasForked()) {
         return;
       }
     }
   }
 
+  private boolean hasForked() {
+    return pids.stream()
+        .flatMap(pid -> ProcessHandle.of(pid).stream())
+        .anyMatch(server -> server.children().findAny().isPresent());
+  }
+
   private Loop loop(Workload workload) {
+    if (store.blocks() && workload.rate() != 0) {
+      throw new IllegalStateException("a blocking adapter cannot keep a rate");
+    }
     return workload.rate() == 0
         ? new ClosedLoop(store, dataset, workload)
         : new OpenLoop(store, dataset, workload);

@@ -85,13 +85,17 @@ final class Dataset {
   /** Stores a distinct value under every key, as {@link #writeEach} does. */
   int load(KvAdapter store, int valueBytes) throws InterruptedException {
     Values values = new Values(valueBytes);
+    return load(store, key -> store.put(key, values.next()));
+  }
+
+  /** Writes every key as {@link #writeEach} does, on other threads if the store blocks. */
+  int load(KvAdapter store, Function<byte[], CompletionStage<?>> write)
+      throws InterruptedException {
     ExecutorService threads = Executors.newCachedThreadPool();
     Executor caller = store.blocks() ? threads : Runnable::run;
     try {
       return writeEach(
-          key ->
-              CompletableFuture.completedFuture(values.next())
-                  .thenComposeAsync(value -> store.put(key, value), caller));
+          key -> CompletableFuture.completedFuture(key).thenComposeAsync(write::apply, caller));
     } finally {
       threads.shutdown();
     }

@@ -12,6 +12,9 @@ import java.util.concurrent.CompletionStage;
  * same name and abstract methods, so neither may change.
  */
 public interface KvAdapter extends AutoCloseable {
+  /** The name under which {@link #ycsb} inserts the next initial record. */
+  String YCSB_LOAD = "load";
+
   /** Connects to the store, using the {@code --prop} pairs from the command line. */
   void open(Map<String, String> properties);
 
@@ -36,6 +39,11 @@ public interface KvAdapter extends AutoCloseable {
 
   /** Reads a value. The stage completes with null if the key is absent. */
   CompletionStage<?> get(byte[] key);
+
+  /** Runs the next operation of a YCSB workload, such as {@code ycsb-a}. */
+  default CompletionStage<?> ycsb(String workload) {
+    throw new UnsupportedOperationException("this adapter has no YCSB binding");
+  }
 
   /** Returns true if each call completes its operation before it returns. */
   default boolean blocks() {

@@ -72,6 +72,7 @@ abstract class Loop {
                 dataset.newKey(random),
                 values.next(),
                 Duration.ofSeconds(workload.mix().ttlSeconds()));
+        case YCSB -> store.ycsb(workload.mix().name());
         case PUT -> store.put(dataset.key(number), values.next());
       };
     } catch (RuntimeException e) {

@@ -13,6 +13,15 @@ import org.HdrHistogram.Histogram;
 record Measurement(
     String label, Workload workload, int keys, Tally tally, Usage usage, boolean drained) {
 
+  Measurement with(Workload otherWorkload, Tally otherTally) {
+    return new Measurement(label, otherWorkload, keys, otherTally, usage, drained);
+  }
+
+  /** Returns the successful operations per second. */
+  double throughput() {
+    return tally.all().getTotalCount() / usage.elapsed();
+  }
+
   /** Returns the line for the results file. CPU usage is in cores. */
   String toJson() {
     Map<String, Object> fields = new LinkedHashMap<>();
@@ -21,6 +30,8 @@ record Measurement(
     fields.put("c", workload.inFlight());
     if (workload.rate() > 0) {
       fields.put("rate", workload.rate());
+    } else if (workload.isSearch()) {
+      fields.put("p99_limit_ms", RateSearch.P99_LIMIT_MILLIS);
     }
     fields.put("value", workload.valueBytes());
     fields.put("dist", workload.distribution());
@@ -41,7 +52,7 @@ record Measurement(
         workload.mix().name(),
         workload.distribution(),
         workload.inFlight(),
-        tally.all().getTotalCount() / usage.elapsed(),
+        throughput(),
         tally.all().getValueAtPercentile(99) / 1e6,
         tally.failures().count());
   }

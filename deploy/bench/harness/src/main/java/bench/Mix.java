@@ -7,7 +7,7 @@ package bench;
  * @param inserts puts of new keys, which expire after {@code ttlSeconds}
  */
 record Mix(String name, int gets, int scans, int deletes, int inserts, int ttlSeconds) {
-  static final String SYNTAX = "100|\\d{1,2}|scan|mixed|ttl[1-9]\\d{0,5}";
+  static final String SYNTAX = "100|\\d{1,2}|scan|mixed|ycsb-[a-f]|ttl[1-9]\\d{0,5}";
 
   static final Mix IDLE = new Mix("idle", 0, 0, 0, 0, 0);
 
@@ -16,7 +16,9 @@ record Mix(String name, int gets, int scans, int deletes, int inserts, int ttlSe
     SCAN,
     DELETE,
     INSERT,
-    PUT;
+    PUT,
+    /** An operation that YCSB chooses. */
+    YCSB;
 
     boolean isRead() {
       return this == GET || this == SCAN;
@@ -27,6 +29,9 @@ record Mix(String name, int gets, int scans, int deletes, int inserts, int ttlSe
   static Mix parse(String text) {
     if (text.startsWith("ttl")) {
       return new Mix(text, 0, 0, 0, 100, Integer.parseInt(text.substring(3)));
+    }
+    if (text.startsWith("ycsb")) {
+      return new Mix(text, 0, 0, 0, 0, 0);
     }
     return switch (text) {
       case "scan" -> new Mix(text, 0, 100, 0, 0, 0);
@@ -45,8 +50,15 @@ record Mix(String name, int gets, int scans, int deletes, int inserts, int ttlSe
     return new Mix(name, percent, 0, 0, 0, 0);
   }
 
+  boolean isYcsb() {
+    return name.startsWith("ycsb");
+  }
+
   /** Returns the operation for a uniformly distributed number from 0 to 99. */
   Operation choose(int number) {
+    if (isYcsb()) {
+      return Operation.YCSB;
+    }
     if (number < gets + scans) {
       return number < gets ? Operation.GET : Operation.SCAN;
     }

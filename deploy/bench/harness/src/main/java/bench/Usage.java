@@ -61,8 +61,21 @@ record Usage(
         io.since(earlier.io));
   }
 
+  /**
+   * Attributes the store's work to a shorter time, while other processes keep their usage in cores.
+   */
   Usage withElapsed(double seconds) {
-    return new Usage(seconds, client, servers, machine, steal, serverPeakKib, wakeUps, io);
+    double share = seconds / elapsed;
+    double own = client + servers;
+    return new Usage(
+        seconds,
+        client,
+        servers,
+        own + (machine - own) * share,
+        steal * share,
+        serverPeakKib,
+        wakeUps,
+        io);
   }
 
   static double cpuSeconds(List<Long> pids) {

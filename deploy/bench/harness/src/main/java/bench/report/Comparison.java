@@ -8,17 +8,30 @@ import java.util.stream.DoubleStream;
 
 /** One benchmark case measured on Capstan and a peer, or on a candidate commit and its baseline. */
 record Comparison(Summary subject, Summary reference) {
+  /** The suffix in the label of a store that runs without the JVM options of Capstan's nodes. */
+  static final String DEFAULTS = "-defaults";
+
   /**
    * For each Capstan configuration, the labels of the stores that a user would weigh it against.
    */
   private static final Map<String, List<String>> PEERS =
       Map.of(
-          "strong", List.of("rheakv", "ignite", "etcd"),
-          "etcd-api", List.of("etcd"),
-          "eventual-majority", List.of("cassandra-majority", "valkey", "strong"),
-          "eventual-interval", List.of("valkey-interval"),
-          "eventual-one", List.of("cassandra-one", "valkey", "strong"),
-          "local", List.of("echo", "valkey"));
+          "strong",
+          List.of("rheakv", "ignite", "etcd"),
+          "etcd-api",
+          List.of("etcd"),
+          "eventual-majority",
+          List.of("cassandra-majority", "valkey", "strong"),
+          "eventual-interval",
+          List.of("valkey-interval"),
+          "eventual-one",
+          List.of("cassandra-one", "valkey", "strong"),
+          "web-tls",
+          List.of("web-strong"),
+          "ycsb-eventual",
+          List.of("ycsb-strong"),
+          "local",
+          List.of("echo", "valkey"));
 
   /** Returns every pair of summaries that can be compared. */
   static List<Comparison> among(List<Summary> summaries) {
@@ -40,7 +53,8 @@ record Comparison(Summary subject, Summary reference) {
     }
     return reference.side().equals("baseline")
         ? subject.label().equals(reference.label()) && subject.side().equals("candidate")
-        : peersOf(subject.label()).contains(reference.label());
+        : peersOf(subject.label()).contains(reference.label().replace(DEFAULTS, ""))
+            || reference.label().equals(subject.label() + DEFAULTS);
   }
 
   private static List<String> peersOf(String label) {

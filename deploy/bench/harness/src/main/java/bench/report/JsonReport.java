@@ -80,6 +80,9 @@ final class JsonReport {
     if (summary.benchmarkCase().rate() > 0) {
       fields.put("rate", summary.benchmarkCase().rate());
     }
+    if (summary.benchmarkCase().p99LimitMillis() > 0) {
+      fields.put("p99_limit_ms", summary.benchmarkCase().p99LimitMillis());
+    }
     return fields;
   }
 }

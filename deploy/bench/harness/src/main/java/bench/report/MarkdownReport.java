@@ -34,6 +34,7 @@ final class MarkdownReport {
     if (!loaded.isEmpty()) {
       report.addDetails(loaded);
     }
+    report.addOtherUsage(summaries);
     report.addNoiseWarning(summaries);
     return report.lines;
   }
@@ -54,7 +55,8 @@ final class MarkdownReport {
     List<String> peers = table.stream().map(MarkdownReport::peer).distinct().toList();
     List<String> header = new ArrayList<>(List.of(table.get(0).subject().series().label()));
     peers.forEach(peer -> header.addAll(List.of(peer, "ratio")));
-    addHeader("Operations per second (p99), and Capstan's ratio to each store.", header);
+    addHeader(
+        "Operations per second (p99), and the first store's ratio to each other one.", header);
     for (List<Comparison> row : group(table, comparison -> comparison.subject().benchmarkCase())) {
       List<String> cells = new ArrayList<>(List.of(rateAndLatency(row.get(0).subject())));
       for (String peer : peers) {
@@ -141,6 +143,22 @@ final class MarkdownReport {
               row.microsPerOperation("server_cpu").map(micros -> fixed(micros, 1)).orElse(""),
               row.microsPerOperation("client_cpu").map(micros -> fixed(micros, 1)).orElse("")));
     }
+  }
+
+  private void addOtherUsage(List<Summary> summaries) {
+    Spread.of(
+            summaries.stream()
+                .flatMap(summary -> summary.samples().stream())
+                .flatMapToDouble(sample -> sample.number("other_cpu").stream()))
+        .map(cores -> fixed(Math.max(0, cores.median()), 2))
+        .ifPresent(
+            cores ->
+                lines.addAll(
+                    List.of(
+                        "",
+                        "Waiting clusters and other processes used a median of "
+                            + cores
+                            + " cores.")));
   }
 
   private void addNoiseWarning(List<Summary> summaries) {

@@ -10,7 +10,8 @@ import java.util.OptionalDouble;
 /** One line of a results file: one case, measured once. */
 record Sample(Map<String, String> fields) {
   /** The parameters of a case. Only samples with equal parameters are compared. */
-  record Case(String mix, String distribution, int inFlight, int valueBytes, int rate) {
+  record Case(
+      String mix, String distribution, int inFlight, int valueBytes, int rate, int p99LimitMillis) {
     boolean isIdle() {
       return mix.equals("idle");
     }
@@ -23,6 +24,7 @@ record Sample(Map<String, String> fields) {
       return mix.replaceFirst("(\\d+)get/(\\d+)put", "$1 get, $2 put")
           + (distribution.equals("zipf") ? ", zipfian" : "")
           + (valueBytes == 100 ? "" : ", " + valueBytes + " bytes")
+          + (p99LimitMillis == 0 ? "" : ", highest rate with p99 under " + p99LimitMillis + " ms")
           + (rate == 0 ? "" : String.format(Locale.ROOT, ", at %,d/s", rate));
     }
   }
@@ -63,7 +65,8 @@ record Sample(Map<String, String> fields) {
         text("dist"),
         (int) number("c").orElse(0),
         (int) number("value").orElse(100),
-        (int) number("rate").orElse(0));
+        (int) number("rate").orElse(0),
+        (int) number("p99_limit_ms").orElse(0));
   }
 
   double throughput() {

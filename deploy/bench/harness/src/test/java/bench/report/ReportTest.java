@@ -9,6 +9,7 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 
 class ReportTest {
@@ -144,6 +145,50 @@ class ReportTest {
     List<String> json = JsonReport.of(summaries);
     assertEquals("900.0", Json.read(json.get(1)).get("failover_ms_max"));
     assertEquals("0.5", Json.read(json.get(2)).get("failover_ms_ratio"));
+  }
+
+  @Test
+  void aPeerWithDefaultOptionsIsComparedWithCapstanAndWithItself() throws IOException {
+    List<Summary> summaries =
+        Report.summarize(
+            List.of(
+                line("strong", 3000, ""),
+                line("rheakv", 2000, ""),
+                line("rheakv-defaults", 1000, "")));
+
+    assertHasLine("| put | 1 | 3,000 | 2,000 | **1.50** | 1,000 | **3.00** |", summaries);
+    assertHasLine("| put | 1 | 2,000 | 1,000 | **2.00** |", summaries);
+  }
+
+  @Test
+  void aSearchIsComparedOnlyWithAnotherSearch() throws IOException {
+    String search = ",\"p99_limit_ms\":50";
+    List<Summary> summaries =
+        Report.summarize(
+            List.of(
+                line("strong", 900, ""), line("strong", 400, search), line("etcd", 200, search)));
+
+    assertHasLine(
+        "| put, highest rate with p99 under 50 ms | 1 | 400 | 200 | **2.00** |", summaries);
+  }
+
+  @Test
+  void theChartComparesWithinEachFileAndDrawsLossesAsLargeAsGains() throws IOException {
+    List<List<Summary>> runs =
+        List.of(
+            Report.summarize(List.of(line("strong", 200, ""), line("rheakv", 100, ""))),
+            Report.summarize(
+                List.of(line("strong", 30, ""), line("etcd", 60, ""), line("ignite", 1, ""))));
+
+    assertEquals(
+        List.of("ahead 145", "behind 145"),
+        Pattern.compile("class='(ahead|behind)'.*width='(\\d+)'")
+            .matcher(String.join("\n", Report.chart(runs, Pattern.compile("RheaKV|etcd"))))
+            .results()
+            .map(bar -> bar.group(1) + " " + bar.group(2))
+            .toList());
+    assertThrows(
+        IllegalArgumentException.class, () -> Report.chart(runs, Pattern.compile("Valkey")));
   }
 
   @Test

@@ -7,6 +7,7 @@ import com.alipay.sofa.jraft.rhea.options.configured.MultiRegionRouteTableOption
 import com.alipay.sofa.jraft.rhea.options.configured.PlacementDriverOptionsConfigured;
 import com.alipay.sofa.jraft.rhea.options.configured.RheaKVStoreOptionsConfigured;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.CompletionStage;
 
 /** The adapter for RheaKV, with linearizable (ReadIndex) reads and default client batching. */
@@ -17,12 +18,13 @@ public final class RheakvAdapter implements KvAdapter {
 
   @Override
   public void open(Map<String, String> properties) {
+    String nodes = Objects.requireNonNull(properties.get("nodes"), "nodes");
     PlacementDriverOptions placement =
         PlacementDriverOptionsConfigured.newConfigured()
             .withFake(true)
             .withRegionRouteTableOptionsList(
                 MultiRegionRouteTableOptionsConfigured.newConfigured()
-                    .withInitialServerList(DEFAULT_REGION, RheakvNode.NODES)
+                    .withInitialServerList(DEFAULT_REGION, nodes)
                     .config())
             .config();
     if (!store.init(

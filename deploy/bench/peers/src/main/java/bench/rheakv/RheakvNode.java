@@ -11,18 +11,17 @@ import com.alipay.sofa.jraft.rhea.storage.StorageType;
 import com.alipay.sofa.jraft.util.Endpoint;
 
 /**
- * One of three RheaKV nodes that replicate a single region. Arguments: the port and the directory.
+ * One of three RheaKV nodes that replicate a single region. Arguments: the port, the directory and
+ * the addresses of all nodes.
  *
  * <p>Durability is RheaKV's default: the Raft log is synced, and the state machine is not.
  */
 public final class RheakvNode {
-  static final String NODES = "127.0.0.1:8181,127.0.0.1:8182,127.0.0.1:8183";
-
   private RheakvNode() {}
 
   public static void main(String[] arguments) throws InterruptedException {
     DefaultRheaKVStore store = new DefaultRheaKVStore();
-    if (!store.init(options(Integer.parseInt(arguments[0]), arguments[1]))) {
+    if (!store.init(options(Integer.parseInt(arguments[0]), arguments[1], arguments[2]))) {
       System.err.println("cannot initialize RheaKV");
       System.exit(1);
     }
@@ -33,7 +32,7 @@ public final class RheakvNode {
     Thread.currentThread().join();
   }
 
-  private static RheaKVStoreOptions options(int port, String directory) {
+  private static RheaKVStoreOptions options(int port, String directory, String nodes) {
     StoreEngineOptions engine =
         StoreEngineOptionsConfigured.newConfigured()
             .withStorageType(StorageType.RocksDB)
@@ -44,7 +43,7 @@ public final class RheakvNode {
             .config();
     return RheaKVStoreOptionsConfigured.newConfigured()
         .withClusterName("bench")
-        .withInitialServerList(NODES)
+        .withInitialServerList(nodes)
         .withStoreEngineOptions(engine)
         .withPlacementDriverOptions(
             PlacementDriverOptionsConfigured.newConfigured().withFake(true).config())

@@ -48,7 +48,7 @@ public final class ValkeyAdapter implements KvAdapter {
   @Override
   public void open(Map<String, String> properties) {
     synced = !"memory".equals(properties.get("wait"));
-    client = RedisClient.create("redis://127.0.0.1:16371");
+    client = RedisClient.create("redis://127.0.0.1:" + properties.getOrDefault("port", "16371"));
     writes = client.connect(BYTES).async();
     reads = client.connect(BYTES).async();
   }

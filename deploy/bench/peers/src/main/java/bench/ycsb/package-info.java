@@ -1,0 +1,5 @@
+/** The adapter for YCSB's core workloads. */
+@NullMarked
+package bench.ycsb;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,49 @@
+# shellcheck shell=bash
+# shellcheck disable=SC2154 # Variables are shared with the other files that compare sources.
+# Capstan with three shards, called from blocking threads as in an application.
+
+application_cases=get:64,95:64,put:64
+
+# measure_web LABEL [OPTION...]: each user owns about ten keys, or more beyond 10,000 users.
+measure_web() {
+  local users=$(((${keys:-100000} + 9) / 10))
+  use_client "$side" web
+  measure_capstan "$1" "$application_cases" --prop "users=$((users < 10000 ? users : 10000))" "${@:2}"
+}
+
+run_web_strong() {
+  start_capstan --strong-shards 3
+  measure_web web-strong
+}
+
+run_web_eventual() {
+  start_capstan --strong-shards 3
+  use_keyspace quorums --mode eventual
+  measure_web web-eventual
+}
+
+run_web_tls() {
+  start_capstan --strong-shards 3 --secure
+  use_keyspace shop
+  kv user set shop --write shop >/dev/null
+  (umask 077 && kv user token shop >"$cluster/token")
+  measure_web web-tls --prop "ca=$cluster/certs/ca.crt" --prop "token=$cluster/token"
+}
+
+run_http() {
+  start_capstan --strong-shards 3
+  use_client "$side" http
+  measure_capstan http "$application_cases" --prop "endpoints=$(addresses http:// $((base_port + 200)))"
+}
+
+# run_ycsb strong|eventual: the workloads that insert records run last, as YCSB recommends.
+run_ycsb() {
+  start_capstan --strong-shards 3
+  use_keyspace "ycsb-$1" --mode "$1"
+  use_client ycsb ycsb
+  ADAPTER_CP+=:$(class_path "$side")
+  measure "ycsb-$1" ycsb-a:64,ycsb-b:64,ycsb-c:64,ycsb-f:64,ycsb-d:64,ycsb-e:64 \
+    --prop db=io.capstan.ycsb.CapstanDb --prop "table=ycsb-$1" \
+    --prop "recordcount=${keys:-100000}" --prop "fieldlength=$value_bytes" \
+    --prop "capstan.seeds=$(addresses '' "$base_port")" --prop "capstan.level=$1"
+}
