@@ -106,10 +106,15 @@ public final class EntryCodec {
     return false;
   }
 
+  /** Returns false if the bytes cannot be an entry with files. Parses nothing. */
+  public static boolean mayHaveFiles(ByteBuffer entry) {
+    return entry.remaining() >= Short.BYTES
+        && entry.getShort(entry.limit() - Short.BYTES) == HAS_FILES;
+  }
+
   /** Returns the files that an encoded entry ingests. Parses only the entries that may have any. */
   public static List<LoadFile> files(ByteBuffer entry) {
-    if (entry.remaining() < Short.BYTES
-        || entry.getShort(entry.limit() - Short.BYTES) != HAS_FILES) {
+    if (!mayHaveFiles(entry)) {
       return List.of();
     }
     return decode(entry).getCommandsList().stream()

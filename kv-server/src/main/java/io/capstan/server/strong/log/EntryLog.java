@@ -14,6 +14,11 @@ public interface EntryLog {
    */
   CompletionStage<Object> submit(byte[] entry);
 
+  /** Runs a task and returns true if its calls of {@link #submit} cannot block. Never blocks. */
+  default boolean tryWithoutBlocking(Runnable submission) {
+    return false;
+  }
+
   /** Returns how long this replica has been serving as the leader. Undefined on a follower. */
   Duration leaderAge();
 

@@ -1,12 +1,22 @@
 package io.capstan.server.strong.raft;
 
 import io.capstan.runtime.Ticker;
+import java.nio.ByteBuffer;
+import java.nio.channels.FileChannel;
+import java.util.concurrent.Callable;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Function;
 import java.util.function.LongConsumer;
+import java.util.function.Supplier;
+import java.util.zip.CRC32C;
 import org.apache.ratis.metrics.Timekeeper;
 import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.raftlog.RaftLogIndex;
+import org.apache.ratis.thirdparty.com.google.common.cache.AbstractCache;
+import org.apache.ratis.util.PureJavaCrc32C;
+import org.jspecify.annotations.Nullable;
 
 /** Adjustments to a newly opened log of Ratis 3.3.0, made before any peer can reach its group. */
 public final class LogTuning {
@@ -42,8 +52,73 @@ public final class LogTuning {
     RatisInternals.set(RatisInternals.get(worker(division), "raftLogMetrics"), "syncTimer", timer);
   }
 
+  /** Disables two caches that serve only Ratis's clients, but to which every entry is added. */
+  public static void disableClientCaches(RaftServer.Division division) {
+    RatisInternals.set(division.getRetryCache(), "cache", new NonRetainingCache());
+    RatisInternals.set(
+        RatisInternals.get(division, "writeIndexCache"), "cache", new NonRetainingCache());
+  }
+
+  /** Gives each open segment a {@link SegmentChannel} and the JDK's checksum, at its first sync. */
+  public static void tuneSegments(RaftServer.Division division) {
+    Supplier<Object> openSegment = RatisInternals.getter(worker(division), "out");
+    var tuned = new AtomicReference<@Nullable Object>();
+    ((RatisStateMachine) division.getStateMachine())
+        .beforeEachSync(
+            () -> {
+              Object segment = openSegment.get();
+              if (!segment.equals(tuned.getAndSet(segment))) {
+                Object buffered = RatisInternals.get(segment, "out");
+                var file = (FileChannel) RatisInternals.get(buffered, "fileChannel");
+                RatisInternals.set(buffered, "fileChannel", new SegmentChannel(file));
+                RatisInternals.set(segment, "checksum", new IntrinsicChecksum());
+              }
+            });
+  }
+
   private static Object worker(RaftServer.Division division) {
     return RatisInternals.get(division.getRaftLog(), "fileLogWorker");
+  }
+
+  /** The same CRC-32C as Ratis's, computed by the CPU's instructions. */
+  private static final class IntrinsicChecksum extends PureJavaCrc32C {
+    private final CRC32C crc = new CRC32C();
+
+    @Override
+    public void reset() {
+      if (crc != null) { // the superclass's constructor calls this method
+        crc.reset();
+      }
+    }
+
+    @Override
+    public void update(ByteBuffer bytes) {
+      crc.update(bytes);
+    }
+
+    @Override
+    public long getValue() {
+      return crc.getValue();
+    }
+  }
+
+  private static final class NonRetainingCache extends AbstractCache<Object, Object> {
+    @Override
+    public @Nullable Object getIfPresent(Object key) {
+      return null;
+    }
+
+    @Override
+    public Object get(Object key, Callable<?> create) throws ExecutionException {
+      try {
+        return create.call();
+      } catch (Exception e) {
+        throw new ExecutionException(e);
+      }
+    }
+
+    @Override
+    public void invalidateAll() {}
   }
 
   private static final class NonRetainingMap extends ConcurrentHashMap<Object, Object> {

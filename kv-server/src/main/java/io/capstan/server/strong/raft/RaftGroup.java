@@ -52,6 +52,7 @@ public final class RaftGroup implements GroupReplica {
   private final long deletedLogEnd;
   private final int entryBytesMax;
   private final EntrySubmitter submitter;
+  private final LogLock logLock;
   private volatile String reopenFailure = "";
   private volatile boolean rowsReopened;
 
@@ -72,7 +73,8 @@ public final class RaftGroup implements GroupReplica {
     this.campaigns = campaigns;
     this.directory = directory;
     this.entryBytesMax = entryBytesMax - ENTRY_OVERHEAD_BYTES;
-    this.submitter = new EntrySubmitter(lineage, division);
+    this.logLock = RoundTuning.logLock(division.getRaftLog());
+    this.submitter = new EntrySubmitter(lineage, division, machine);
   }
 
   @Override
@@ -116,6 +118,14 @@ public final class RaftGroup implements GroupReplica {
     } catch (IllegalStateException closed) {
       return DiskStalls.IDLE;
     }
+  }
+
+  public TermGate termGate() {
+    return machine.termGate();
+  }
+
+  public LogLock logLock() {
+    return logLock;
   }
 
   public CampaignPolicy campaigns() {
@@ -185,7 +195,7 @@ public final class RaftGroup implements GroupReplica {
   /**
    * {@inheritDoc}
    *
-   * <p>The stage completes on the apply thread, so dependent work must be moved to another thread.
+   * <p>The stage completes on the apply thread, so dependent work delays the next entry.
    */
   @Override
   public CompletionStage<Object> submit(byte[] entry) {
@@ -199,7 +209,21 @@ public final class RaftGroup implements GroupReplica {
     if (refusal != null) {
       return CompletableFuture.failedFuture(refusal);
     }
-    return machine.submissions().watch(() -> append(entry));
+    return submitter.submit(entry);
+  }
+
+  @Override
+  public boolean tryWithoutBlocking(Runnable submission) {
+    return termGate()
+        .tryRun(
+            term(),
+            () -> {
+              boolean leads = leads();
+              if (leads) {
+                submission.run();
+              }
+              return leads;
+            });
   }
 
   @Override
@@ -210,11 +234,6 @@ public final class RaftGroup implements GroupReplica {
   @Override
   public long roundTripNanos() {
     return appenders().map(GroupAppenders::roundTripNanos).orElse(0L);
-  }
-
-  private CompletionStage<Object> append(byte[] entry) {
-    appenders().ifPresent(all -> all.submitted(entry.length));
-    return submitter.submit(entry);
   }
 
   @Override

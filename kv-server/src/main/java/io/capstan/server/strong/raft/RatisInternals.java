@@ -8,6 +8,8 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
 import org.apache.ratis.protocol.RaftPeerId;
 import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.util.Timestamp;
@@ -57,6 +59,12 @@ public final class RatisInternals {
     ((AtomicBoolean) get(replica, "firstElectionSinceStartup")).set(true);
   }
 
+  /** Returns a test for a leadership transfer in progress, during which the log must not grow. */
+  static BooleanSupplier transferring(RaftServer.Division replica) {
+    var pending = (AtomicReference<?>) get(get(replica, "transferLeadership"), "pending");
+    return () -> pending.get() != null;
+  }
+
   /** Returns a follower's last contact, which Ratis publishes only while a leader is known. */
   static Optional<Timestamp> lastContact(RaftServer.Division replica) {
     Object follower = ((AtomicReference<?>) get(get(replica, "role"), "followerState")).get();
@@ -69,25 +77,40 @@ public final class RatisInternals {
   }
 
   static Object get(Object target, String name) {
-    try {
-      return field(target, name).get(target);
-    } catch (ReflectiveOperationException e) {
-      throw unusable(name, e);
-    }
+    return getter(target, name).get();
+  }
+
+  /** Looks up a field once, for frequent reads. */
+  static Supplier<Object> getter(Object target, String name) {
+    Field field = field(target.getClass(), name);
+    return () -> {
+      try {
+        return field.get(target);
+      } catch (IllegalAccessException e) {
+        throw unusable(name, e);
+      }
+    };
   }
 
   static void set(Object target, String name, Object value) {
     try {
-      field(target, name).set(target, value);
+      field(target.getClass(), name).set(target, value);
     } catch (ReflectiveOperationException e) {
       throw unusable(name, e);
     }
   }
 
-  private static Field field(Object target, String name) throws NoSuchFieldException {
-    Field field = target.getClass().getDeclaredField(name);
-    field.setAccessible(true);
-    return field;
+  private static Field field(Class<?> type, String name) {
+    try {
+      Field field = type.getDeclaredField(name);
+      field.setAccessible(true);
+      return field;
+    } catch (NoSuchFieldException e) {
+      if (type.getSuperclass() == null) {
+        throw unusable(name, e);
+      }
+      return field(type.getSuperclass(), name);
+    }
   }
 
   private static Object state(RaftServer.Division replica) {

@@ -26,13 +26,14 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
-import org.apache.ratis.proto.RaftProtos.RaftPeerRole;
 import org.apache.ratis.proto.RaftProtos.RoleInfoProto;
 import org.apache.ratis.protocol.Message;
 import org.apache.ratis.protocol.RaftGroupId;
 import org.apache.ratis.protocol.RaftGroupMemberId;
 import org.apache.ratis.protocol.RaftPeerId;
 import org.apache.ratis.server.RaftServer;
+import org.apache.ratis.server.leader.FollowerInfo;
+import org.apache.ratis.server.leader.LeaderState;
 import org.apache.ratis.server.protocol.TermIndex;
 import org.apache.ratis.server.raftlog.RaftLog;
 import org.apache.ratis.server.storage.RaftStorage;
@@ -71,9 +72,11 @@ public final class RatisStateMachine extends BaseStateMachine {
   private final LogDisk logDisk;
   private final ReplicaEvents events;
   private final Truncations truncations = new Truncations();
+  private final TermGate termGate = new TermGate();
   private final Submissions submissions;
   private final DurableRows rows;
   private volatile @Nullable GroupAppenders appenders;
+  private volatile @Nullable InlineCommit commit;
   private final Ticker ticker;
   private final RoundTrips roundTrips;
   private volatile long leaderSinceNanos;
@@ -81,6 +84,8 @@ public final class RatisStateMachine extends BaseStateMachine {
   private volatile @Nullable String failure;
   private volatile @Nullable Throwable cause;
   private volatile @Nullable RaftStorage storage;
+  private volatile @Nullable Thread logWriter;
+  private volatile LogDisk syncHook = LogDisk.SYSTEM;
 
   /** A pending request for a snapshot from the given node. */
   private record CopyWanted(String nodeId, CompletableFuture<@Nullable TermIndex> installed) {}
@@ -128,6 +133,10 @@ public final class RatisStateMachine extends BaseStateMachine {
     return rows;
   }
 
+  public TermGate termGate() {
+    return termGate;
+  }
+
   Submissions submissions() {
     return submissions;
   }
@@ -142,6 +151,17 @@ public final class RatisStateMachine extends BaseStateMachine {
     GroupAppenders current = appenders().orElseGet(factory);
     appenders = current;
     return current;
+  }
+
+  /** Adds a follower to this term's {@link InlineCommit}. The caller holds the division's lock. */
+  public void countForCommits(
+      RaftServer.Division division, LeaderState leader, FollowerInfo follower) {
+    InlineCommit current = commit;
+    if (current == null || !current.isCurrent()) {
+      current = InlineCommit.install(division, leader);
+      commit = current;
+    }
+    current.add(follower);
   }
 
   /** See {@link LogApplier#isWatched}. */
@@ -212,10 +232,8 @@ public final class RatisStateMachine extends BaseStateMachine {
       return CompletableFuture.failedFuture(new IllegalStateException("the replica " + failure));
     }
     rows.applied(entry.getSerializedSize());
-    // Only the leader has a submitter; a follower's result would only fill Ratis's retry cache.
-    boolean submitted = transaction.getServerRole() == RaftPeerRole.LEADER;
-    return CompletableFuture.completedFuture(
-        submitted ? new ApplyResultMessage(result.get()) : Message.EMPTY);
+    submissions.complete(position, result.get());
+    return CompletableFuture.completedFuture(Message.EMPTY);
   }
 
   @Override
@@ -262,13 +280,24 @@ public final class RatisStateMachine extends BaseStateMachine {
   /** Runs the pre-sync hooks. Ratis syncs its log only if the returned future succeeds. */
   @Override
   public CompletableFuture<@Nullable Void> flush(long logIndex) {
+    logWriter = Thread.currentThread();
     truncations.beforeSync();
     try {
+      syncHook.beforeSync();
       logDisk.beforeSync();
       return CompletableFuture.completedFuture(null);
     } catch (IOException e) {
       return CompletableFuture.failedFuture(e);
     }
+  }
+
+  void beforeEachSync(LogDisk hook) {
+    syncHook = hook;
+  }
+
+  /** Returns true if the current thread is the one that syncs this replica's log. */
+  boolean onLogWriter() {
+    return Thread.currentThread().equals(logWriter);
   }
 
   /** Registers a truncation from the given index. Ratis calls this in log operation order. */
@@ -339,11 +368,12 @@ public final class RatisStateMachine extends BaseStateMachine {
     applied.stop(
         CapstanException.of(
             Failure.REPLICA_FAILED, "the replica of group " + lineage + " " + reason));
+    submissions.close(reason);
   }
 
   @Override
   public void notifyNotLeader(Collection<TransactionContext> pending) {
-    submissions.abandon();
+    submissions.abandon("stepped down");
   }
 
   /** Transitions to PAUSED, which Ratis asserts before it calls {@link #reinitialize}. */
@@ -445,7 +475,7 @@ public final class RatisStateMachine extends BaseStateMachine {
   @Override
   public void close() {
     getLifeCycle().checkStateAndClose(() -> {});
-    submissions.abandon();
+    submissions.close("stopped");
     applied.stop(
         CapstanException.of(
             Failure.UNAVAILABLE, "the replica of group " + lineage + " was closed"));

@@ -2,55 +2,88 @@ package io.capstan.server.strong.raft;
 
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
-import java.util.Map;
+import io.capstan.server.strong.log.LogPosition;
+import java.util.ArrayDeque;
+import java.util.List;
+import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.atomic.AtomicLong;
-import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
-/**
- * The locally submitted entries that are awaiting a result.
- *
- * <p>Ratis 3.3.0 can lose a reply: if an entry finishes applying while its leader steps down, it is
- * removed from the pending requests, and the reply then fails on a closed resource. This class
- * therefore fails all waiters with OUTCOME_UNKNOWN once the step-down completes. Thread-safe.
- */
+/** The entries that a leader has appended and not yet applied, in log order. Thread-safe. */
 final class Submissions {
+  // These limits keep the log writer's queue from filling. WriteBatcher stays below them.
+  static final int ENTRIES_MAX = 64;
+  static final int BYTES_MAX = 32 << 20;
+
   private final long lineage;
-  private final AtomicLong tickets = new AtomicLong();
-  private final Map<Long, CompletableFuture<Object>> open = new ConcurrentHashMap<>();
+
+  // Guarded by this.
+  private final Queue<Submission> pending = new ArrayDeque<>();
+  private int pendingBytes;
+  private boolean closed;
+
+  private record Submission(LogPosition position, int bytes, CompletableFuture<Object> result) {}
 
   Submissions(long lineage) {
     this.lineage = lineage;
   }
 
-  /** Runs a submission, registering it first so that a concurrent step-down cannot miss it. */
-  CompletionStage<Object> watch(Supplier<CompletionStage<Object>> submit) {
-    CompletableFuture<Object> outcome = new CompletableFuture<>();
-    long ticket = tickets.incrementAndGet();
-    open.put(ticket, outcome);
-    submit
-        .get()
-        .whenComplete(
-            (result, failure) -> {
-              open.remove(ticket);
-              if (failure != null) {
-                outcome.completeExceptionally(SubmitOutcome.failure(lineage, failure));
-              } else {
-                outcome.complete(result);
-              }
-            });
-    return outcome;
+  /**
+   * Registers an entry that is about to be appended, and returns its future result.
+   *
+   * @throws CapstanException UNAVAILABLE if the entry must not be appended
+   */
+  synchronized CompletionStage<Object> add(LogPosition position, int bytes) {
+    if (closed || pending.size() == ENTRIES_MAX || pendingBytes + bytes > BYTES_MAX) {
+      throw CapstanException.of(
+          Failure.UNAVAILABLE,
+          "group " + lineage + (closed ? " has stopped" : " has too many entries in flight"));
+    }
+    var submission = new Submission(position, bytes, new CompletableFuture<>());
+    pending.add(submission);
+    pendingBytes += bytes;
+    return submission.result();
   }
 
-  /** Fails all pending submissions with OUTCOME_UNKNOWN. Called when this replica stops leading. */
-  void abandon() {
+  /** Passes the result of an applied entry to its submitter, if it has one. */
+  void complete(LogPosition position, Object result) {
+    Submission submission = take(position);
+    if (submission != null) {
+      submission.result().complete(result);
+    }
+  }
+
+  private synchronized @Nullable Submission take(LogPosition position) {
+    Submission oldest = pending.peek();
+    if (oldest == null || !oldest.position().equals(position)) {
+      return null;
+    }
+    pendingBytes -= oldest.bytes();
+    return pending.remove();
+  }
+
+  /** Fails all pending submissions with OUTCOME_UNKNOWN. The event completes "the leader...". */
+  void abandon(String event) {
     CapstanException unknown =
         CapstanException.of(
             Failure.OUTCOME_UNKNOWN,
-            "the leader of group " + lineage + " stepped down; the entry may still commit");
-    open.values().forEach(outcome -> outcome.completeExceptionally(unknown));
-    open.values().removeIf(CompletableFuture::isDone);
+            "the leader of group " + lineage + " " + event + "; the entry may still commit");
+    takeAll().forEach(submission -> submission.result().completeExceptionally(unknown));
+  }
+
+  private synchronized List<Submission> takeAll() {
+    List<Submission> all = List.copyOf(pending);
+    pending.clear();
+    pendingBytes = 0;
+    return all;
+  }
+
+  /** Abandons the pending submissions, and refuses later ones. */
+  void close(String event) {
+    synchronized (this) {
+      closed = true;
+    }
+    abandon(event);
   }
 }

@@ -57,6 +57,10 @@ final class Truncations {
 
   /** Returns the highest index that may be reported as durable; unlimited if none is pending. */
   synchronized long ceiling() {
-    return pending.stream().mapToLong(one -> one.index - 1).min().orElse(Long.MAX_VALUE);
+    long ceiling = Long.MAX_VALUE;
+    for (Truncation truncation : pending) {
+      ceiling = Math.min(ceiling, truncation.index - 1);
+    }
+    return ceiling;
   }
 }

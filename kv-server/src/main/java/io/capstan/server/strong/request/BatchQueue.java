@@ -18,6 +18,8 @@ import org.jspecify.annotations.Nullable;
  * blocks.
  */
 final class BatchQueue {
+  private static final int QUICK_BYTES_MAX = 64 << 10;
+
   private final ShardSettings settings;
 
   // Guarded by this.
@@ -57,6 +59,16 @@ final class BatchQueue {
     return queue.isEmpty() && inFlight.isEmpty();
   }
 
+  /** Returns true if a batch in flight has no barrier, and no other request is unfinished. */
+  synchronized boolean hasOnlyWritesOf(Batch batch) {
+    for (Pending pending : batch.requests()) {
+      if (pending instanceof Pending.Barrier) {
+        return false;
+      }
+    }
+    return queue.isEmpty() && inFlight.size() == 1;
+  }
+
   synchronized int size() {
     return queued;
   }
@@ -76,6 +88,11 @@ final class BatchQueue {
   /** Returns true if the next batch would gain little or nothing from waiting. */
   synchronized boolean hasLargeBatch() {
     return queued >= PipelinePolicy.LARGE_BATCH || fillsAnEntry();
+  }
+
+  /** Returns true if encoding the next batch would not delay an event loop's other work. */
+  synchronized boolean isQuickToEncode() {
+    return queue.size() <= PipelinePolicy.LARGE_BATCH && queuedBytes <= QUICK_BYTES_MAX;
   }
 
   private boolean fillsAnEntry() {

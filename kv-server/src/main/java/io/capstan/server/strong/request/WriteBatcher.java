@@ -38,15 +38,19 @@ import org.slf4j.LoggerFactory;
  * while it is queued. Once its entry is submitted, anything other than the entry's result makes it
  * OUTCOME_UNKNOWN (writes.md R7).
  *
- * <p>The worker that queued a request or completed an entry submits the next entry when its task
- * ends. Submissions can block, so they go through {@link ShardScheduler#submits}. They run one at a
- * time, which keeps commands and clock stamps in order. Thread-safe; no method blocks.
+ * <p>The thread that queued a request or completed an entry submits the next entry when its task
+ * ends. Large submissions, and those that could block, go through {@link ShardScheduler#submits}.
+ * They run one at a time, which keeps commands and clock stamps in order. Thread-safe; no method
+ * blocks.
  */
 public final class WriteBatcher implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(WriteBatcher.class);
 
   /** The minimum time between two scans for expired requests. */
   private static final long EXPIRY_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
+
+  /** The most writes that take less time to answer than a worker takes to wake. */
+  private static final int INLINE_WRITES_MAX = 8;
 
   private final String name;
   private final EntryLog log;
@@ -152,7 +156,11 @@ public final class WriteBatcher implements AutoCloseable {
   private void startSubmission() {
     if (submitting.compareAndSet(false, true)) {
       try {
-        runtime.scheduler().submits().execute(this::submitNext);
+        // The first entry may wait for the clock.
+        boolean quick = entries.sum() > 0 && queue.isQuickToEncode();
+        if (!quick || !log.tryWithoutBlocking(() -> submitNext(true))) {
+          runtime.scheduler().submits().execute(() -> submitNext(false));
+        }
       } catch (OutOfMemoryError noThread) {
         submitting.set(false); // the next request tries again
         throw noThread;
@@ -160,23 +168,36 @@ public final class WriteBatcher implements AutoCloseable {
     }
   }
 
-  private void submitNext() {
+  private void submitNext(boolean quick) {
     try {
       Batch batch = queue.take(runtime.ticker().nanos(), log.roundTripNanos());
       if (batch != null) {
-        // The result arrives on the apply thread, which must neither submit nor run callbacks.
+        Thread submitter = Thread.currentThread();
         submit(batch)
             .whenComplete(
-                (result, failure) ->
-                    runtime
-                        .scheduler()
-                        .completions()
-                        .add(batch.weight(), () -> finish(batch, result, failure)));
+                (result, failure) -> {
+                  boolean onApplyThread =
+                      failure == null && !submitter.equals(Thread.currentThread());
+                  dispatch(batch, quick && onApplyThread, () -> finish(batch, result, failure));
+                });
       }
     } finally {
       submitting.set(false);
     }
     Flushes.soon(advance); // on behalf of the threads that found the flag set
+  }
+
+  /** Finishes a few writes on the apply thread if no others wait, and all else on the workers. */
+  private void dispatch(Batch batch, boolean mayRunHere, Runnable finish) {
+    if (mayRunHere && batch.weight() <= INLINE_WRITES_MAX && queue.hasOnlyWritesOf(batch)) {
+      try {
+        Flushes.after(finish);
+      } catch (RuntimeException e) {
+        LOG.error("Failed to complete the writes of {}", name, e);
+      }
+    } else {
+      runtime.scheduler().completions().add(batch.weight(), finish);
+    }
   }
 
   private CompletionStage<ShardApplied> submit(Batch batch) {

@@ -106,6 +106,11 @@ public final class RaftNetwork implements RaftTransport.Interceptor {
   }
 
   @Override
+  public boolean mayBlock() {
+    return true;
+  }
+
+  @Override
   public <R> CompletableFuture<R> intercept(
       Object request, Supplier<CompletableFuture<R>> delivery) {
     Message message = observe(request);
@@ -116,15 +121,16 @@ public final class RaftNetwork implements RaftTransport.Interceptor {
     failIfDropped(message);
     return delivery
         .get()
-        .thenApply(
+        .thenApplyAsync(
             reply -> {
-              LockSupport.parkNanos(replyDelay.toNanos());
               // The answer to a vote request is not a candidacy of its sender.
               if (message.kind() != Kind.VOTE) {
                 failIfDropped(new Message(message.kind(), message.to(), message.from()));
               }
               return reply;
-            });
+            },
+            CompletableFuture.delayedExecutor(
+                replyDelay.toNanos(), TimeUnit.NANOSECONDS, Runnable::run));
   }
 
   private void failIfDropped(Message message) {

@@ -1,37 +1,57 @@
 package io.capstan.server.strong.raft;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
+import io.capstan.server.strong.log.LogPosition;
 import io.capstan.server.testing.Await;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionStage;
 import org.junit.jupiter.api.Test;
 
 class SubmissionsTest {
+  private static final LogPosition FIRST = new LogPosition(1, 1);
+
   private final Submissions submissions = new Submissions(7);
-  private final CompletableFuture<Object> answer = new CompletableFuture<>();
 
   @Test
-  void anAnswerReachesTheSubmitter() {
-    CompletionStage<Object> outcome = submissions.watch(() -> answer);
-    answer.complete("done");
-    submissions.abandon();
+  void aResultReachesTheSubmitter() {
+    var outcome = submissions.add(FIRST, 1);
+    submissions.complete(FIRST, "done");
+    submissions.abandon("stepped down");
     assertEquals("done", Await.result(outcome));
   }
 
   @Test
-  void aLostAnswerIsAnUnknownOutcomeAfterTheStepDown() {
-    CompletionStage<Object> outcome = submissions.watch(() -> answer);
-    submissions.abandon();
+  void anotherLeadersEntryAtTheSameIndexIsNoResult() {
+    var outcome = submissions.add(FIRST, 1);
+    submissions.complete(new LogPosition(2, 1), "other");
+    submissions.abandon("stepped down");
     assertEquals(Failure.OUTCOME_UNKNOWN, Await.code(outcome));
   }
 
   @Test
-  void aRefusalPropagatesUnchanged() {
-    CompletionStage<Object> outcome = submissions.watch(() -> answer);
-    answer.completeExceptionally(CapstanException.of(Failure.NOT_LEADER, "elsewhere"));
-    assertEquals(Failure.NOT_LEADER, Await.code(outcome));
+  void aStoppedReplicaRefusesEntries() {
+    var outcome = submissions.add(FIRST, 1);
+    submissions.close("stopped");
+    assertEquals(Failure.OUTCOME_UNKNOWN, Await.code(outcome));
+    assertRefuses();
+  }
+
+  @Test
+  void theBytesAndEntriesInFlightAreLimited() {
+    submissions.add(FIRST, Submissions.BYTES_MAX);
+    assertRefuses();
+    submissions.complete(FIRST, "done");
+    for (int i = 0; i < Submissions.ENTRIES_MAX; i++) {
+      submissions.add(new LogPosition(1, 2 + i), 1);
+    }
+    assertRefuses();
+  }
+
+  private void assertRefuses() {
+    var refusal =
+        assertThrows(CapstanException.class, () -> submissions.add(new LogPosition(1, 99), 1));
+    assertEquals(Failure.UNAVAILABLE, refusal.failure());
   }
 }

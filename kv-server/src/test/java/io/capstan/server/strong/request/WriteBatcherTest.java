@@ -2,6 +2,7 @@ package io.capstan.server.strong.request;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.protobuf.ByteString;
@@ -10,6 +11,7 @@ import io.capstan.error.Failure;
 import io.capstan.log.v1.Command;
 import io.capstan.log.v1.ShardEntry;
 import io.capstan.runtime.Flushes;
+import io.capstan.runtime.Threads;
 import io.capstan.server.core.Commands;
 import io.capstan.server.strong.apply.ShardApplied;
 import io.capstan.server.strong.apply.ShardEntries;
@@ -24,6 +26,7 @@ import java.util.List;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
@@ -304,6 +307,27 @@ class WriteBatcherTest {
   }
 
   @Test
+  void aLoneWriteWakesNoWorkerButALargeOneDoes() {
+    log.nonBlocking = true;
+    Flushes.after(() -> write("first"));
+    log.next().succeed(1);
+    Await.until("it is finished", () -> batcher.entryCount() == 1);
+    List<Thread> submitters = new CopyOnWriteArrayList<>();
+    log.onSubmit = () -> submitters.add(Thread.currentThread());
+
+    var finisher = write("lone").thenApply(result -> Thread.currentThread());
+    Thread applier = Threads.daemon("applier", () -> log.next().succeed(2));
+    applier.start();
+    Await.until("it is applied", () -> !applier.isAlive());
+    assertEquals(applier, Await.result(finisher));
+
+    write(ShardEntries.put("large", ByteString.copyFrom(new byte[1 << 20])));
+    Await.until("it is submitted", () -> submitters.size() == 2);
+    assertNotEquals(Thread.currentThread(), submitters.get(1));
+    assertEquals(Thread.currentThread(), submitters.get(0));
+  }
+
+  @Test
   void deadlinesPassWhileASubmissionIsBlocked() {
     CompletableFuture<Boolean> disk = new CompletableFuture<>();
     log.onSubmit = () -> Await.result(disk);
@@ -364,12 +388,21 @@ class WriteBatcherTest {
 
   /** A log whose entries wait to be answered by the test. */
   private static final class FakeLog implements EntryLog {
+    volatile boolean nonBlocking;
     volatile long roundTripNanos;
     volatile Runnable onSubmit = () -> {};
 
     @Override
     public long roundTripNanos() {
       return roundTripNanos;
+    }
+
+    @Override
+    public boolean tryWithoutBlocking(Runnable submission) {
+      if (nonBlocking) {
+        submission.run();
+      }
+      return nonBlocking;
     }
 
     @Override

@@ -226,6 +226,14 @@ final class FollowerLog extends LogAppenderBase {
 
   /** Makes the leader step down if the follower's term is higher. */
   void recordTerm(long term) {
-    group.links().loop().blocking().execute(() -> onFollowerTerm(term));
+    group
+        .links()
+        .loop()
+        .blocking()
+        .execute(
+            () -> {
+              group.announceTerm(term);
+              onFollowerTerm(term);
+            });
   }
 }

@@ -15,6 +15,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
+import java.util.function.LongConsumer;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.apache.ratis.protocol.RaftPeerId;
@@ -22,7 +23,6 @@ import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.leader.FollowerInfo;
 import org.apache.ratis.server.leader.LeaderState;
 import org.apache.ratis.server.leader.LogAppender;
-import org.apache.ratis.server.raftlog.RaftLog;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -46,36 +46,45 @@ public final class GroupAppenders {
   private final RaftLoop loop;
   private final long spareDelayNanos;
   private final Runnable stepDown;
+  private final LongConsumer termListener;
   private final List<FollowerAppender> appenders = new CopyOnWriteArrayList<>();
   private final AtomicLong submittedBytes = new AtomicLong();
   private final AtomicBoolean queued = new AtomicBoolean();
 
-  // Written on the loop: the end of the log at the last advance, and whether a commit is awaited.
-  private volatile long logEnd;
+  // Written on the loop.
+
   private volatile boolean commitWatched;
 
   private volatile long roundTripNanos;
 
   // Confined to the loop.
   private @Nullable Future<?> timer;
+  private long logEnd;
 
   /**
    * Creates a scheduler without appenders.
    *
    * @param spareDelay the interval between batches for a spare follower
    * @param stepDown ends the replica's leadership; may block
+   * @param termListener receives a rejecting follower's term before Ratis does; may block
    */
   public GroupAppenders(
-      RaftServer.Division division, RaftLinks links, Duration spareDelay, Runnable stepDown) {
+      RaftServer.Division division,
+      RaftLinks links,
+      Duration spareDelay,
+      Runnable stepDown,
+      LongConsumer termListener) {
     this.division = division;
     this.links = links;
     this.loop = links.loop();
     this.spareDelayNanos = spareDelay.toNanos();
     this.stepDown = stepDown;
+    this.termListener = termListener;
   }
 
   /** Creates an appender, which Ratis starts and stops. */
   public LogAppender create(LeaderState leader, FollowerInfo follower) {
+
     return new FollowerLog(division, leader, follower, this);
   }
 
@@ -151,6 +160,10 @@ public final class GroupAppenders {
     return links;
   }
 
+  void announceTerm(long term) {
+    termListener.accept(term);
+  }
+
   long spareDelayNanos() {
     return spareDelayNanos;
   }
@@ -166,11 +179,8 @@ public final class GroupAppenders {
   }
 
   /** Wakes the loop after an append. Never blocks. */
-  void logChanged() {
-    RaftLog log = division.getRaftLog();
-    if (!queued.get() && log.isOpened() && log.getNextIndex() != logEnd) {
-      advanceSoon();
-    }
+  public void logChanged() {
+    advanceSoon();
   }
 
   /** Wakes the loop if a follower is waiting to learn of the entry's commit. Never blocks. */

@@ -17,6 +17,7 @@ import io.capstan.server.strong.raft.LogWriterExecutor;
 import io.capstan.server.strong.raft.RaftGroup;
 import io.capstan.server.strong.raft.RatisStateMachine;
 import io.capstan.server.strong.raft.Readers;
+import io.capstan.server.strong.raft.RoundTuning;
 import io.capstan.server.strong.raft.election.EarlyElections;
 import io.capstan.server.strong.raft.election.ElectionTimer;
 import io.capstan.server.strong.raft.inbound.PeerRequests;
@@ -372,6 +373,8 @@ final class GroupServer {
     RatisStateMachine machine = (RatisStateMachine) division.getStateMachine();
     long lineage = id.getUuid().getLeastSignificantBits();
     LogTuning.allowEviction(division, LogPurge.lastClosedIndex(directory.log(lineage)));
+    LogTuning.disableClientCaches(division);
+    LogTuning.tuneSegments(division);
     LogTuning.timeSyncs(division, runtime.events()::logSynced);
     RatisRpc peers = (RatisRpc) from.getServerRpc();
     Readers readers =
@@ -387,6 +390,7 @@ final class GroupServer {
             readers,
             campaigns,
             settings.log().entryBytesMax());
+    RoundTuning.install(group);
     groups.put(lineage, group);
     new ElectionTimer(group, settings.elections(), peers.links(), runtime.random()).start();
     return group;

@@ -118,17 +118,12 @@ final class RatisProperties {
   }
 
   private static void bounds(RaftProperties properties) {
-    // Ratis's retry cache has no size limit and Capstan does not need it, so expire entries early.
-    RaftServerConfigKeys.RetryCache.setExpiryTime(
-        properties, TimeDuration.valueOf(10, TimeUnit.SECONDS));
-    // Limits on pending entries. WriteBatcher stays below them.
-    RaftServerConfigKeys.Write.setElementLimit(properties, 64);
-    RaftServerConfigKeys.Write.setByteLimit(properties, SizeInBytes.valueOf(32 << 20));
+
     // Per-group pools. A bounded cached pool would use only one thread, because it grows only when
     // its queue is full and the queue is unbounded.
     RaftServerConfigKeys.ThreadPool.setClientCached(properties, false);
     RaftServerConfigKeys.ThreadPool.setClientSize(properties, 4);
-    // This pool builds a follower's replies, for which one thread suffices. It ends when idle.
+    // ReplyExecutor leaves little work to this pool. Its thread ends when idle.
     RaftServerConfigKeys.ThreadPool.setServerCached(properties, true);
     RaftServerConfigKeys.ThreadPool.setServerSize(properties, 1);
   }

@@ -8,6 +8,7 @@ import io.capstan.server.strong.raft.Handover;
 import io.capstan.server.strong.raft.RaftGroup;
 import io.capstan.server.strong.raft.RatisInternals;
 import io.capstan.server.strong.raft.RatisStateMachine;
+import io.capstan.server.strong.raft.RoundTuning;
 import io.capstan.server.strong.raft.appender.GroupAppenders;
 import io.capstan.server.strong.raft.inbound.PeerRequests;
 import io.capstan.server.strong.raft.transport.Endpoint;
@@ -110,6 +111,7 @@ final class RatisRpc implements RaftServerRpc, ServerFactory {
 
   /** Notifies a follower's leader that it has readers. If that fails, the next reply does. */
   void announceReaders(RaftServer.Division replica) {
+    RoundTuning.applierSignal(replica).signal(); // it may have deferred some entries
     RaftPeerId leader = replica.getInfo().getLeaderId();
     if (leader != null && !leader.equals(replica.getId())) {
       RaftRpcRequestProto header = VoterConnections.header(replica.getMemberId(), leader);
@@ -131,12 +133,17 @@ final class RatisRpc implements RaftServerRpc, ServerFactory {
   public LogAppender newLogAppender(
       RaftServer.Division division, LeaderState leader, FollowerInfo follower) {
     links.add(List.of(follower.getPeer()));
+    var machine = (RatisStateMachine) division.getStateMachine();
+    machine.countForCommits(division, leader, follower);
     GroupAppenders appenders =
-        ((RatisStateMachine) division.getStateMachine())
-            .appenders(
-                () ->
-                    new GroupAppenders(
-                        division, links, spareDelay, () -> Handover.stepDown(division)));
+        machine.appenders(
+            () ->
+                new GroupAppenders(
+                    division,
+                    links,
+                    spareDelay,
+                    () -> Handover.stepDown(division),
+                    machine.termGate()::announce));
     return appenders.create(leader, follower);
   }
 
@@ -171,6 +178,8 @@ final class RatisRpc implements RaftServerRpc, ServerFactory {
             .group(header.getRaftGroupId())
             .orElseThrow(() -> new IOException("the group is not open"));
     ElectionGuard.install(group.division());
+    group.termGate().announce(group.term()); // later steps see that the replica is a candidate
+
     if (request.getPreVote() && !group.campaigns().mayCampaign()) {
       throw new IOException("the replica does not campaign now");
     }
@@ -199,6 +208,7 @@ final class RatisRpc implements RaftServerRpc, ServerFactory {
    */
   private CompletableFuture<RaftReply<RequestVoteReplyProto>> sendPreVote(
       RequestVoteRequestProto request) {
+
     RaftRpcRequestProto header = request.getServerRequest();
     return send(header, RaftMethod.REQUEST_VOTE, request)
         .exceptionallyCompose(

@@ -35,6 +35,11 @@ record GroupInbox(
         new HeldNotice());
   }
 
+  /** Returns true if no request is queued or being delivered. */
+  boolean isIdle() {
+    return slots.availablePermits() == SLOTS;
+  }
+
   /** Starts a request on the executor, or fails it if too many are waiting. */
   <R> CompletableFuture<R> submit(
       Executor executor, int bytes, Supplier<CompletableFuture<R>> request) {

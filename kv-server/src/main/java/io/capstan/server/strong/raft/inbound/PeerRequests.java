@@ -18,11 +18,13 @@ import io.capstan.server.strong.raft.transport.RaftTransport;
 import io.capstan.server.strong.raft.transport.VoterConnections;
 import java.io.IOException;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto;
@@ -43,11 +45,14 @@ import org.apache.ratis.server.protocol.RaftServerProtocol;
 
 /**
  * The only path by which a peer's request reaches a replica, whichever protocol carried it. It
- * applies the guards and moves the request off the event loop. Thread-safe.
+ * applies the guards and moves a request that could block off the event loop. Thread-safe.
  */
 public final class PeerRequests implements RaftHandler {
   /** The term of a request that changes neither the replica's term nor its log. */
   private static final long NO_TERM = -1;
+
+  /** The term of a request after which the replica chooses its next term itself. */
+  private static final long OWN_TERM = Long.MAX_VALUE;
 
   private final RaftPeerId self;
   private final Function<RaftGroupId, Optional<RaftGroup>> groups;
@@ -101,20 +106,37 @@ public final class PeerRequests implements RaftHandler {
   @Override
   public CompletableFuture<AppendEntriesReplyProto> appendEntries(
       AppendEntriesRequestProto request) {
+    RaftGroup group = addressee(request.getServerRequest());
+    var reply = new AtomicReference<CompletableFuture<AppendEntriesReplyProto>>();
+    Runnable delivery =
+        () ->
+            reply.set(interceptor.intercept(request, () -> run(to -> append(to, request), group)));
+    boolean delivered =
+        !interceptor.mayBlock() && InlineAppend.tryDeliver(group, inbox(group), request, delivery);
+    return delivered ? Objects.requireNonNull(reply.get()) : queueAppend(request);
+  }
+
+  private CompletableFuture<AppendEntriesReplyProto> queueAppend(
+      AppendEntriesRequestProto request) {
     return deliver(
         request,
         request.getServerRequest(),
         request.getLeaderTerm(),
         group -> {
           RequestGuard.requireFiles(group, request);
-          return ((RaftServerAsynchronousProtocol) group.division())
-              .appendEntriesAsync(RequestGuard.withPreviousEntry(group, request))
-              .thenApply(
-                  reply -> {
-                    releaseNotice(group);
-                    return DurableAckGuard.check(reply, group.durableIndex());
-                  });
+          return append(group, request);
         });
+  }
+
+  private CompletableFuture<AppendEntriesReplyProto> append(
+      RaftGroup group, AppendEntriesRequestProto request) throws IOException {
+    return ((RaftServerAsynchronousProtocol) group.division())
+        .appendEntriesAsync(RequestGuard.withPreviousEntry(group, request))
+        .thenApply(
+            reply -> {
+              releaseNotice(group);
+              return DurableAckGuard.check(reply, group.durableIndex());
+            });
   }
 
   @Override
@@ -128,7 +150,7 @@ public final class PeerRequests implements RaftHandler {
   private void releaseNotice(RaftGroup group) {
     AppendEntriesRequestProto notice = inbox(group).notice().release(group.durableIndex());
     if (notice != null) {
-      Futures.ignoreFailure(appendEntries(notice));
+      Futures.ignoreFailure(queueAppend(notice));
     }
   }
 
@@ -199,11 +221,11 @@ public final class PeerRequests implements RaftHandler {
   @Override
   public CompletableFuture<StartLeaderElectionReplyProto> startElection(
       StartLeaderElectionRequestProto request) {
-    // The replica chooses the new term itself.
+
     return deliver(
         request,
         request.getServerRequest(),
-        Long.MAX_VALUE,
+        OWN_TERM,
         group -> {
           if (group.campaigns().standsAside()) {
             throw new IOException("the disk of this node is stalled");
@@ -263,7 +285,11 @@ public final class PeerRequests implements RaftHandler {
       Object request, RaftRpcRequestProto header, long term, Delivery<R> delivery) {
     RaftGroup group = addressee(header);
     GroupInbox inbox = inbox(group);
-    Supplier<CompletableFuture<R>> step = () -> run(delivery, group);
+    Supplier<CompletableFuture<R>> step =
+        () -> {
+          group.termGate().announce(term == OWN_TERM ? group.term() : term);
+          return run(delivery, group);
+        };
     return inbox.submit(
         executor(inbox, request),
         request instanceof AppendEntriesRequestProto append ? append.getSerializedSize() : 0,

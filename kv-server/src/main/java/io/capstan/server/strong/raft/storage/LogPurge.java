@@ -44,6 +44,11 @@ public final class LogPurge {
     // A replica that is being added is not yet a voter, so only the hold protects its entries.
     long last = Math.min(unneeded, Math.min(held, durable.index()) - 1);
     if (!segments.isEmpty() && segments.get(0).end() <= last) {
+      synchronized (division) {
+        // Waits for Ratis's event thread, which may be about to read entries that InlineCommit has
+        // committed in the meantime.
+        last = Math.min(last, division.getRaftLog().getLastCommittedIndex());
+      }
       // Ratis logs a failed purge.
       Futures.ignoreFailure(division.getRaftLog().purge(last));
     }

@@ -73,7 +73,12 @@ public record RaftTransport(
   public interface Interceptor {
     Interceptor NONE = new Interceptor() {};
 
-    /** Returns the reply to a request. May block. */
+    /** Returns true if intercepting an append can block, which the event loop must not. */
+    default boolean mayBlock() {
+      return false;
+    }
+
+    /** Returns the reply to a request. The delivery may complete on the log writer. */
     default <R> CompletableFuture<R> intercept(
         Object request, Supplier<CompletableFuture<R>> delivery) {
       return delivery.get();

@@ -158,9 +158,4 @@ class RatisPropertiesTest {
       Thread.currentThread().interrupt();
     }
   }
-
-  @Test
-  void theRatisRetryCacheExpiresAfterTenSeconds() {
-    assertEquals("10s", properties.get("raft.server.retrycache.expirytime"));
-  }
 }
