@@ -32,6 +32,7 @@ final class Histories {
   private final Map<Integer, History> open = new HashMap<>();
   private Budget budget = new Budget();
   private long timeMillis;
+  private boolean sparseIndex;
 
   void restore(int keyspace, HistoryHead head) {
     heads.put(keyspace, head);
@@ -75,7 +76,8 @@ final class Histories {
   }
 
   /** Begins an entry at the given lease time ({@link ShardTime}) and runs any due maintenance. */
-  void begin(long leaseTimeMillis, long index, MutableRows rows) {
+  void begin(long leaseTimeMillis, long index, boolean format3, MutableRows rows) {
+    sparseIndex = format3;
     timeMillis = leaseTimeMillis;
     budget = new Budget();
     heads.forEach(
@@ -197,7 +199,9 @@ final class Histories {
   private History history(int keyspace, MutableRows rows) {
     return open.computeIfAbsent(
         keyspace,
-        unused -> new History(rows.history(keyspace), heads.get(keyspace), timeMillis, budget));
+        unused ->
+            new History(
+                rows.history(keyspace), heads.get(keyspace), timeMillis, budget, sparseIndex));
   }
 
   private static History.LatestValues latest(int keyspace, LogVersion at, MutableRows rows) {

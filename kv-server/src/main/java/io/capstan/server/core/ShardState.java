@@ -223,7 +223,7 @@ public final class ShardState {
     rows.expire(
         time.millis(), expiredMax, new FeedExpiries(capture(rows), ownership, transactions));
     idempotency.expire(time.millis(), expiredMax, rows);
-    histories.begin(time.leaseMillis(), index + versionOffset, rows);
+    histories.begin(time.leaseMillis(), index + versionOffset, EntryCodec.isFormat3(entry), rows);
     rangeRowsMax = budget.rowsPerRange();
     touchedBytes = 0;
     format2 = EntryCodec.isFormat2(entry);

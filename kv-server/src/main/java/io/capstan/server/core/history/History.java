@@ -53,15 +53,23 @@ public final class History {
       boolean skipped,
       int expiredLeases) {}
 
-  /** Opens the history at an entry's lease time. {@code head} is null for a new history. */
+  /**
+   * Opens the history at an entry's lease time. {@code head} is null for a new history.
+   *
+   * @param sparseIndex whether the index by key may omit changes, which release 3 would misread
+   */
   public History(
-      Records.Writable records, @Nullable HistoryHead head, long timeMillis, Budget budget) {
+      Records.Writable records,
+      @Nullable HistoryHead head,
+      long timeMillis,
+      Budget budget,
+      boolean sparseIndex) {
     this.records = records;
     this.head = (head == null ? HistoryView.NEW : head).toBuilder();
     this.firstRevision = this.head.getRevision() + 1;
     this.timeMillis = timeMillis;
     this.budget = budget;
-    this.revisions = new Revisions(records, this.head, timeMillis, budget);
+    this.revisions = new Revisions(records, this.head, timeMillis, budget, sparseIndex);
     this.leases = new Leases(records, this.head, revisions, timeMillis);
   }
 

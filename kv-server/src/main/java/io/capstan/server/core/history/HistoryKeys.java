@@ -17,7 +17,7 @@ import java.nio.ByteBuffer;
  *   <li>{@code 2 revision key}: the ValueRecord written by that revision
  *   <li>{@code 3 position}: a ChangeRecord
  *   <li>{@code 4 escapedKey 0 0 position}: a ChangeRecord with only the previous row, which indexes
- *       changes by key
+ *       changes by key, except for most puts that are the first change of their revision
  *   <li>{@code 5 lease}: a LeaseRecord
  *   <li>{@code 6 end lease}: an EmptyRecord, which indexes leases by expiry
  *   <li>{@code 7 lease key}: an EmptyRecord, which indexes rows by lease
@@ -55,11 +55,13 @@ final class HistoryKeys {
   }
 
   static ByteString value(long revision, ByteString key) {
-    return VALUE.concat(number(revision)).concat(key);
+    ByteBuffer fields = allocate(VALUE, Long.BYTES + key.size()).putLong(revision);
+    key.copyTo(fields);
+    return wrap(fields);
   }
 
   static ByteString change(Position position) {
-    return CHANGE.concat(bytes(position));
+    return endWith(allocate(CHANGE, POSITION_BYTES), position);
   }
 
   static Position positionOfChange(ByteString change) {
@@ -73,19 +75,28 @@ final class HistoryKeys {
 
   /** Returns the prefix shared by all changes of a key. */
   static ByteString changesOf(ByteString key) {
-    byte[] escaped = new byte[2 * key.size() + 2];
-    int size = 0;
-    for (byte next : key.toByteArray()) {
-      escaped[size++] = next;
-      if (next == 0) {
-        escaped[size++] = 1;
-      }
-    }
-    return BY_KEY.concat(ByteString.copyFrom(escaped, 0, size + 2)); // ends with two zero bytes
+    return wrap(escape(key, 0));
   }
 
   static ByteString changeOf(ByteString key, Position position) {
-    return changesOf(key).concat(bytes(position));
+    return endWith(escape(key, POSITION_BYTES), position);
+  }
+
+  /** Returns a buffer with the prefix of a key's changes, and room for a suffix. */
+  private static ByteBuffer escape(ByteString key, int suffixBytes) {
+    byte[] bytes = key.toByteArray();
+    int zeros = 0;
+    for (byte next : bytes) {
+      zeros += next == 0 ? 1 : 0;
+    }
+    ByteBuffer escaped = allocate(BY_KEY, bytes.length + zeros + Short.BYTES + suffixBytes);
+    for (byte next : bytes) {
+      escaped.put(next);
+      if (next == 0) {
+        escaped.put((byte) 1);
+      }
+    }
+    return escaped.putShort((short) 0);
   }
 
   static ByteString changesByKeyEnd(KeyRange keys) {
@@ -132,12 +143,18 @@ final class HistoryKeys {
   }
 
   private static ByteString number(long number) {
-    return UnsafeByteOperations.unsafeWrap(ByteBuffer.allocate(Long.BYTES).putLong(number).array());
+    return wrap(ByteBuffer.allocate(Long.BYTES).putLong(number));
   }
 
-  private static ByteString bytes(Position position) {
-    ByteBuffer fields = ByteBuffer.allocate(POSITION_BYTES);
-    fields.putLong(position.getRevision()).putInt(position.getChange());
-    return UnsafeByteOperations.unsafeWrap(fields.array());
+  private static ByteBuffer allocate(ByteString kind, int bytes) {
+    return ByteBuffer.allocate(1 + bytes).put(kind.byteAt(0));
+  }
+
+  private static ByteString endWith(ByteBuffer fields, Position position) {
+    return wrap(fields.putLong(position.getRevision()).putInt(position.getChange()));
+  }
+
+  private static ByteString wrap(ByteBuffer fields) {
+    return UnsafeByteOperations.unsafeWrap(fields.array(), fields.arrayOffset(), fields.position());
   }
 }

@@ -3,6 +3,7 @@ package io.capstan.server.core.history;
 import com.google.protobuf.ByteString;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
+import io.capstan.log.v1.ChangeRecord;
 import io.capstan.log.v1.HistoryHead;
 import io.capstan.log.v1.RowState;
 import io.capstan.log.v1.ValueRecord;
@@ -39,6 +40,16 @@ public record HistoryView(Records records, HistoryHead head) {
           "the history lacks a value of revision " + row.getValueRevision());
     }
     return found.getValue();
+  }
+
+  /** Returns the first change of a retained revision. */
+  ChangeRecord firstChange(long revision) {
+    ChangeRecord found =
+        records.get(HistoryKeys.change(HistoryKeys.position(revision, 0)), ChangeRecord.parser());
+    if (found == null) {
+      throw new IllegalStateException("the history lacks the change of revision " + revision);
+    }
+    return found;
   }
 
   RowRevision row(ByteString key, RowState row, boolean withValue) {

@@ -16,6 +16,10 @@ import org.jspecify.annotations.Nullable;
 /**
  * Range reads as of a position in the history. A row's state at a position is the state replaced by
  * its first change at or after that position, or its current state if there is no such change.
+ *
+ * <p>The index by key is sparse, because a random insert is the most expensive part of a put. A
+ * read starts at the next indexed change, or at the current row, and undoes the few puts before it.
+ * Each of them is the first change of its revision, so the row's revision locates it.
  */
 public final class RangeReads {
   /** The maximum number of keys examined per page, including those with no row at the position. */
@@ -131,7 +135,7 @@ public final class RangeReads {
     return true;
   }
 
-  /** Returns the first key from {@code from} on that has a current row or a change, or null. */
+  /** Returns the first key from {@code from} on that has a row or an indexed change, or null. */
   private @Nullable ByteString firstKey(ByteString from) {
     Records records = view.records();
     KeyRange wanted = range.getKeys();
@@ -149,17 +153,28 @@ public final class RangeReads {
   }
 
   private @Nullable RowState rowAtPosition(ByteString key) {
-    Keyed<ChangeRecord> change =
-        isNow()
-            ? null
-            : view.records()
-                .first(
-                    HistoryKeys.changeOf(key, at),
-                    KeyRanges.prefixEnd(HistoryKeys.changesOf(key)),
-                    ChangeRecord.parser());
-    if (change == null) {
+    if (isNow()) {
       return view.latest(key);
     }
-    return change.value().hasBefore() ? change.value().getBefore() : null;
+    long firstUndone = at.getChange() == 0 ? at.getRevision() : at.getRevision() + 1;
+    RowState row = rowBeforeIndexedChange(key);
+    while (row != null && row.getModified() >= firstUndone) {
+      row = before(view.firstChange(row.getModified()));
+    }
+    return row;
+  }
+
+  private @Nullable RowState rowBeforeIndexedChange(ByteString key) {
+    Keyed<ChangeRecord> change =
+        view.records()
+            .first(
+                HistoryKeys.changeOf(key, at),
+                KeyRanges.prefixEnd(HistoryKeys.changesOf(key)),
+                ChangeRecord.parser());
+    return change == null ? view.latest(key) : before(change.value());
+  }
+
+  private static @Nullable RowState before(ChangeRecord change) {
+    return change.hasBefore() ? change.getBefore() : null;
   }
 }

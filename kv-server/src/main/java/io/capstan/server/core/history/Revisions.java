@@ -28,15 +28,25 @@ final class Revisions {
    */
   private static final int RESUMED_CHANGE_MIN = 2 * Limits.TRANSACTION_ROWS_MAX;
 
+  /** The interval of the indexed puts of a row, which bounds the lookups of a historical read. */
+  private static final int INDEXED_EVERY = 8;
+
   private final Records.Writable records;
   private final HistoryHead.Builder head;
   private final long timeMillis;
   private final List<ByteString> changedKeys = new ArrayList<>();
   private final Budget budget;
+  private final boolean sparseIndex;
   private boolean deferred;
 
   /** Creates the writer for one log entry, at that entry's lease time. */
-  Revisions(Records.Writable records, HistoryHead.Builder head, long timeMillis, Budget budget) {
+  Revisions(
+      Records.Writable records,
+      HistoryHead.Builder head,
+      long timeMillis,
+      Budget budget,
+      boolean sparseIndex) {
+    this.sparseIndex = sparseIndex;
     this.budget = budget;
     this.records = records;
     this.head = head;
@@ -104,7 +114,11 @@ final class Revisions {
         sink.delete(HistoryKeys.leased(before.getLease(), key));
       }
     }
-    sink.put(HistoryKeys.changeOf(key, at), change.build());
+    if (needsIndex(edit, at)) {
+      sink.put(HistoryKeys.changeOf(key, at), change.build());
+    } else {
+      change.setUnindexed(true);
+    }
     if (edit.deletes()) {
       sink.delete(HistoryKeys.row(key));
       latest.set(key, null);
@@ -113,6 +127,15 @@ final class Revisions {
       put(edit, change.getAfter(), sink, latest);
     }
     sink.put(HistoryKeys.change(at), change.setKey(key).setTimeMillis(timeMillis).build());
+  }
+
+  /** Returns false if {@link RangeReads} can find the change from the state that it leaves. */
+  private boolean needsIndex(Edit edit, Position at) {
+    RowState before = edit.before();
+    return !sparseIndex
+        || edit.deletes()
+        || at.getChange() != 0
+        || (before != null && before.getWrites() % INDEXED_EVERY == 0);
   }
 
   private static void put(
@@ -183,7 +206,9 @@ final class Revisions {
         .setTrimmedChange(at.getChange() < RESUMED_CHANGE_MIN ? 0 : at.getChange())
         .setCompacted(Math.max(head.getCompacted(), at.getRevision() + 1));
     records.delete(HistoryKeys.change(at));
-    records.delete(HistoryKeys.changeOf(change.getKey(), at));
+    if (!change.getUnindexed()) {
+      records.delete(HistoryKeys.changeOf(change.getKey(), at));
+    }
     long replaced = change.getBefore().getValueRevision();
     if (change.hasBefore() && replaced != change.getAfter().getValueRevision()) {
       records.delete(HistoryKeys.value(replaced, change.getKey()));

@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.protobuf.ByteString;
 import io.capstan.error.CapstanException;
+import io.capstan.log.v1.ChangeRecord;
 import io.capstan.log.v1.Command;
 import io.capstan.log.v1.WriteOutcome;
 import io.capstan.ring.KeyRanges;
@@ -21,6 +22,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.random.RandomGenerator;
 import java.util.stream.Stream;
+import java.util.stream.StreamSupport;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -39,11 +41,42 @@ class HistoryModelTest {
     compareWithTheModel(60);
   }
 
+  @Test
+  void everyRevisionOfAHotKeyIsReadableWithFewIndexRecordsThatCompactionRemoves() {
+    var real = new HistoryReplica(Retention.getDefaultInstance());
+    var put = HistoryWrite.newBuilder();
+    put.getTransactionBuilder().addThenBuilder().getPutBuilder().setKey(copyFromUtf8("a"));
+    for (int writes = 0; writes < 40; writes++) {
+      real.format3 = writes >= 4;
+      real.write(put);
+    }
+
+    assertEquals(4 + 4, indexRecords(real));
+    assertEquals(List.of(), real.rows(KeyRanges.ALL, 1, 0));
+    for (long revision = 2; revision <= 41; revision++) {
+      assertEquals(revision, real.rows(KeyRanges.ALL, revision, 0).get(0).getModified());
+    }
+    real.write(HistoryWrite.newBuilder().setCompact(38));
+    assertEquals(0, indexRecords(real));
+    assertEquals(38, real.rows(KeyRanges.ALL, 38, 0).get(0).getModified());
+  }
+
+  private static long indexRecords(HistoryReplica real) {
+    return real.read(
+        view -> {
+          var index =
+              view.records()
+                  .scan(copyFromUtf8("\4"), copyFromUtf8("\5"), 100, ChangeRecord.parser());
+          return StreamSupport.stream(index.spliterator(), false).count();
+        });
+  }
+
   private static void compareWithTheModel(int seeds) {
     long compacted = 0;
     for (long seed = 1; seed <= seeds; seed++) {
       Run run = new Run(seed);
       for (int entry = 0; entry < 80; entry++) {
+        run.real.format3 = entry >= 15;
         run.entry();
         run.check();
       }

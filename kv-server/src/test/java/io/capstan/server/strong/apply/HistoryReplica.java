@@ -30,6 +30,7 @@ final class HistoryReplica {
   final RowStore store = new MemoryRowStore();
   Replica replica = new Replica(store);
   long nowMillis = 1_000_000;
+  boolean format3;
   private final Retention retention;
 
   HistoryReplica(Retention retention) {
@@ -52,7 +53,8 @@ final class HistoryReplica {
   }
 
   List<WriteOutcome> apply(Command... commands) {
-    return replica.apply(Commands.entry(nowMillis, commands));
+    return replica.apply(
+        Commands.entry(nowMillis, commands).toBuilder().setRepeatsExpiry(format3).build());
   }
 
   WriteOutcome write(HistoryWrite.Builder write) {
