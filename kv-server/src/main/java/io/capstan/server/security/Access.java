@@ -41,10 +41,11 @@ public final class Access {
 
   /** Returns a token's owner. Throws UNAUTHENTICATED if the token is unknown or has expired. */
   Caller holder(String token, String address) {
-    Optional<UserRecord> user = Tokens.name(token).flatMap(cluster.get()::user);
+    Optional<String> name = Tokens.name(token);
+    Optional<UserRecord> user = name.flatMap(cluster.get()::user);
     ByteString hash =
         user.flatMap(found -> Tokens.matchingHash(found, token)).orElse(ByteString.EMPTY);
-    Caller caller = new Caller(Tokens.name(token).orElse(""), Proof.TOKEN, hash, address);
+    Caller caller = new Caller(name.orElse(""), Proof.TOKEN, hash, address);
     checkToken(user, caller);
     return caller;
   }
@@ -158,13 +159,13 @@ public final class Access {
   }
 
   private static boolean has(UserRecord user, Need need) {
-    return need.role() == Role.ROLE_UNSPECIFIED
-        || user.getUser().getGrantsList().stream()
-            .anyMatch(
-                grant ->
-                    includes(grant.getRole(), need.role())
-                        && (grant.getKeyspace().isEmpty()
-                            || grant.getKeyspace().equals(need.keyspace())));
+    for (var grant : user.getUser().getGrantsList()) {
+      if (includes(grant.getRole(), need.role())
+          && (grant.getKeyspace().isEmpty() || grant.getKeyspace().equals(need.keyspace()))) {
+        return true;
+      }
+    }
+    return need.role() == Role.ROLE_UNSPECIFIED;
   }
 
   private static boolean includes(Role granted, Role needed) {

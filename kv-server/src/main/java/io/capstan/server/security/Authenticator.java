@@ -1,5 +1,7 @@
 package io.capstan.server.security;
 
+import com.github.benmanes.caffeine.cache.Caffeine;
+import com.github.benmanes.caffeine.cache.LoadingCache;
 import com.google.protobuf.ByteString;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
@@ -18,6 +20,15 @@ import java.util.function.Supplier;
 public final class Authenticator {
   private final Access access;
   private final SecurityConfig config;
+
+  // Weak keys are compared by identity, so an entry lasts as long as its TLS session's certificate.
+  private final LoadingCache<X509Certificate, Subject> subjects =
+      Caffeine.newBuilder().weakKeys().executor(Runnable::run).build(this::subjectOf);
+
+  /**
+   * A certificate's names and the identities that they match, which are too slow to find per call.
+   */
+  private record Subject(CertificateNames names, boolean node, boolean administrator) {}
 
   public Authenticator(Access access, SecurityConfig config) {
     this.access = access;
@@ -108,17 +119,22 @@ public final class Authenticator {
           Failure.UNAUTHENTICATED,
           "this cluster requires authentication; send a certificate or a token");
     }
-    return holder(CertificateNames.of(chain.get(0)), address, forNodes);
+    return holder(subjects.get(chain.get(0)), address, forNodes);
+  }
+
+  private Subject subjectOf(X509Certificate certificate) {
+    CertificateNames names = CertificateNames.of(certificate);
+    return new Subject(names, config.nodes().match(names), config.administrators().match(names));
   }
 
   /** Identifies a certificate. One that has both identities is a node only to the peer service. */
-  private Caller holder(CertificateNames names, String address, boolean forNodes) {
-    boolean administrator = config.administrators().match(names);
-    if (config.nodes().match(names) && (forNodes || !administrator)) {
+  private Caller holder(Subject subject, String address, boolean forNodes) {
+    CertificateNames names = subject.names();
+    if (subject.node() && (forNodes || !subject.administrator())) {
       return new Caller(Certificates.NODE, Proof.NODE, ByteString.EMPTY, address);
     }
     String name = names.common().orElse("");
-    if (administrator) {
+    if (subject.administrator()) {
       String certificate = name.equals(Access.ADMIN) ? "" : names.toString();
       return new Caller(Access.ADMIN, Proof.CERTIFICATE, ByteString.EMPTY, address, certificate);
     }

@@ -6,7 +6,6 @@ import io.capstan.runtime.Clocks;
 import io.grpc.netty.shaded.io.netty.buffer.ByteBuf;
 import io.grpc.netty.shaded.io.netty.buffer.ByteBufUtil;
 import io.grpc.netty.shaded.io.netty.buffer.Unpooled;
-import io.grpc.netty.shaded.io.netty.handler.codec.DateFormatter;
 import io.grpc.netty.shaded.io.netty.handler.codec.http.DefaultFullHttpResponse;
 import io.grpc.netty.shaded.io.netty.handler.codec.http.DefaultHttpResponse;
 import io.grpc.netty.shaded.io.netty.handler.codec.http.HttpContent;
@@ -22,7 +21,6 @@ import io.grpc.netty.shaded.io.netty.handler.codec.http.TooLongHttpLineException
 import java.nio.ByteBuffer;
 import java.security.cert.X509Certificate;
 import java.util.ArrayList;
-import java.util.Date;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
@@ -56,7 +54,7 @@ final class Exchange {
     this.head = head;
     this.handler = handler;
     this.bodyBytesMax = bodyBytesMax;
-    String[] target = ABSOLUTE_FORM.matcher(head.uri()).replaceFirst("").split("\\?", 2);
+    String[] target = originForm(head.uri()).split("\\?", 2);
     String query = target.length > 1 ? target[1] : "";
     this.request =
         new WebRequest(
@@ -72,11 +70,15 @@ final class Exchange {
     this.admission = admit();
   }
 
+  private static String originForm(String uri) {
+    return uri.startsWith("/") ? uri : ABSOLUTE_FORM.matcher(uri).replaceFirst("");
+  }
+
   private HeaderDecision admit() {
     if (head.decoderResult().isFailure()) {
       return rejection(head.decoderResult().cause());
     }
-    if (!request.headerValues("Transfer-Encoding").stream().allMatch("chunked"::equalsIgnoreCase)) {
+    if (request.hasOtherValue("Transfer-Encoding", "chunked")) {
       return rejection(400, "The only supported Transfer-Encoding is chunked.");
     }
     try {
@@ -114,7 +116,7 @@ final class Exchange {
    * the connection, and the client would not see the error.
    */
   private void keep(ByteBuf bytes) {
-    if (admission instanceof HeaderDecision.Accepted accepted) {
+    if (bytes.isReadable() && admission instanceof HeaderDecision.Accepted accepted) {
       int room = Math.min(bodyBytesMax, accepted.bodyBytes()) + 1 - body.size();
       int kept = Math.min(bytes.readableBytes(), room);
       if (request.memory().tryAdd(kept)) {
@@ -190,7 +192,7 @@ final class Exchange {
     response.headers().forEach(message.headers()::set);
     message
         .headers()
-        .set("Date", DateFormatter.format(Date.from(Clocks.system().instant())))
+        .set("Date", HttpDate.of(Clocks.system().instant()))
         .set("Connection", keepAlive ? "keep-alive" : "close");
     if (response.stream().isPresent()) {
       HttpUtil.setTransferEncodingChunked(message, acceptsChunks());

@@ -22,9 +22,8 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.Future;
-import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
+import javax.net.ssl.SSLSession;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -53,11 +52,13 @@ final class HttpConnection extends SimpleChannelInboundHandler<HttpObject> {
   private final HttpLimits limits;
   private final ConnectionLimits connections;
   private final HttpServer.Handler handler;
+  private final ConnectionDeadline deadline;
 
   // Completely received requests. The first one is being served.
   private final Queue<Exchange> unanswered = new ArrayDeque<>();
   private @Nullable Exchange receiving;
-  private Future<?> deadline = new CompletableFuture<>();
+  private @Nullable SSLSession session;
+  private List<X509Certificate> certificates = List.of();
   private CompletableFuture<WebResponse> response = new CompletableFuture<>();
   private @Nullable StreamWriter stream;
   private volatile boolean serving;
@@ -77,6 +78,7 @@ final class HttpConnection extends SimpleChannelInboundHandler<HttpObject> {
     this.limits = limits;
     this.connections = connections;
     this.handler = handler;
+    this.deadline = new ConnectionDeadline(channel.eventLoop(), Ticker.system(), this::abort);
   }
 
   String address() {
@@ -115,14 +117,14 @@ final class HttpConnection extends SimpleChannelInboundHandler<HttpObject> {
   @Override
   public void handlerAdded(ChannelHandlerContext context) {
     if (channel.isOpen()) {
-      abortAfter(limits.request());
+      deadline.set(limits.request());
       connections.opened(this);
     }
   }
 
   @Override
   public void channelInactive(ChannelHandlerContext context) {
-    deadline.cancel(false);
+    deadline.clear();
     response.cancel(false);
     Optional.ofNullable(stream).ifPresent(writer -> writer.close(false));
     Optional.ofNullable(receiving).ifPresent(Exchange::end);
@@ -182,7 +184,7 @@ final class HttpConnection extends SimpleChannelInboundHandler<HttpObject> {
       return;
     }
     if (reused) {
-      abortAfter(limits.request());
+      deadline.set(limits.request());
     }
     if (exchange.invitesBody()) {
       var unused =
@@ -200,9 +202,17 @@ final class HttpConnection extends SimpleChannelInboundHandler<HttpObject> {
     }
   }
 
+  /**
+   * Returns the client's chain. It is cached, because TLS reports its absence with an exception.
+   */
+  @SuppressWarnings("ReferenceEquality") // sessions with the same ID are equal
   private List<X509Certificate> certificates() {
     SslHandler tls = channel.pipeline().get(SslHandler.class);
-    return tls == null ? List.of() : PeerCertificates.of(tls.engine().getSession());
+    if (tls != null && tls.engine().getSession() != session) {
+      session = tls.engine().getSession();
+      certificates = PeerCertificates.of(session);
+    }
+    return certificates;
   }
 
   private void enqueue(Exchange exchange) {
@@ -214,13 +224,13 @@ final class HttpConnection extends SimpleChannelInboundHandler<HttpObject> {
   }
 
   private void serveNext() {
-    abortAfter(limits.response());
+    deadline.set(limits.response());
     serving = true;
     connections.used(this);
     response = unanswered.element().dispatch();
     servingSinceNanos = Ticker.system().nanos();
     if (unanswered.element().waitsIndefinitely()) {
-      deadline.cancel(false);
+      deadline.clear();
     }
     Futures.onCompletionAsync(
         response,
@@ -253,8 +263,8 @@ final class HttpConnection extends SimpleChannelInboundHandler<HttpObject> {
     response = new CompletableFuture<>(); // An idle connection must not retain the body.
     Exchange exchange = unanswered.element();
 
-    if (deadline.isCancelled()) {
-      abortAfter(limits.response());
+    if (!deadline.isSet()) {
+      deadline.set(limits.response());
     }
     boolean keepAlive =
         (!inputEnded || unanswered.size() > 1)
@@ -281,7 +291,7 @@ final class HttpConnection extends SimpleChannelInboundHandler<HttpObject> {
   }
 
   private void stream(HttpObject head, BodyStream body, boolean keepAlive) {
-    deadline.cancel(false);
+    deadline.clear();
     StreamWriter writer =
         new StreamWriter(channel, body, limits.response(), success -> sent(success, keepAlive));
     stream = writer;
@@ -305,13 +315,8 @@ final class HttpConnection extends SimpleChannelInboundHandler<HttpObject> {
     } else if (!unanswered.isEmpty()) {
       serveNext();
     } else {
-      abortAfter(receiving == null ? limits.idle() : limits.request());
+      deadline.set(receiving == null ? limits.idle() : limits.request());
       channel.config().setAutoRead(true);
     }
-  }
-
-  private void abortAfter(Duration timeout) {
-    deadline.cancel(false);
-    deadline = channel.eventLoop().schedule(this::abort, timeout.toNanos(), TimeUnit.NANOSECONDS);
   }
 }

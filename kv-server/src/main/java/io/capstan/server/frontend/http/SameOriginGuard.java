@@ -36,7 +36,7 @@ public record SameOriginGuard(Set<String> names) {
 
   private static final Pattern ADDRESS =
       Pattern.compile("\\d+\\.\\d+\\.\\d+\\.\\d+|\\[[0-9a-f:.]+]");
-  private static final Pattern PORT = Pattern.compile("\\.?(:\\d*)?$");
+
   private static final Pattern SCHEME = Pattern.compile("(?i)^https?://");
 
   /** Throws PERMISSION_DENIED if the Host or Origin header shows a cross-site request. */
@@ -50,7 +50,7 @@ public record SameOriginGuard(Set<String> names) {
 
   /** Checks the values of the two headers. {@code action} is for the audit log. */
   public void check(String host, String origin, String address, String action) {
-    String name = PORT.matcher(host.toLowerCase(Locale.ROOT)).replaceFirst("");
+    String name = nameOf(host);
     if (!isKnown(name)) {
       throw refusal(
           address,
@@ -62,6 +62,17 @@ public record SameOriginGuard(Set<String> names) {
       throw refusal(
           address, action, "cross-origin requests from %s are not allowed".formatted(origin));
     }
+  }
+
+  /** Returns a Host header in lower case, without its port and its trailing dot. */
+  private static String nameOf(String host) {
+    int digits = host.length();
+    while (digits > 0 && host.charAt(digits - 1) >= '0' && host.charAt(digits - 1) <= '9') {
+      digits--;
+    }
+    int end = host.startsWith(":", digits - 1) ? digits - 1 : host.length();
+    return host.substring(0, host.startsWith(".", end - 1) ? end - 1 : end)
+        .toLowerCase(Locale.ROOT);
   }
 
   private boolean isKnown(String name) {

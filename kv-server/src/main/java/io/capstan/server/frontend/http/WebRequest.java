@@ -45,6 +45,17 @@ public record WebRequest(
 
   /** Returns the first value of a header, or an empty string if the header is absent. */
   public String header(String name) {
-    return headerValues(name).stream().findFirst().orElse("");
+    List<String> values = headerValues(name);
+    return values.isEmpty() ? "" : values.get(0);
+  }
+
+  /** Returns true if a header has any value but the expected one, ignoring case. */
+  public boolean hasOtherValue(String name, String expected) {
+    for (String value : headerValues(name)) {
+      if (!value.equalsIgnoreCase(expected)) {
+        return true;
+      }
+    }
+    return false;
   }
 }

@@ -134,8 +134,10 @@ public final class RestApi implements AutoCloseable {
   private HeaderDecision route(WebRequest head) {
     boolean playground = isPlayground(head);
     Target target = Target.parse(head.rawPath().substring(playground ? PLAYGROUND.length() : 0));
-    List<Route> routes =
-        Route.at(target).stream().filter(route -> !playground || route.isInPlayground()).toList();
+    List<Route> routes = Route.at(target);
+    if (playground) {
+      routes = routes.stream().filter(Route::isInPlayground).toList();
+    }
     if (routes.isEmpty()) {
       return refused(
           Errors.refusal(
@@ -144,11 +146,12 @@ public final class RestApi implements AutoCloseable {
               "no such path; a key is at /v1/keyspaces/KEYSPACE/keys/KEY, and /v1/openapi.json"
                   + " lists all paths"));
     }
-    return routes.stream()
-        .filter(route -> serves(route, head.method()))
-        .findFirst()
-        .map(route -> accept(head, route, target))
-        .orElseGet(() -> wrongMethod(routes));
+    for (Route route : routes) {
+      if (serves(route, head.method())) {
+        return accept(head, route, target);
+      }
+    }
+    return wrongMethod(routes);
   }
 
   /** Returns true if the route serves the method. A watch has no HEAD, because it never ends. */
@@ -171,10 +174,11 @@ public final class RestApi implements AutoCloseable {
     Caller caller = authorize(head, route, target);
     Query query = Query.parse(head.query(), route.parameters());
     for (String name : route.refusedHeaders()) {
-      Errors.require(head.headerValues(name).isEmpty(), "this request does not support " + name);
+      if (!head.headerValues(name).isEmpty()) {
+        throw Errors.invalid("this request does not support " + name);
+      }
     }
-    if (route.bodyBytesMax() > 0
-        && !head.headerValues("Content-Encoding").stream().allMatch("identity"::equalsIgnoreCase)) {
+    if (route.bodyBytesMax() > 0 && head.hasOtherValue("Content-Encoding", "identity")) {
       return refused(
           Errors.refusal(
               415, Failure.INVALID_ARGUMENT.name(), "send the body without a Content-Encoding"));

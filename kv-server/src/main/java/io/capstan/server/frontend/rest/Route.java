@@ -7,6 +7,7 @@ import io.capstan.v1.Operation.KindCase;
 import io.capstan.v1.Role;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -42,6 +43,8 @@ enum Route {
   private static final Map<String, List<Route>> BY_TEMPLATE =
       Stream.of(values()).collect(Collectors.groupingBy(route -> route.template));
 
+  private static final Map<Route, List<String>> PARAMETERS = new ConcurrentHashMap<>();
+
   final String method;
   final String template;
 
@@ -55,6 +58,10 @@ enum Route {
   }
 
   List<String> parameters() {
+    return PARAMETERS.computeIfAbsent(this, Route::listParameters);
+  }
+
+  private List<String> listParameters() {
     return switch (this) {
       case OPENAPI, KEYSPACES, GET_KEYSPACE -> List.of();
       case DROP_KEYSPACE -> List.of("confirm", "timeout");

@@ -157,7 +157,7 @@ public final class Call {
     if (values.size() > 1) {
       throw Errors.invalid("the header " + name + " appears twice");
     }
-    return values.stream().findFirst();
+    return values.isEmpty() ? Optional.empty() : Optional.of(values.get(0));
   }
 
   public Keyspace keyspace() {

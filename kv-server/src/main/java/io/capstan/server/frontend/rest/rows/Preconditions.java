@@ -17,8 +17,13 @@ import java.util.stream.Stream;
 record Preconditions(List<String> match, List<String> noneMatch) {
   private static final String ANY = "*";
   private static final String WEAK = "W/";
+  private static final Preconditions NONE = new Preconditions(List.of(), List.of());
 
   static Preconditions of(WebRequest request) {
+    if (request.headerValues("If-Match").isEmpty()
+        && request.headerValues("If-None-Match").isEmpty()) {
+      return NONE;
+    }
     List<String> match = tags(request, "If-Match");
     Errors.require(
         match.stream().noneMatch(tag -> tag.startsWith(WEAK)),
@@ -52,7 +57,7 @@ record Preconditions(List<String> match, List<String> noneMatch) {
   }
 
   boolean isUnmodified(ByteString version) {
-    return contains(noneMatch, version);
+    return !noneMatch.isEmpty() && contains(noneMatch, version);
   }
 
   private static boolean contains(List<String> tags, ByteString version) {
