@@ -62,15 +62,19 @@ public final class Main {
       out.print(Help.text());
       return;
     }
-    disableNettyEvents();
+    disableNettyDiagnostics();
     System.exit(
         new Main(System.getenv(), out, new PrintStream(System.err, true, UTF_8)).run(words));
   }
 
-  /** Disables Netty's JFR events, which slow startup by loading the recorder even when unused. */
-  private static void disableNettyEvents() {
+  /**
+   * Disables Netty's JFR events, which slow startup by loading the recorder even when unused, and
+   * its leak detection, which records stack traces while serving requests.
+   */
+  private static void disableNettyDiagnostics() {
     for (String shaded : List.of("io.grpc.netty.shaded", "org.apache.ratis.thirdparty")) {
       System.getProperties().putIfAbsent(shaded + ".io.netty.jfr.enabled", "false");
+      System.getProperties().putIfAbsent(shaded + ".io.netty.leakDetection.level", "disabled");
     }
   }
 

@@ -1,11 +1,8 @@
 package io.capstan.server.node;
 
 import io.capstan.limits.Limits;
-import io.capstan.runtime.Flushes;
 import io.capstan.runtime.Ticker;
 import io.capstan.server.cluster.status.HealthChecks;
-import io.capstan.server.coordinator.admission.InboundQueue;
-import io.capstan.server.coordinator.gateway.Gateway;
 import io.capstan.server.frontend.etcd.CallTracker;
 import io.capstan.server.frontend.etcd.NodeHealth;
 import io.capstan.server.frontend.etcd.SharedPort;
@@ -19,13 +16,9 @@ import io.capstan.server.observability.metrics.ClientMeters;
 import io.capstan.server.security.Authenticator;
 import io.capstan.server.transport.RunningServer;
 import java.time.Duration;
-import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.ServiceLoader;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
 
@@ -64,7 +57,7 @@ record EtcdListener(
     EtcdProvider.Services services =
         provider.open(
             settings(parts),
-            backend(parts, batched(requests.gateway(), port)),
+            backend(parts, requests.gateway()::execute),
             describe(parts, port, calls, requests.clients(), stopping));
     var http = new HttpService(HTTP_LIMITS, services.http());
     try {
@@ -101,23 +94,6 @@ record EtcdListener(
     EtcdConfig etcd = parts.config.etcd();
     return new EtcdProvider.Settings(
         parts.self.getId(), parts.self.getAddress(), etcd.port(), etcd.keyspace());
-  }
-
-  /**
-   * Starts the operations of one turn of the event loop together, so that they share a frame or a
-   * task. Responses must not be queued like this, because the memory budget would see them late.
-   */
-  private static EtcdProvider.Operations batched(Gateway gateway, SharedPort port) {
-    Map<Executor, InboundQueue> queues = new ConcurrentHashMap<>();
-    Executor batches =
-        task ->
-            queues
-                .computeIfAbsent(
-                    port.currentLoop(), loop -> new InboundQueue(Flushes.afterEach(loop)))
-                .add(1, task);
-    return (caller, header, operation, timeout) ->
-        CompletableFuture.completedFuture(operation)
-            .thenComposeAsync(next -> gateway.execute(caller, header, next, timeout), batches);
   }
 
   private static EtcdProvider.Backend backend(

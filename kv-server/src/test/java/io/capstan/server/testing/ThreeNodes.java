@@ -93,8 +93,9 @@ public final class ThreeNodes implements AutoCloseable {
     }
   }
 
-  public void start(int number, Seams seams) throws IOException {
+  public void start(int number, Seams seams, String... ownFlags) throws IOException {
     List<String> all = new ArrayList<>(flags);
+    all.addAll(List.of(ownFlags));
     all.add("--node-id=n" + number);
     all.add(
         "--initial-nodes=n1=%s,n2=%s,n3=%s"

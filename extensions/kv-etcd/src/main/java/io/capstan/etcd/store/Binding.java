@@ -10,16 +10,22 @@ import io.grpc.Status;
 /**
  * The keyspace and shard that hold the etcd keys in one state of the cluster.
  *
- * @param strong the header for writes and linearizable reads
+ * @param strong the header for writes, and for reads at the leader
+ * @param linearizable the header for linearizable reads, from this node's replica if it has one
  * @param local the header for reads from this node's replica, if it has one
  */
 record Binding(
-    ClusterState cluster, int shard, Keys keys, OperationHeader strong, OperationHeader local) {
+    ClusterState cluster,
+    int shard,
+    Keys keys,
+    OperationHeader strong,
+    OperationHeader linearizable,
+    OperationHeader local) {
   /** The hash tag that keeps all keys in one shard, in a keyspace with hash tags. */
   private static final ByteString TAG = ByteString.copyFromUtf8("{etcd}");
 
   /** Binds to an existing keyspace, or throws if it is unsuitable. */
-  static Binding of(ClusterState cluster, String name) {
+  static Binding of(ClusterState cluster, String name, String self) {
     Keyspace keyspace = cluster.keyspace(name, 0);
     if (!keyspace.hasHistory()
         || (cluster.layout().initialCount() > 1 && !keyspace.getHashTags())) {
@@ -39,6 +45,10 @@ record Binding(
         shard,
         new Keys(keyspace.getHashTags() ? TAG : ByteString.EMPTY),
         header.setLevel(Level.LEVEL_STRONG).build(),
+        header
+            .clone()
+            .setFollowerRead(cluster.shard(shard).getReplicasList().contains(self))
+            .build(),
         header.setLevel(Level.LEVEL_EVENTUAL).build());
   }
 

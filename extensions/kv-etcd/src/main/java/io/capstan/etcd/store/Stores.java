@@ -170,7 +170,7 @@ public final class Stores {
   private Binding bind(ClusterState cluster) {
     Binding cached = binding;
     if (cached == null || !cached.cluster().equals(cluster)) {
-      cached = Binding.of(cluster, keyspace);
+      cached = Binding.of(cluster, keyspace, nodeId);
       binding = cached;
     }
     return cached;

@@ -29,10 +29,13 @@ public final class MembershipView implements Supplier<ClusterState> {
     }
   }
 
+  private record Addresses(List<Node> members, Map<String, String> byId) {}
+
   private final Object lock = new Object();
   private volatile Known current = new Known(ClusterMetadata.getDefaultInstance());
 
   private volatile List<Node> introduced = List.of();
+  private volatile Addresses addresses = new Addresses(List.of(), Map.of());
 
   /** Members whose current addresses differ from those in the state, by ID. */
   private final Map<String, Node> moved = new ConcurrentHashMap<>();
@@ -123,7 +126,17 @@ public final class MembershipView implements Supplier<ClusterState> {
 
   /** Returns each member's address as {@code host:port}, by node ID. */
   public Map<String, String> addresses() {
-    return members().stream().collect(Collectors.toMap(Node::getId, Node::getAddress));
+    List<Node> members = members();
+    Addresses cached = addresses; // Every forwarded request checks its node's address.
+    if (!cached.members().equals(members)) {
+      cached =
+          new Addresses(
+              members,
+              Collections.unmodifiableMap(
+                  members.stream().collect(Collectors.toMap(Node::getId, Node::getAddress))));
+      addresses = cached;
+    }
+    return cached.byId();
   }
 
   @Override

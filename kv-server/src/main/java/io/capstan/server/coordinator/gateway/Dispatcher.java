@@ -19,15 +19,25 @@ import io.capstan.v1.Shard;
 import java.time.Duration;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.LongAdder;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /** Node selection and delivery for one attempt of a request. Thread-safe; never blocks. */
 public final class Dispatcher {
   private static final Duration NEW_KEYSPACE_WAIT = Duration.ofMillis(100);
+
+  /** The time for which reads go to the leader after the local follower has failed to serve one. */
+  private static final long FOLLOWER_PAUSE_NANOS = TimeUnit.SECONDS.toNanos(5);
+
+  /** The size above which a response is not queued, because its memory must be charged at once. */
+  private static final int QUEUED_BYTES_MAX = 4 << 10;
 
   private final String self;
   private final LocalOperations local;
@@ -37,6 +47,7 @@ public final class Dispatcher {
   private final MembershipView view;
 
   private final LongAdder forwarded = new LongAdder();
+  private final Map<Integer, Long> followerFailedNanos = new ConcurrentHashMap<>();
 
   /** Creates the dispatcher of the node {@code self}. */
   public Dispatcher(
@@ -69,7 +80,14 @@ public final class Dispatcher {
 
   /** Returns the best node that has not been tried, or null if there is none. */
   @Nullable String choose(
-      ClusterState state, Destination destination, Operation operation, List<String> tried) {
+      ClusterState state,
+      Destination destination,
+      Operation operation,
+      List<String> tried,
+      long nowNanos) {
+    if (tried.isEmpty() && mayReadHere(state, destination, operation, nowNanos)) {
+      return self;
+    }
     if (!isRegional(state, destination)) {
       return chooseOnLan(destination, tried);
     }
@@ -85,6 +103,31 @@ public final class Dispatcher {
         .filter(node -> isUsable(node, tried))
         .findFirst()
         .orElse(null);
+  }
+
+  /**
+   * Returns true if the local replica should serve a read that allows followers. Concurrent reads
+   * then share one check with the leader, and no rows cross the network (reads.md R31).
+   */
+  private boolean mayReadHere(
+      ClusterState state, Destination destination, Operation operation, long nowNanos) {
+    Shard shard = destination.shard();
+    if (shard == null || !destination.header().getFollowerRead()) {
+      return false;
+    }
+    Long failed = followerFailedNanos.get(shard.getId());
+    return (failed == null || nowNanos - failed >= FOLLOWER_PAUSE_NANOS)
+        && FollowerReads.allows(operation)
+        && state.supports(Feature.FOLLOWER_READS)
+        && destination.replicas().contains(self);
+  }
+
+  /** Records that an attempt was slow or has to be repeated. */
+  void noteFailure(String node, Destination destination, long nowNanos) {
+    Shard shard = destination.shard();
+    if (shard != null && node.equals(self) && destination.header().getFollowerRead()) {
+      followerFailedNanos.put(shard.getId(), nowNanos);
+    }
   }
 
   /** Returns true if this node has a region, and a replica is outside it. */
@@ -194,16 +237,43 @@ public final class Dispatcher {
     leaders.confirm(shard.getId(), node);
   }
 
-  /** Makes one attempt at a node. */
-  CompletionStage<OperationResponse> send(
+  /** Makes one attempt at a node. The future never fails. */
+  CompletableFuture<OperationResponse> send(
       String node, Caller caller, OperationRequest request, long nowNanos) {
+    Executor loop = CallerLoop.current();
+    var result = new CompletableFuture<OperationResponse>();
     if (node.equals(self)) {
-      CompletableFuture<OperationRequest> dequeued = new CompletableFuture<>();
-      CompletionStage<OperationResponse> response =
-          dequeued.thenCompose(it -> local.execute(it, nowNanos));
-      inbound.add(1, () -> dequeued.complete(request));
-      return response;
+      Runnable execute = () -> run(() -> local.execute(request, nowNanos), loop, result);
+      loop.execute(() -> inbound.add(1, execute));
+    } else {
+      loop.execute(() -> run(() -> forward(node, caller, request), loop, result));
     }
+    return result;
+  }
+
+  private static void run(
+      Supplier<CompletionStage<OperationResponse>> attempt,
+      Executor loop,
+      CompletableFuture<OperationResponse> result) {
+    try {
+      Futures.onCompletion(
+          attempt.get(),
+          (response, failure) -> {
+            if (failure != null) {
+              result.complete(Gateway.refused(failure));
+            } else if (response.outcome().getSerializedSize() > QUEUED_BYTES_MAX) {
+              result.complete(response);
+            } else {
+              loop.execute(() -> result.complete(response));
+            }
+          });
+    } catch (RuntimeException | Error failure) {
+      result.complete(Gateway.refused(failure));
+    }
+  }
+
+  private CompletionStage<OperationResponse> forward(
+      String node, Caller caller, OperationRequest request) {
     var item =
         RequestFrame.Item.newBuilder()
             .setHeader(request.header())

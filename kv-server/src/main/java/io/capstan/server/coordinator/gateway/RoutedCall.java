@@ -129,18 +129,18 @@ final class RoutedCall {
       Dispatcher nodes = environment.nodes();
       ClusterState state = environment.cluster().get();
       Destination destination = locate(state);
+      long now = environment.ticker().nanos();
       if (destination == null || !mayForward(state)) {
-        then(send(nodes.self(), destination, environment.ticker().nanos()), this::finishLocal);
+        then(send(nodes.self(), destination, now), this::finishLocal);
         return;
       }
       boolean follow = !suggested.isEmpty() && nodes.isUsable(suggested, tried);
       String node =
-          follow ? suggested : nodes.choose(state, destination, request.operation(), tried);
+          follow ? suggested : nodes.choose(state, destination, request.operation(), tried, now);
       if (node == null) {
         endRound(destination);
       } else {
         tried.add(node);
-        long now = environment.ticker().nanos();
         Destination sent = nodes.allowFollower(state, destination, request.operation(), node);
         await(new Attempt(node, sent, now, send(node, sent, now)));
       }
@@ -215,6 +215,7 @@ final class RoutedCall {
         && !environment.nodes().isKnownLeader(slow.node(), slow.destination())
         && takeOver(slow)) {
       overdue.add(slow);
+      environment.nodes().noteFailure(slow.node(), slow.destination(), now);
       pinKeyspace(slow.destination());
       attempt("");
     }
@@ -266,11 +267,7 @@ final class RoutedCall {
         destination == null
             ? request
             : Gateway.derive(request, destination.header(), request.operation());
-    return environment
-        .nodes()
-        .send(node, caller, sent, nowNanos)
-        .exceptionally(Gateway::refused)
-        .toCompletableFuture();
+    return environment.nodes().send(node, caller, sent, nowNanos);
   }
 
   /** Restores the requested level in the receipt of a read that was relayed as STRONG. */
@@ -328,7 +325,7 @@ final class RoutedCall {
         retriesSinceNanos = now; // an election may only start now
       }
       noteLeaderRefusal(attempt, response.outcome().getError());
-      failed(destination, response);
+      failed(attempt, response, now);
     }
   }
 
@@ -340,7 +337,8 @@ final class RoutedCall {
     }
   }
 
-  private void failed(Destination destination, OperationResponse response) {
+  private void failed(Attempt attempt, OperationResponse response, long nowNanos) {
+    Destination destination = attempt.destination();
     Error error = response.outcome().getError();
     Failure failure = Failure.of(error.getCode());
     attempts = attempts.after(failure);
@@ -351,13 +349,25 @@ final class RoutedCall {
     }
     lastError = error;
     Policy policy = overdue.isEmpty() ? Policy.ROUTING : Policy.HEDGED_ROUTING;
-    if (attempts.decide(policy, failure) != Decision.RETRY) {
+    if (attempts.decide(policy, failure) != Decision.RETRY
+        && !isCorruptFollower(attempt, failure)) {
       finish(response);
-    } else if (hasTime(0)) {
+      return;
+    }
+    environment.nodes().noteFailure(attempt.node(), destination, nowNanos);
+    if (hasTime(0)) {
       attempt(error.getTryNode());
     } else {
       giveUp(destination);
     }
+  }
+
+  private boolean isCorruptFollower(Attempt attempt, Failure failure) {
+    return failure == Failure.CORRUPT_ROW
+        && attempts == Attempts.READ
+        && attempt.destination().header().getFollowerRead()
+        && tried.size() == 1
+        && !environment.nodes().isKnownLeader(attempt.node(), attempt.destination());
   }
 
   /** Keeps a retry out of a recreated keyspace, which would not know the idempotency key. */

@@ -53,6 +53,7 @@ public final class BudgetedPort extends ServerTransportFilter {
             transport.get(Grpc.TRANSPORT_ATTR_LOCAL_ADDR),
             transport.get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR));
     Channel channel = Objects.requireNonNull(connecting.remove(endpoints), "connection closed");
+    ContiguousResponses.install(channel);
     return transport.toBuilder()
         .set(CONNECTION, BudgetedConnection.install(channel, memory))
         .build();

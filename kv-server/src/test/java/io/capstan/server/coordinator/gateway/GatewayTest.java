@@ -18,6 +18,7 @@ import io.capstan.server.coordinator.request.OperationResponse;
 import io.capstan.server.security.Caller;
 import io.capstan.server.strong.shard.LeaderCache;
 import io.capstan.server.testing.Await;
+import io.capstan.server.testing.TestLoop;
 import io.capstan.server.transport.Forwarder;
 import io.capstan.v1.Get;
 import io.capstan.v1.Increment;
@@ -44,6 +45,8 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 
 /** Routing and retries at node n1, with scripted answers from both nodes. n2 is the leader. */
 class GatewayTest {
@@ -81,6 +84,78 @@ class GatewayTest {
     assertNull(failureOf(INCREMENT));
     assertNull(failureOf(GET));
     assertEquals(List.of("n2", "n1"), nodes.visited);
+  }
+
+  @Test
+  void aReadThatAllowsFollowersStaysLocalAfterTheUpgrade() {
+    header.setLevel(Level.LEVEL_STRONG).setFollowerRead(true);
+    assertNull(failureOf(GET));
+    state = Gateways.cluster(10);
+    assertNull(failureOf(GET));
+    assertNull(failureOf(INCREMENT));
+    assertEquals(List.of("n2", "n1", "n2"), nodes.visited);
+  }
+
+  @ParameterizedTest
+  @EnumSource(names = {"NOT_LEADER", "CORRUPT_ROW"})
+  void aFollowerThatFailsAReadIsSkippedForAWhile(Failure failure) {
+    state = Gateways.cluster(10);
+    header.setLevel(Level.LEVEL_STRONG).setFollowerRead(true);
+    Gateway gateway = gateway(Runnable::run);
+    nodes.failures.add(failure);
+    assertNull(failureIn(execute(gateway, GET)));
+    assertNull(failureIn(execute(gateway, GET)));
+    nanos.addAndGet(Duration.ofSeconds(5).toNanos());
+    assertNull(failureIn(execute(gateway, GET)));
+    assertEquals(List.of("n1", "n2", "n2", "n1"), nodes.visited);
+  }
+
+  @Test
+  void readsGoToTheLeaderWhileTheWorkersOfAFollowerHang() {
+    state = Gateways.cluster(10);
+    header.setLevel(Level.LEVEL_STRONG).setFollowerRead(true);
+    Gateway gateway = gateway(task -> {});
+    var first = execute(gateway, GET);
+    nanos.addAndGet(Duration.ofSeconds(1).toNanos());
+    assertNull(failureIn(first));
+    assertNull(failureIn(execute(gateway, GET)));
+    assertEquals(List.of("n2", "n2"), nodes.visited);
+  }
+
+  @Test
+  void theRequestsOfOneTurnWakeOneWorkerAndCompleteOnTheirLoop() {
+    var tasks = new AtomicLong();
+    Gateway gateway =
+        gateway(
+            task -> {
+              tasks.incrementAndGet();
+              CompletableFuture.runAsync(task, Gateways.TIMER).join();
+            });
+    try (var loop = new TestLoop()) {
+      var threads =
+          loop.inTurn(
+              () ->
+                  Stream.generate(
+                          () -> execute(gateway, GET).thenApply(done -> Thread.currentThread()))
+                      .limit(5)
+                      .toList());
+      threads.forEach(
+          thread -> assertEquals(loop.inTurn(Thread::currentThread), Await.result(thread)));
+    }
+    assertEquals(1, tasks.get());
+  }
+
+  @Test
+  void aRequestCompletesAfterItsLoopHasStopped() {
+    var late = new CompletableFuture<ResponseFrame.Item>();
+    var loop = new TestLoop();
+    Thread thread = loop.inTurn(Thread::currentThread);
+    var write = loop.inTurn(() -> held(gateway(Runnable::run), INCREMENT, late));
+    Await.until("the write is forwarded", nodes.held::isEmpty);
+    loop.close();
+    Await.until("the loop stops", () -> !thread.isAlive());
+    late.complete(ResponseFrame.Item.getDefaultInstance());
+    assertNull(failureIn(write));
   }
 
   @Test
