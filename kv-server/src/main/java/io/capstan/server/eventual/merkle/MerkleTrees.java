@@ -20,7 +20,6 @@ import io.capstan.util.Sha256;
 import java.io.IOException;
 import java.security.MessageDigest;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.BitSet;
 import java.util.HashMap;
 import java.util.List;
@@ -110,7 +109,9 @@ public final class MerkleTrees {
 
   private void write(RowStore.Batch batch, List<Change> changes, int[] parts, BitSet slices) {
     boolean applied = false;
-    Arrays.stream(parts).forEach(marks::begin);
+    for (int part : parts) {
+      marks.begin(part);
+    }
     try {
       store.write(batch);
       MessageDigest sha256 = Sha256.begin();
@@ -122,7 +123,9 @@ public final class MerkleTrees {
       if (!applied) { // a failed write may have taken effect
         forget(slice -> slices.get(slice.slice()));
       }
-      Arrays.stream(parts).forEach(marks::end);
+      for (int part : parts) {
+        marks.end(part);
+      }
     }
   }
 

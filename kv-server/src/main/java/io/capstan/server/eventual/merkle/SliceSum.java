@@ -1,6 +1,8 @@
 package io.capstan.server.eventual.merkle;
 
-import java.nio.ByteBuffer;
+import java.lang.invoke.MethodHandles;
+import java.lang.invoke.VarHandle;
+import java.nio.ByteOrder;
 import java.security.MessageDigest;
 
 /**
@@ -13,6 +15,11 @@ import java.security.MessageDigest;
  */
 public record SliceSum(long rows, long high, long low) {
   public static final SliceSum EMPTY = new SliceSum(0, 0, 0);
+
+  private static final VarHandle INT =
+      MethodHandles.byteArrayViewVarHandle(int[].class, ByteOrder.BIG_ENDIAN);
+  private static final VarHandle LONG =
+      MethodHandles.byteArrayViewVarHandle(long[].class, ByteOrder.BIG_ENDIAN);
 
   public SliceSum plus(SliceSum other) {
     return new SliceSum(rows + other.rows, high + other.high, low + other.low);
@@ -28,9 +35,12 @@ public record SliceSum(long rows, long high, long low) {
    * @param sha256 a scratch digest that must not be used concurrently
    */
   public SliceSum plus(byte[] key, byte[] value, MessageDigest sha256) {
-    sha256.update(ByteBuffer.allocate(Integer.BYTES).putInt(0, key.length));
-    sha256.update(key);
-    ByteBuffer hash = ByteBuffer.wrap(sha256.digest(value));
-    return new SliceSum(rows + 1, high + hash.getLong(), low + hash.getLong());
+    byte[] framedKey = new byte[Integer.BYTES + key.length];
+    INT.set(framedKey, 0, key.length);
+    System.arraycopy(key, 0, framedKey, Integer.BYTES, key.length);
+    sha256.update(framedKey);
+    byte[] hash = sha256.digest(value);
+    return new SliceSum(
+        rows + 1, high + (long) LONG.get(hash, 0), low + (long) LONG.get(hash, Long.BYTES));
   }
 }

@@ -14,6 +14,7 @@ final class LocalWriteRun extends WriteRun {
   private final SpareCopies copies;
   private final String local;
   private final long bytes;
+  private final long startNanos;
   private volatile boolean hasFailedLocally;
 
   /** Creates a write whose first replica is the local one. */
@@ -25,6 +26,7 @@ final class LocalWriteRun extends WriteRun {
       long deadlineNanos) {
     super(owner, rows, new QuorumWrite(needed), deadlineNanos);
     this.copies = copies;
+    this.startNanos = owner.now();
     this.local = needed.replicas().get(0);
     long footprint = 0;
     for (ReplicaWrite write : rows) {
@@ -39,7 +41,7 @@ final class LocalWriteRun extends WriteRun {
       copies.send(bytes, () -> super.execute(send));
     } else {
       if (effect instanceof WriteEffect.Done done && done.stored().contains(local)) {
-        copies.acknowledgedLocally();
+        copies.acknowledgedLocally(owner.now() - startNanos);
       } else if (effect instanceof WriteEffect.Hint hint && hint.node().equals(local)) {
         hasFailedLocally = true;
       }

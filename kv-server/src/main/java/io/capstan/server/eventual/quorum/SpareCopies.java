@@ -10,13 +10,16 @@ import java.util.concurrent.ScheduledExecutorService;
  * The copies of writes at quorum ONE that no acknowledgment waits for (quorums.md Q2). During a
  * burst they are sent once per interval, so that each peer receives one frame and syncs once.
  *
- * <p>Only acknowledgments by the local replica sustain a burst. If its disk hangs, the peers
- * acknowledge instead, and copies are again sent at once. Thread-safe.
+ * <p>Only quick acknowledgments by the local replica sustain a burst. If its disk is slow or hangs,
+ * copies are thus soon sent at once again. Thread-safe.
  */
 final class SpareCopies implements AutoCloseable {
-  private static final long INTERVAL_MILLIS = 10;
+  private static final long INTERVAL_MILLIS = 20;
 
-  /** The local acknowledgments per interval that make a burst. */
+  /** The latency of a local write above which a peer may well be faster. */
+  static final long QUICK_NANOS = 5_000_000;
+
+  /** The local acknowledgments per interval that begin a burst. One sustains it. */
   static final int BURST_WRITES = 2;
 
   /** The footprint from which sharing a frame saves little. */
@@ -55,9 +58,11 @@ final class SpareCopies implements AutoCloseable {
   }
 
   /** Records that the local replica was the first to store a write. */
-  synchronized void acknowledgedLocally() {
-    acknowledged++;
-    sweeper.soon();
+  synchronized void acknowledgedLocally(long latencyNanos) {
+    if (latencyNanos <= QUICK_NANOS) {
+      acknowledged++;
+      sweeper.soon();
+    }
   }
 
   /** Sends the copies that are held. */
@@ -76,7 +81,7 @@ final class SpareCopies implements AutoCloseable {
 
   private void endInterval() {
     synchronized (this) {
-      isBurst = acknowledged >= BURST_WRITES && !isClosed;
+      isBurst = acknowledged >= (isBurst ? 1 : BURST_WRITES) && !isClosed;
       acknowledged = 0;
     }
     release();

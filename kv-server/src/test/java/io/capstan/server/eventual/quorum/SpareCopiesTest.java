@@ -30,6 +30,7 @@ class SpareCopiesTest {
   private static final ReplicaKey KEY = new ReplicaKey(2, 7, ByteString.copyFromUtf8("k"));
   private static final Stored STORED = new Stored(LastWriteWins.Fate.STORED, false);
 
+  private long nanos;
   private final FakeReplica rows = new FakeReplica();
   private final Recording local = new Recording(true);
   private final Recording peer = new Recording(false);
@@ -38,7 +39,7 @@ class SpareCopiesTest {
       new QuorumOperations(
           node -> Optional.of(node.equals("a") ? local : peer),
           (node, key, row) -> {},
-          () -> 0,
+          () -> nanos,
           timers,
           Duration.ofSeconds(1),
           new RoundTrips(),
@@ -88,7 +89,7 @@ class SpareCopiesTest {
   private CompletableFuture<WriteResult> write(int needed, long bytes) {
     Row row =
         Row.of(new Stamp(new HybridTime(1), 0, 0, 0), ByteString.copyFrom(new byte[(int) bytes]));
-    return quorum.write(KEY, row, QuorumRule.of(NODES, needed), 1).toCompletableFuture();
+    return quorum.write(KEY, row, QuorumRule.of(NODES, needed), nanos + 1).toCompletableFuture();
   }
 
   private int unsent() {
@@ -110,7 +111,7 @@ class SpareCopiesTest {
   }
 
   @Test
-  void aHungLocalDiskDelaysWritesForOneIntervalOnly() {
+  void aHungLocalDiskEndsTheBurstAndThePeerAcknowledges() {
     local.response = new CompletableFuture<>();
     var delayed = write();
     assertFalse(delayed.isDone());
@@ -118,6 +119,18 @@ class SpareCopiesTest {
       timers.tick();
       assertTrue(CompletableFuture.allOf(delayed, write(), write()).isDone());
     }
+  }
+
+  @Test
+  void aSlowLocalDiskEndsTheBurst() {
+    local.response = new CompletableFuture<>();
+    var slow = write();
+    nanos += SpareCopies.QUICK_NANOS + 1;
+    local.response.complete(STORED);
+    assertEquals(Set.of("a"), slow.join().stored());
+    timers.tick();
+    assertTrue(write().isDone());
+    assertEquals(0, unsent());
   }
 
   @Test
