@@ -15,9 +15,13 @@ import io.capstan.server.coordinator.crdt.SiblingsOperations;
 import io.capstan.server.coordinator.request.IdempotencyKeys;
 import io.capstan.server.coordinator.request.OperationRequest;
 import io.capstan.server.coordinator.request.OperationResponse;
+import io.capstan.server.coordinator.request.PackPart;
+import io.capstan.server.coordinator.request.PackPositions;
 import io.capstan.server.coordinator.request.PackedGetsResponse;
 import io.capstan.server.coordinator.request.PackedPutsResponse;
+import io.capstan.server.coordinator.request.PackedPutsResponse.Answered;
 import io.capstan.server.coordinator.request.PackedPutsResponse.Deferred;
+import io.capstan.server.coordinator.request.PackedPutsResponse.Logged;
 import io.capstan.server.coordinator.request.Placements;
 import io.capstan.server.coordinator.request.Routing;
 import io.capstan.server.coordinator.strong.HistoryWrites;
@@ -34,9 +38,11 @@ import io.capstan.v1.Keyspace;
 import io.capstan.v1.Mode;
 import io.capstan.v1.Operation;
 import io.capstan.v1.OperationHeader;
+import io.capstan.v1.PackedGets;
 import io.capstan.v1.PackedPuts;
 import io.capstan.v1.RequestContext;
 import io.capstan.v1.Transact;
+import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
@@ -122,69 +128,86 @@ public final class Coordinator {
   }
 
   /**
-   * Executes validated gets that share a header, with one admission check, one read point or quorum
-   * request, and one session token. Gets that need anything else are deferred, and the caller must
-   * {@link #execute} them. The stage never fails.
+   * Divides validated gets into parts, each with one admission check, one read point or quorum
+   * request, and one session token. The caller must start each part, and {@link #execute} the gets
+   * that it defers. No part fails, or blocks an event loop.
    *
    * @param first the get of the first key
    * @param began the arrival time, from which latency is measured
    */
-  public CompletionStage<PackedGetsResponse> getAll(
-      OperationRequest first, List<ByteString> keys, long began) {
-    return accounting.runGets(first, keys, began, request -> routeGetsOrRefuse(request, keys));
+  public List<PackPart<PackedGetsResponse>> getAll(
+      OperationRequest first, PackedGets gets, long began) {
+    List<PackPart<PackedGetsResponse>> parts = new ArrayList<>(divideGets(first, gets));
+    parts.replaceAll(
+        part ->
+            accounting.chargeGets(first, gets, began, part.recovering(Coordinator::refusedGets)));
+    return parts;
   }
 
   /**
-   * Executes validated puts that share a header, with one admission check, one quorum write and one
-   * session token, or defers them all. The stage never fails.
-   *
-   * @param first the first put
-   * @param began the arrival time, from which latency is measured
+   * Works like {@link #getAll} for puts, whose parts each share a quorum write or a log command.
    */
-  public CompletionStage<PackedPutsResponse> putAll(
+  public List<PackPart<PackedPutsResponse>> putAll(
       OperationRequest first, PackedPuts puts, long began) {
-    return accounting.runPuts(first, puts, began, request -> routePutsOrDefer(request, puts));
+    List<PackPart<PackedPutsResponse>> parts = new ArrayList<>(dividePuts(first, puts));
+    parts.replaceAll(part -> accounting.chargePuts(first, puts, began, part));
+    return parts;
   }
 
-  private CompletionStage<PackedGetsResponse> routeGetsOrRefuse(
-      OperationRequest first, List<ByteString> keys) {
-    return CompletableFuture.completedFuture(first)
-        .thenCompose(request -> routeGets(request, keys))
-        .exceptionally(failure -> PackedGetsResponse.refused(errorOf(failure)));
+  /** See {@link Routing#withSliceOfKey}. */
+  public OperationHeader withSliceOfKey(OperationHeader header, ByteString key) {
+    return Routing.withSliceOfKey(cluster.get(), header, key);
   }
 
-  private CompletionStage<PackedGetsResponse> routeGets(
-      OperationRequest first, List<ByteString> keys) {
-    ClusterState state = cluster.get();
-    OperationHeader header = first.header();
-    Keyspace keyspace = keyspaceOfPack(state, first);
-    if (keyspace != null && keyspace.getMode() == Mode.MODE_EVENTUAL) {
-      return eventual.getAll(state, keyspace, first, keys);
-    }
-    if (keyspace != null && PackingRules.allowsGets(keyspace, header)) {
-      Routing.checkStrong(header, first.operation());
-      if (Routing.areInNamedShard(state, keyspace, header, keys)) {
-        return strong.getAll(state, keyspace, first, keys);
-      }
-    }
-    return CompletableFuture.completedFuture(PackedGetsResponse.ALL_DEFERRED);
-  }
-
-  private CompletionStage<PackedPutsResponse> routePutsOrDefer(
-      OperationRequest first, PackedPuts puts) {
+  private List<PackPart<PackedGetsResponse>> divideGets(OperationRequest first, PackedGets gets) {
     ClusterState state = cluster.get();
     try {
       Keyspace keyspace = keyspaceOfPack(state, first);
-      if (keyspace != null) {
+      if (keyspace != null && keyspace.getMode() == Mode.MODE_EVENTUAL) {
+        return eventual.getAll(state, keyspace, first, gets);
+      }
+      if (keyspace != null && PackingRules.allowsGets(keyspace, first.header())) {
+        Routing.checkStrong(first.header(), first.operation());
+        return strong.getAll(state, keyspace, first, gets);
+      }
+      return PackPart.whole(gets.getKeysCount(), PackedGetsResponse.ALL_DEFERRED);
+    } catch (RuntimeException failure) {
+      return PackPart.whole(gets.getKeysCount(), refusedGets(failure));
+    }
+  }
+
+  private static PackedGetsResponse refusedGets(Throwable failure) {
+    return PackedGetsResponse.refused(errorOf(failure));
+  }
+
+  private List<PackPart<PackedPutsResponse>> dividePuts(OperationRequest first, PackedPuts puts) {
+    ClusterState state = cluster.get();
+    try {
+      Keyspace keyspace = keyspaceOfPack(state, first);
+      if (keyspace != null && keyspace.getMode() == Mode.MODE_EVENTUAL) {
         return eventual.putAll(state, keyspace, first, puts);
+      }
+      if (keyspace != null
+          && PackingRules.allowsStrongPuts(keyspace, first.header(), puts)
+          && Routing.areInNamedShard(state, keyspace, first.header(), puts.getKeysList())
+          && disk.admitsWrite()) {
+        return List.of(strongPuts(state, keyspace, first, puts));
       }
     } catch (CapstanException refusal) {
       // The single path gives each put its own result.
-    } catch (RuntimeException failure) {
-      LOG.error("packed puts failed", failure);
-      return CompletableFuture.completedFuture(Deferred.SENT);
     }
-    return CompletableFuture.completedFuture(Deferred.UNSENT);
+    return PackPart.whole(puts.getKeysCount(), Deferred.UNSENT);
+  }
+
+  private PackPart<PackedPutsResponse> strongPuts(
+      ClusterState state, Keyspace keyspace, OperationRequest first, PackedPuts puts) {
+    return new PackPart<PackedPutsResponse>(
+            PackPositions.all(puts.getKeysCount()),
+            () ->
+                strong
+                    .putAll(state, keyspace, first, puts)
+                    .thenApply(done -> new Logged(done.header(), done.versions(), done.errors())))
+        .recovering(failure -> new Answered(OperationResponse.refused(errorOf(failure)), Set.of()));
   }
 
   /** Resolves the keyspace of a pack, or returns null if the pack must be deferred. */

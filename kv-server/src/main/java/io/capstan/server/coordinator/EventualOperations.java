@@ -1,6 +1,5 @@
 package io.capstan.server.coordinator;
 
-import com.google.protobuf.ByteString;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.limits.Limits;
@@ -23,6 +22,7 @@ import io.capstan.server.coordinator.eventual.UnstampedWrite;
 import io.capstan.server.coordinator.eventual.WriteStamps;
 import io.capstan.server.coordinator.request.OperationRequest;
 import io.capstan.server.coordinator.request.OperationResponse;
+import io.capstan.server.coordinator.request.PackPart;
 import io.capstan.server.coordinator.request.PackedGetsResponse;
 import io.capstan.server.coordinator.request.PackedPutsResponse;
 import io.capstan.server.coordinator.request.Placements;
@@ -32,9 +32,9 @@ import io.capstan.server.eventual.quorum.SliceQuorums;
 import io.capstan.server.node.scheduling.KeyspaceScheduler;
 import io.capstan.v1.Keyspace;
 import io.capstan.v1.Operation;
+import io.capstan.v1.PackedGets;
 import io.capstan.v1.PackedPuts;
 import java.util.List;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ScheduledExecutorService;
@@ -92,8 +92,8 @@ public final class EventualOperations implements EventualPath {
     this.stamps = stamps;
     this.retries = new PlacementRetries(placements, ticker, workers);
     this.reads = new EventualReads(quorum, skew, checks, turns);
-    this.packedGets = new PackedEventualGets(quorum, placements, skew, checks);
-    this.packedPuts = new PackedEventualPuts(quorum, placements, stamps, ticker);
+    this.packedGets = new PackedEventualGets(quorum, placements, skew, checks, readBudget);
+    this.packedPuts = new PackedEventualPuts(quorum, placements, stamps, ticker, writeBudget);
     this.writes = new EventualWrites(quorum, stamps);
     this.siblings = new SiblingsOperations(quorum, resources, skew, reads, writes, workers);
     this.scans = new EventualScans(quorum, siblings.pages(), skew, ticker, turns);
@@ -109,34 +109,19 @@ public final class EventualOperations implements EventualPath {
   }
 
   @Override
-  public CompletionStage<PackedGetsResponse> getAll(
-      ClusterState state, Keyspace keyspace, OperationRequest first, List<ByteString> keys) {
-    if (!PackingRules.allowsGets(keyspace, first.header())) {
-      return CompletableFuture.completedFuture(PackedGetsResponse.ALL_DEFERRED);
-    }
-    return read(
-        new EventualContext(state, self, keyspace, first, roundTrips),
-        0,
-        context -> packedGets.getAll(context, keys));
+  public List<PackPart<PackedGetsResponse>> getAll(
+      ClusterState state, Keyspace keyspace, OperationRequest first, PackedGets gets) {
+    return PackingRules.allowsGets(keyspace, first.header())
+        ? packedGets.getAll(new EventualContext(state, self, keyspace, first, roundTrips), gets)
+        : PackPart.whole(gets.getKeysCount(), PackedGetsResponse.ALL_DEFERRED);
   }
 
   @Override
-  public CompletionStage<PackedPutsResponse> putAll(
+  public List<PackPart<PackedPutsResponse>> putAll(
       ClusterState state, Keyspace keyspace, OperationRequest first, PackedPuts puts) {
-    if (!PackingRules.allowsPuts(keyspace, first.header(), puts)) {
-      return CompletableFuture.completedFuture(PackedPutsResponse.Deferred.UNSENT);
-    }
-    long bytes = puts.getSerializedSize() + (long) puts.getKeysCount() * Footprints.REQUEST_BYTES;
-    return write(
-            new EventualContext(state, self, keyspace, first, roundTrips),
-            bytes,
-            context -> packedPuts.putAll(context, puts))
-        // Puts that were rejected after a wait get their own errors from the single path.
-        .exceptionally(
-            failure ->
-                CapstanException.from(failure).failure().definite()
-                    ? PackedPutsResponse.Deferred.UNSENT
-                    : PackedPutsResponse.Deferred.SENT);
+    return PackingRules.allowsPuts(keyspace, first.header(), puts)
+        ? packedPuts.putAll(new EventualContext(state, self, keyspace, first, roundTrips), puts)
+        : PackPart.whole(puts.getKeysCount(), PackedPutsResponse.Deferred.UNSENT);
   }
 
   private CompletionStage<OperationResponse> run(
@@ -163,7 +148,8 @@ public final class EventualOperations implements EventualPath {
               (long) operation.getBatchGet().getKeysCount() * Footprints.REQUEST_BYTES,
               this::dispatch);
       case SCAN, REVERSE_SCAN -> scans.scan(context, page -> read(context, SCAN_BYTES, page));
-      default -> write(context, operation.getSerializedSize(), this::dispatch);
+      default ->
+          writeBudget.admitWrite(context, operation.getSerializedSize(), () -> dispatch(context));
     };
   }
 
@@ -176,18 +162,6 @@ public final class EventualOperations implements EventualPath {
         reservedBytes,
         context.request().deadlineNanos(),
         memory -> read.apply(context.charging(memory)));
-  }
-
-  /** Makes large writes wait here, because overflowing a replica's queue has an unknown outcome. */
-  private <T> CompletionStage<T> write(
-      EventualContext context, long bytes, Function<EventualContext, CompletionStage<T>> write) {
-    return bytes < Footprints.LARGE_BYTES
-        ? write.apply(context)
-        : writeBudget.admit(
-            context.incarnation(),
-            bytes,
-            context.request().deadlineNanos(),
-            memory -> write.apply(context));
   }
 
   private CompletionStage<OperationResponse> dispatch(EventualContext context) {

@@ -1,12 +1,13 @@
 package io.capstan.server.coordinator;
 
-import com.google.protobuf.ByteString;
 import io.capstan.server.cluster.metadata.ClusterState;
 import io.capstan.server.coordinator.request.OperationRequest;
 import io.capstan.server.coordinator.request.OperationResponse;
+import io.capstan.server.coordinator.request.PackPart;
 import io.capstan.server.coordinator.request.PackedGetsResponse;
 import io.capstan.server.coordinator.request.PackedPutsResponse;
 import io.capstan.v1.Keyspace;
+import io.capstan.v1.PackedGets;
 import io.capstan.v1.PackedPuts;
 import java.util.List;
 import java.util.concurrent.CompletionStage;
@@ -17,11 +18,11 @@ public interface EventualPath {
   CompletionStage<OperationResponse> execute(
       ClusterState state, Keyspace keyspace, OperationRequest request);
 
-  /** Executes packed gets. See {@link Coordinator#getAll}. */
-  CompletionStage<PackedGetsResponse> getAll(
-      ClusterState state, Keyspace keyspace, OperationRequest first, List<ByteString> keys);
+  /** Divides packed gets. See {@link Coordinator#getAll}. */
+  List<PackPart<PackedGetsResponse>> getAll(
+      ClusterState state, Keyspace keyspace, OperationRequest first, PackedGets gets);
 
-  /** Executes packed puts. See {@link Coordinator#putAll}. */
-  CompletionStage<PackedPutsResponse> putAll(
+  /** Divides packed puts. See {@link Coordinator#putAll}. */
+  List<PackPart<PackedPutsResponse>> putAll(
       ClusterState state, Keyspace keyspace, OperationRequest first, PackedPuts puts);
 }

@@ -13,15 +13,17 @@ import io.capstan.v1.Level;
 import io.capstan.v1.Mode;
 import io.capstan.v1.OperationHeader;
 import io.capstan.v1.PackedPuts;
+import io.capstan.v1.Quorum;
+import java.util.List;
 import java.util.Set;
 
 /**
  * The requests and keyspaces for which packed gets and puts may bypass the single path (quorums.md
  * Q13, Q14).
  *
- * <p>The packed paths implement only plain reads and last-write-wins puts, and would silently
- * ignore any other feature. These rules therefore list what is allowed: a new field of the header,
- * the keyspace or its options sends a pack down the single path until the field is added here. The
+ * <p>The packed paths implement only plain reads and unconditional puts, and would silently ignore
+ * any other feature. These rules therefore list what is allowed: a new field of the header, the
+ * keyspace or its options sends a pack down the single path until the field is added here. The
  * packed paths still defer on what they find at run time, such as a moving slice or a locked row.
  */
 final class PackingRules {
@@ -44,6 +46,9 @@ final class PackingRules {
           OperationHeader.REGION_FIELD_NUMBER,
           OperationHeader.FOLLOWER_READ_FIELD_NUMBER);
 
+  private static final AllowedFields HEADER_FOR_STRONG_PUTS =
+      HEADER.and(OperationHeader.REQUEST_ID_FIELD_NUMBER);
+
   private static final AllowedFields KEYSPACE_FOR_GETS =
       new AllowedFields(
           Keyspace.getDescriptor(),
@@ -65,6 +70,9 @@ final class PackingRules {
           Keyspace.MODE_FIELD_NUMBER,
           Keyspace.OPTIONS_FIELD_NUMBER,
           Keyspace.HASH_TAGS_FIELD_NUMBER);
+
+  private static final AllowedFields KEYSPACE_FOR_STRONG_PUTS =
+      KEYSPACE_FOR_PUTS.and(Keyspace.PINNED_FIELD_NUMBER, Keyspace.FEED_FIELD_NUMBER);
 
   private static final AllowedFields OPTIONS =
       new AllowedFields(
@@ -93,11 +101,25 @@ final class PackingRules {
   }
 
   static boolean allowsPuts(Keyspace keyspace, OperationHeader header, PackedPuts puts) {
-    int valueBytesMax = keyspace.getOptions().getMaxValueBytes();
+
     return keyspace.getMode() == Mode.MODE_EVENTUAL
         && HEADER.cover(header)
         && KEYSPACE_FOR_PUTS.cover(keyspace)
-        && OPTIONS.cover(keyspace.getOptions())
+        && allowsValues(keyspace.getOptions(), puts);
+  }
+
+  /** Requires the header of a single put, which has a stamp if the pack has stamps. */
+  static boolean allowsStrongPuts(Keyspace keyspace, OperationHeader header, PackedPuts puts) {
+    return header.getStamp().isEmpty()
+        && header.getQuorum() == Quorum.QUORUM_UNSPECIFIED
+        && HEADER_FOR_STRONG_PUTS.cover(header)
+        && KEYSPACE_FOR_STRONG_PUTS.cover(keyspace)
+        && allowsValues(keyspace.getOptions(), puts);
+  }
+
+  private static boolean allowsValues(KeyspaceOptions options, PackedPuts puts) {
+    int valueBytesMax = options.getMaxValueBytes();
+    return OPTIONS.cover(options)
         && (valueBytesMax == 0
             || puts.getValuesList().stream().allMatch(value -> value.size() <= valueBytesMax));
   }
@@ -107,11 +129,19 @@ final class PackingRules {
     private final FieldDescriptor[] others;
 
     AllowedFields(Descriptor type, Integer... numbers) {
+      this(type.getFields(), numbers);
+    }
+
+    private AllowedFields(List<FieldDescriptor> fields, Integer... numbers) {
       Set<Integer> allowed = Set.of(numbers);
       this.others =
-          type.getFields().stream()
+          fields.stream()
               .filter(field -> !allowed.contains(field.getNumber()))
               .toArray(FieldDescriptor[]::new);
+    }
+
+    AllowedFields and(Integer... numbers) {
+      return new AllowedFields(List.of(others), numbers);
     }
 
     boolean cover(Message message) {

@@ -34,6 +34,7 @@ import io.capstan.server.strong.log.ReplicaRuntime;
 import io.capstan.server.transport.ReplicaPeers;
 import io.capstan.v1.Keyspace;
 import io.capstan.v1.OperationHeader;
+import io.capstan.v1.PackedGets;
 import io.capstan.v1.PackedPuts;
 import java.io.IOException;
 import java.time.Duration;
@@ -181,18 +182,27 @@ public final class EventualNode {
                   state.keyspace(header.getKeyspace(), header.getKeyspaceIncarnation());
               return shards
                   .operations()
-                  .getAll(state, keyspace, get, List.of(get.operation().getGet().getKey()));
+                  .getAll(
+                      state,
+                      keyspace,
+                      get,
+                      PackedGets.newBuilder().addKeys(get.operation().getGet().getKey()).build())
+                  .get(0)
+                  .start();
             })
         .exceptionally(failure -> PackedGetsResponse.ALL_DEFERRED);
   }
 
-  /** Executes packed puts, of which {@code first} is the first. A rejection defers them. */
+  /**
+   * Executes packed puts of one slice, of which {@code first} is the first. A rejection defers
+   * them.
+   */
   public CompletionStage<PackedPutsResponse> putPacked(OperationRequest first, PackedPuts puts) {
     try {
       ClusterState state = view.get();
       OperationHeader header = first.header();
       Keyspace keyspace = state.keyspace(header.getKeyspace(), header.getKeyspaceIncarnation());
-      return shards.operations().putAll(state, keyspace, first, puts);
+      return shards.operations().putAll(state, keyspace, first, puts).get(0).start();
     } catch (CapstanException refusal) {
       return CompletableFuture.completedFuture(PackedPutsResponse.Deferred.UNSENT);
     }

@@ -1,6 +1,5 @@
 package io.capstan.server.node;
 
-import com.google.protobuf.ByteString;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.peer.v1.ReplicaAnswer;
@@ -18,6 +17,7 @@ import io.capstan.server.coordinator.admission.RequestRates;
 import io.capstan.server.coordinator.admission.SlowRequests;
 import io.capstan.server.coordinator.request.OperationRequest;
 import io.capstan.server.coordinator.request.OperationResponse;
+import io.capstan.server.coordinator.request.PackPart;
 import io.capstan.server.coordinator.request.PackedGetsResponse;
 import io.capstan.server.coordinator.request.PackedPutsResponse;
 import io.capstan.server.coordinator.request.Placements;
@@ -57,12 +57,12 @@ import io.capstan.server.transport.Forwarder;
 import io.capstan.server.transport.ReplicaPeers;
 import io.capstan.v1.GetClusterResponse;
 import io.capstan.v1.Keyspace;
+import io.capstan.v1.PackedGets;
 import io.capstan.v1.PackedPuts;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
 import java.util.function.Function;
@@ -254,15 +254,15 @@ public final class StrongNode {
     }
 
     @Override
-    public CompletionStage<PackedGetsResponse> getAll(
-        ClusterState state, Keyspace keyspace, OperationRequest first, List<ByteString> keys) {
-      return CompletableFuture.completedFuture(PackedGetsResponse.ALL_DEFERRED);
+    public List<PackPart<PackedGetsResponse>> getAll(
+        ClusterState state, Keyspace keyspace, OperationRequest first, PackedGets gets) {
+      return PackPart.whole(gets.getKeysCount(), PackedGetsResponse.ALL_DEFERRED);
     }
 
     @Override
-    public CompletionStage<PackedPutsResponse> putAll(
+    public List<PackPart<PackedPutsResponse>> putAll(
         ClusterState state, Keyspace keyspace, OperationRequest first, PackedPuts puts) {
-      return CompletableFuture.completedFuture(PackedPutsResponse.Deferred.UNSENT);
+      return PackPart.whole(puts.getKeysCount(), PackedPutsResponse.Deferred.UNSENT);
     }
   }
 }

@@ -10,7 +10,9 @@ import io.capstan.server.strong.request.ReadPoint;
 import io.capstan.server.strong.request.ShardLog;
 import io.capstan.v1.Level;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
@@ -27,10 +29,11 @@ public final class FakeShard implements ShardLog {
   private WriteOutcome outcome = WriteOutcome.newBuilder().setApplied(true).build();
   private @Nullable CompletableFuture<Void> gate;
   private Optional<Runnable> tick = Optional.empty();
+  private final Map<Long, CompletableFuture<Void>> floorGates = new HashMap<>();
   private long applied = 41;
   private long visible = 42;
 
-  FakeShard answering(WriteOutcome with) {
+  public FakeShard answering(WriteOutcome with) {
     outcome = with;
     return this;
   }
@@ -44,6 +47,16 @@ public final class FakeShard implements ShardLog {
   /** Delays every read until the given future completes. */
   public void readsWaitFor(CompletableFuture<Void> open) {
     gate = open;
+  }
+
+  /** Delays the reads with exactly this floor until the returned future completes. */
+  public CompletableFuture<Void> delayFloor(long index) {
+    return floorGates.computeIfAbsent(index, unused -> new CompletableFuture<>());
+  }
+
+  @Override
+  public long appliedIndex() {
+    return applied;
   }
 
   /** Makes this replica the leader, and runs the given effect on each tick. */
@@ -88,7 +101,7 @@ public final class FakeShard implements ShardLog {
             level == Level.LEVEL_STRONG ? ReadPoint.Path.TERM_CHECK : ReadPoint.Path.LOCAL,
             OptionalLong.empty(),
             0);
-    CompletableFuture<Void> wait = gate;
+    CompletableFuture<Void> wait = floorGates.getOrDefault(floorIndex, gate);
     return wait == null ? CompletableFuture.completedFuture(point) : wait.thenApply(open -> point);
   }
 

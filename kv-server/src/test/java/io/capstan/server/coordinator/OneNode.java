@@ -47,6 +47,8 @@ import io.capstan.server.storage.RecordCodec;
 import io.capstan.server.storage.RowCodec;
 import io.capstan.server.storage.RowStore;
 import io.capstan.server.storage.ShardKeys;
+import io.capstan.server.storage.cache.BoundedRowCache;
+import io.capstan.server.storage.cache.CachedRowStore;
 import io.capstan.server.storage.files.DiskGuard;
 import io.capstan.server.storage.files.DiskReserve;
 import io.capstan.server.storage.files.FakeDisk;
@@ -106,7 +108,8 @@ public final class OneNode {
   final Metrics metrics = new Metrics();
   private final FakeDisk disk = new FakeDisk(DISK_BYTES);
   private final ManualScheduler diskChecks = new ManualScheduler();
-  private final RowStore rows = new MemoryRowStore();
+  private final RowStore rows =
+      new CachedRowStore(new MemoryRowStore(), new BoundedRowCache(4 << 20));
 
   /** The replicas of EVENTUAL slices. */
   public final FakeReplica n1 = new FakeReplica();

@@ -15,6 +15,7 @@ import io.capstan.server.coordinator.request.OperationResponse;
 import io.capstan.server.coordinator.request.PackedPutsResponse;
 import io.capstan.server.coordinator.request.PackedPutsResponse.Answered;
 import io.capstan.server.coordinator.request.PackedPutsResponse.Deferred;
+import io.capstan.server.core.Row;
 import io.capstan.server.eventual.quorum.ReplicaKey;
 import io.capstan.server.storage.RowStore;
 import io.capstan.session.SessionToken;
@@ -90,10 +91,15 @@ class PackedPutsTest {
   }
 
   private PackedPutsResponse putAll(OperationRequest first, PackedPuts.Builder puts) {
-    return node.coordinator
-        .putAll(first, puts.build(), System.nanoTime())
-        .toCompletableFuture()
-        .join();
+    List<PackedPutsResponse> parts = parts(first, puts);
+    assertEquals(1, parts.size());
+    return parts.get(0);
+  }
+
+  private List<PackedPutsResponse> parts(OperationRequest first, PackedPuts.Builder puts) {
+    return node.coordinator.putAll(first, puts.build(), System.nanoTime()).stream()
+        .map(part -> part.start().toCompletableFuture().join())
+        .toList();
   }
 
   private void assertDeferredUnsent(OperationHeader.Builder header, PackedPuts.Builder puts) {
@@ -176,7 +182,7 @@ class PackedPutsTest {
   }
 
   @Test
-  void putsInAStrongKeyspaceAreDeferred() {
+  void stampedPutsInAStrongKeyspaceAreDeferred() {
     assertDeferredUnsent(OneNode.header(), puts("a", "b"));
   }
 
@@ -199,12 +205,23 @@ class PackedPutsTest {
   }
 
   @Test
-  void oneMovingSliceDefersAllPuts() {
+  void eachReplicaSetIsWrittenSeparatelyAndAMovingSliceIsDeferred() {
     var moving = node.metadata.toBuilder();
     moving.getSlicesBuilder(key(text("b")).slice()).addNextReplicas("n1").addNextReplicas("n3");
+    moving.getSlicesBuilder(key(text("c")).slice()).clearReplicas().addReplicas("n1");
     node.metadata = moving.build();
+    PackedPuts.Builder puts = puts("a", "b", "c", "d").setValues(2, text("third"));
 
-    assertDeferredUnsent(header(Quorum.QUORUM_ONE), puts("a", "b"));
+    List<PackedPutsResponse> parts = parts(single(header(Quorum.QUORUM_ALL), puts, 0), puts);
+
+    assertEquals(2, parts.stream().filter(Answered.class::isInstance).count());
+    assertEquals(Deferred.UNSENT, parts.get(2));
+    assertEquals(
+        List.of(true, false, false, true),
+        puts.getKeysList().stream().map(key -> node.n2.held(key(key)).isPresent()).toList());
+    Row third = node.n1.held(key(text("c"))).orElseThrow();
+    assertEquals(text("third"), third.payload());
+    assertEquals(puts.getStamps(2), ByteString.copyFrom(third.version().toBytes()));
   }
 
   @Test

@@ -79,6 +79,27 @@ class PackingRulesTest {
   }
 
   @Test
+  void strongPutsAllowRequestIdsAndFeedsButNoOtherWriteFeature() {
+    Keyspace strong = Keyspace.newBuilder().setMode(Mode.MODE_STRONG).build();
+    assertEquals(
+        Set.of(
+            "stamp",
+            "quorum",
+            "traceparent",
+            "stamp_is_later",
+            "reservation",
+            "seen_version",
+            "idempotency_key"),
+        deferredFields(
+            HEADER,
+            header -> PackingRules.allowsStrongPuts(strong, (OperationHeader) header, PUTS)));
+    assertEquals(
+        Set.of("linearizable_register", "siblings", "history", "load", "replacing_epoch"),
+        deferredFields(
+            strong, keyspace -> PackingRules.allowsStrongPuts((Keyspace) keyspace, HEADER, PUTS)));
+  }
+
+  @Test
   void strongGetsOfRegistersTakeTheSinglePath() {
     Keyspace.Builder registers = PLAIN.toBuilder().setLinearizableRegister(true);
     OperationHeader strong = HEADER.toBuilder().setLevel(Level.LEVEL_STRONG).build();

@@ -7,14 +7,19 @@ import io.capstan.runtime.Ticker;
 import io.capstan.server.cluster.metadata.ClusterState;
 import io.capstan.server.coordinator.request.OperationRequest;
 import io.capstan.server.coordinator.request.OperationResponse;
+import io.capstan.server.coordinator.request.PackPart;
+import io.capstan.server.coordinator.request.PackPositions;
 import io.capstan.server.coordinator.request.PackedGetsResponse;
 import io.capstan.server.coordinator.request.PackedPutsResponse;
 import io.capstan.server.coordinator.request.PackedPutsResponse.Answered;
+import io.capstan.server.coordinator.request.PackedPutsResponse.Logged;
 import io.capstan.server.coordinator.request.RequestSpans;
 import io.capstan.server.observability.metrics.Metrics;
 import io.capstan.server.observability.tracing.Tracing;
 import io.capstan.v1.Error;
 import io.capstan.v1.Outcome;
+import io.capstan.v1.OutcomeHeader;
+import io.capstan.v1.PackedGets;
 import io.capstan.v1.PackedPuts;
 import java.util.List;
 import java.util.Set;
@@ -29,10 +34,9 @@ import org.jspecify.annotations.Nullable;
  * The admission and measurement that surround every request, single or packed: the in-flight
  * limits, the trace span, the metrics and the slow request log. Thread-safe.
  *
- * <p>Each method runs its {@code work} if the node has capacity, and otherwise responds with
- * OVERLOADED. The work must report errors in its response: if it throws or its stage fails, the
- * capacity is released, but nothing is recorded. Latency is measured from the arrival time, {@code
- * beganNanos}.
+ * <p>Work runs if the node has capacity, and is otherwise answered with OVERLOADED. The work must
+ * report errors in its response: if it throws or its stage fails, the capacity is released, but
+ * nothing is recorded. Latency is measured from the arrival time, {@code beganNanos}.
  */
 public final class RequestAccounting {
   private final Supplier<ClusterState> cluster;
@@ -68,30 +72,18 @@ public final class RequestAccounting {
     return new SingleCharge(RequestSpans.begin(request, tracing), beganNanos).run(work);
   }
 
-  /** Runs packed gets. Deferred gets are not recorded, because they return as single operations. */
-  public CompletionStage<PackedGetsResponse> runGets(
-      OperationRequest first,
-      List<ByteString> keys,
-      long beganNanos,
-      Function<OperationRequest, CompletionStage<PackedGetsResponse>> work) {
-    return new GetsCharge(first, keys, beganNanos).run(work);
+  /** Wraps a part of packed gets. Deferred gets are not recorded, because they return singly. */
+  public PackPart<PackedGetsResponse> chargeGets(
+      OperationRequest first, PackedGets gets, long beganNanos, PackPart<PackedGetsResponse> part) {
+    var charge = new GetsCharge(first, gets.getKeysList(), part.positions(), beganNanos);
+    return new PackPart<>(part.positions(), () -> charge.run(request -> part.start()));
   }
 
-  /** Runs packed puts, and records them unless they are deferred. */
-  public CompletionStage<PackedPutsResponse> runPuts(
-      OperationRequest first,
-      PackedPuts puts,
-      long beganNanos,
-      Function<OperationRequest, CompletionStage<PackedPutsResponse>> work) {
-    return new PutsCharge(first, puts, beganNanos).run(work);
-  }
-
-  private static long sizeOf(List<ByteString> strings) {
-    long size = 0;
-    for (ByteString string : strings) {
-      size += string.size();
-    }
-    return size;
+  /** Wraps a part of packed puts, which are likewise recorded unless they are deferred. */
+  public PackPart<PackedPutsResponse> chargePuts(
+      OperationRequest first, PackedPuts puts, long beganNanos, PackPart<PackedPutsResponse> part) {
+    var charge = new PutsCharge(first, puts, part.positions(), beganNanos);
+    return new PackPart<>(part.positions(), () -> charge.run(request -> part.start()));
   }
 
   /** One request's share of the in-flight limits. It is its own callback, to save an allocation. */
@@ -155,6 +147,12 @@ public final class RequestAccounting {
       return request.header().getKeyspace();
     }
 
+    final void recordServed(OutcomeHeader shared, int count, long nowNanos) {
+      if (count > 0) {
+        recordLatency(new OperationResponse(shared, Outcome.getDefaultInstance()), count, nowNanos);
+      }
+    }
+
     /** Records {@code count} operations with the same outcome in the metrics and the slow log. */
     final void recordLatency(OperationResponse response, int count, long nowNanos) {
       slow.note(request, response, beganNanos, nowNanos);
@@ -202,9 +200,9 @@ public final class RequestAccounting {
   private final class GetsCharge extends Charge<PackedGetsResponse> {
     private final List<ByteString> keys;
 
-    GetsCharge(OperationRequest first, List<ByteString> keys, long beganNanos) {
-      super(first, keys.size(), sizeOf(keys), beganNanos);
-      this.keys = keys;
+    GetsCharge(OperationRequest first, List<ByteString> keys, PackPositions part, long beganNanos) {
+      super(first, part.size(), part.bytes(keys), beganNanos);
+      this.keys = part.select(keys);
     }
 
     @Override
@@ -233,12 +231,11 @@ public final class RequestAccounting {
     @Override
     void record(PackedGetsResponse response, long nowNanos) {
       Error error = response.error();
-      int served = successes(response);
+
       if (error != null) {
         recordLatency(OperationResponse.refused(error), operations, nowNanos);
-      } else if (served > 0) {
-        var shared = new OperationResponse(response.header(), Outcome.getDefaultInstance());
-        recordLatency(shared, served, nowNanos);
+      } else {
+        recordServed(response.header(), successes(response), nowNanos);
       }
     }
   }
@@ -246,13 +243,13 @@ public final class RequestAccounting {
   private final class PutsCharge extends Charge<PackedPutsResponse> {
     private final List<ByteString> keys;
 
-    PutsCharge(OperationRequest first, PackedPuts puts, long beganNanos) {
+    PutsCharge(OperationRequest first, PackedPuts puts, PackPositions part, long beganNanos) {
       super(
           first,
-          puts.getKeysCount(),
-          sizeOf(puts.getKeysList()) + sizeOf(puts.getValuesList()),
+          part.size(),
+          part.bytes(puts.getKeysList()) + part.bytes(puts.getValuesList()),
           beganNanos);
-      this.keys = puts.getKeysList();
+      this.keys = part.select(puts.getKeysList());
     }
 
     @Override
@@ -262,6 +259,9 @@ public final class RequestAccounting {
 
     @Override
     int successes(PackedPutsResponse response) {
+      if (response instanceof Logged logged) {
+        return logged.written();
+      }
       return response instanceof Answered answered && !answered.shared().outcome().hasError()
           ? operations
           : 0;
@@ -269,8 +269,11 @@ public final class RequestAccounting {
 
     @Override
     void countKeys(PackedPutsResponse response) {
-      if (response instanceof Answered) {
-        keys.forEach(key -> rates.count(keyspace(), key));
+      for (int i = 0; i < operations; i++) {
+        if (response instanceof Answered
+            || (response instanceof Logged logged && !logged.isDeferred(i))) {
+          rates.count(keyspace(), keys.get(i));
+        }
       }
     }
 
@@ -278,6 +281,8 @@ public final class RequestAccounting {
     void record(PackedPutsResponse response, long nowNanos) {
       if (response instanceof Answered answered) {
         recordLatency(answered.shared(), operations, nowNanos);
+      } else if (response instanceof Logged logged) {
+        recordServed(logged.header(), logged.written() + logged.errors().size(), nowNanos);
       }
     }
   }

@@ -109,9 +109,11 @@ public final class ClockSkew {
     return stamp.time().millis() - nowMillis > limitMillis;
   }
 
-  /** Checks a stamp against {@link #nowMillis}, and throws CLOCK_SKEW or STAMP_TOO_OLD. */
-  void check(Stamp stamp) {
-    long ahead = stamp.time().millis() - nowMillis();
+  /**
+   * Checks a stamp against a result of {@link #nowMillis}, and throws CLOCK_SKEW or STAMP_TOO_OLD.
+   */
+  void check(Stamp stamp, long nowMillis) {
+    long ahead = stamp.time().millis() - nowMillis;
     lastMillis = ahead;
     if (ahead > limitMillis) {
       throw refusal(

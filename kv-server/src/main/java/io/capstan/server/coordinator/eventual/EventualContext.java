@@ -91,11 +91,10 @@ public record EventualContext(
         : List.of(nearestFirst(holders.read()));
   }
 
-  /** Returns true if all keys have the same replicas, including this node, and none is moving. */
-  boolean shareStableReplicas(List<ReplicaKey> keys) {
-    int first = keys.get(0).slice();
-    return state.holdersOfSlice(first).include(self)
-        && keys.stream().allMatch(key -> state.shareStableReplicas(first, key.slice()));
+  List<ReplicaKey> keys(List<ByteString> userKeys) {
+    List<ReplicaKey> keys = new ArrayList<>(userKeys.size());
+    userKeys.forEach(key -> keys.add(key(key)));
+    return keys;
   }
 
   /** Returns true if a row that the given nodes have returned is settled. */

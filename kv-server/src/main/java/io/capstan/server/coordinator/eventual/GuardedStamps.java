@@ -6,6 +6,8 @@ import io.capstan.error.Failure;
 import io.capstan.runtime.Stamper;
 import io.capstan.version.Stamp;
 import io.capstan.version.Version;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.function.LongFunction;
 
 /**
@@ -42,9 +44,27 @@ public final class GuardedStamps implements WriteStamps {
     if (given.isEmpty()) {
       return issue(stamper::next);
     }
+    Stamp stamp = parse(given);
+    skew.check(stamp, skew.nowMillis());
+    return stamp;
+  }
+
+  @Override
+  public List<Stamp> ofAll(List<ByteString> given) {
+    long nowMillis = skew.nowMillis();
+    List<Stamp> stamps = new ArrayList<>(given.size());
+    for (ByteString each : given) {
+      Stamp stamp = parse(each);
+      skew.check(stamp, nowMillis);
+      stamps.add(stamp);
+    }
+    return stamps;
+  }
+
+  private static Stamp parse(ByteString given) {
     try {
       if (Version.parse(given.toByteArray()) instanceof Stamp stamp) {
-        skew.check(stamp);
+
         return stamp;
       }
     } catch (IllegalArgumentException e) {

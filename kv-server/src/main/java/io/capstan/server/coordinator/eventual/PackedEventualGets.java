@@ -2,8 +2,8 @@ package io.capstan.server.coordinator.eventual;
 
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
-import com.google.protobuf.ByteString;
 import io.capstan.error.CapstanException;
+import io.capstan.server.coordinator.request.PackPart;
 import io.capstan.server.coordinator.request.PackedGetsResponse;
 import io.capstan.server.coordinator.request.Placements;
 import io.capstan.server.core.Row;
@@ -14,10 +14,10 @@ import io.capstan.server.eventual.quorum.AgreedRows;
 import io.capstan.server.eventual.quorum.KeyRows;
 import io.capstan.server.eventual.quorum.ReplicaKey;
 import io.capstan.server.eventual.quorum.SliceQuorums;
-import io.capstan.session.SessionToken;
 import io.capstan.v1.GetResult;
 import io.capstan.v1.Level;
 import io.capstan.v1.OutcomeHeader;
+import io.capstan.v1.PackedGets;
 import io.capstan.version.Stamp;
 import java.util.ArrayList;
 import java.util.List;
@@ -26,9 +26,9 @@ import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Packed gets in EVENTUAL keyspaces (quorums.md Q13). One request per replica reads all keys, and a
- * key is served if its read quorum agrees on the row. Any key that needs more, such as a read
- * repair, is deferred to {@link EventualReads}. Thread-safe.
+ * Packed gets in EVENTUAL keyspaces (quorums.md Q13). One request per replica reads the keys of a
+ * part, and a key is served if its read quorum agrees on the row. Any key that needs more, such as
+ * a read repair, is deferred to {@link EventualReads}. Thread-safe.
  */
 public final class PackedEventualGets {
   /**
@@ -40,76 +40,87 @@ public final class PackedEventualGets {
   private final Placements placements;
   private final ClockSkew skew;
   private final StalenessChecks checks;
+  private final RowBudget budget;
 
   public PackedEventualGets(
-      SliceQuorums quorum, Placements placements, ClockSkew skew, StalenessChecks checks) {
+      SliceQuorums quorum,
+      Placements placements,
+      ClockSkew skew,
+      StalenessChecks checks,
+      RowBudget budget) {
     this.quorum = quorum;
     this.placements = placements;
     this.skew = skew;
     this.checks = checks;
+    this.budget = budget;
   }
 
-  /** Reads a pack that {@code PackingRules} allows. */
-  public CompletionStage<PackedGetsResponse> getAll(
-      EventualContext context, List<ByteString> userKeys) {
+  /** Divides a pack that {@code PackingRules} allows by replica set and quorum. */
+  public List<PackPart<PackedGetsResponse>> getAll(EventualContext context, PackedGets gets) {
     Level level = EventualReads.level(context);
-    List<ReplicaKey> keys = new ArrayList<>(userKeys.size());
-    userKeys.forEach(key -> keys.add(context.key(key)));
-    if (!context.shareStableReplicas(keys)) {
-      return completedFuture(PackedGetsResponse.ALL_DEFERRED);
-    }
-    Read read = new Read(context, level, keys);
-    if (read.floor(keys.get(0)).isMetByAllOnly()) { // a read quorum would rarely suffice
-      return completedFuture(PackedGetsResponse.ALL_DEFERRED);
-    }
-    if (keys.size() < DISTANT_KEYS_MIN && read.crossesRegions()) {
-      return completedFuture(PackedGetsResponse.ALL_DEFERRED);
-    }
-    return quorum
-        .charging(context.memory())
-        .readAgreed(keys, read.needed, context.request().deadlineNanos())
-        .thenApply(read::response);
+    List<ReplicaKey> keys = context.keys(gets.getKeysList());
+    return ReplicaGroups.divide(
+        context,
+        keys,
+        PackedGetsResponse.ALL_DEFERRED,
+        set -> {
+          SessionGroups groups = new SessionGroups(context, level, set.select(keys));
+          for (int i = 0; i < set.size(); i++) {
+            int position = set.get(i);
+            groups.add(
+                position,
+                keys.get(position),
+                gets.getSessionsCount() > 0
+                    ? gets.getSessions(position)
+                    : context.header().getSession());
+          }
+          return groups.parts(group -> new Read(context, level, group, keys).start());
+        });
   }
 
   /** One read of packed keys. Confined to one thread at a time. */
   private final class Read {
-    final QuorumRule needed;
+    private final QuorumRule needed;
     private final List<String> nodes;
     private final RequestQuorum rules;
     private final EventualContext context;
     private final Level level;
     private final List<ReplicaKey> keys;
-    private final SessionToken session;
-    private final boolean hasFloors;
+    private final List<SessionFloor> floors;
     private final ClockSkew.Judge expiry = skew.expiryCheck();
     private OptionalLong sampledMillis = checks.begin();
     private @Nullable Stamp latest;
 
-    Read(EventualContext context, Level level, List<ReplicaKey> keys) {
+    Read(EventualContext context, Level level, SessionGroups.Group group, List<ReplicaKey> pack) {
       this.context = context;
       this.level = level;
-      this.keys = keys;
-      this.session = context.session();
-      this.hasFloors = level == Level.LEVEL_SESSION && session.hasKeys();
-      this.nodes = context.replicas(keys.get(0).slice());
-      this.rules = RequestQuorum.ofRead(context, level, session);
-      this.needed = rules.read(nodes, context.state().hasRegions() ? earliestHorizon() : 0);
+      this.keys = group.positions().select(pack);
+      this.floors = group.floors();
+      this.rules = group.rules();
+      this.needed = group.needed();
+      this.nodes = needed.replicas();
     }
 
-    boolean crossesRegions() {
+    CompletionStage<PackedGetsResponse> start() {
+      if (keys.size() < DISTANT_KEYS_MIN && crossesRegions()) {
+        return completedFuture(PackedGetsResponse.ALL_DEFERRED);
+      }
+      long deadline = context.request().deadlineNanos();
+      return budget.admit(
+          context.incarnation(),
+          0,
+          deadline,
+          memory ->
+              quorum.charging(memory).readAgreed(keys, needed, deadline).thenApply(this::response));
+    }
+
+    private boolean crossesRegions() {
       String region = context.state().regionOf(context.self());
       return !region.isEmpty()
           && !needed.isMetBy(node -> context.state().regionOf(node).equals(region));
     }
 
-    private long earliestHorizon() {
-      return keys.stream()
-          .mapToLong(key -> context.gcHorizonMillis(key.slice()))
-          .min()
-          .orElseThrow();
-    }
-
-    PackedGetsResponse response(AgreedRows agreed) {
+    private PackedGetsResponse response(AgreedRows agreed) {
       if (placements.now().slicesChanged() != context.state().slicesChanged()) {
         return PackedGetsResponse.ALL_DEFERRED; // the quorum may not overlap the new placement
       }
@@ -118,14 +129,10 @@ public final class PackedEventualGets {
       List<@Nullable GetResult> results = new ArrayList<>(rows.size());
       for (int i = 0; i < rows.size(); i++) {
         Row row = rows.row(i);
-        boolean served = rows.has(i) && floor(keys.get(i)).isMetBy(row, allAnswered);
+        boolean served = rows.has(i) && floors.get(i).isMetBy(row, allAnswered);
         results.add(served ? result(keys.get(i), row) : null);
       }
       return PackedGetsResponse.of(header(agreed), results);
-    }
-
-    SessionFloor floor(ReplicaKey key) {
-      return hasFloors ? EventualReads.floor(context, level, session, key) : SessionFloor.NONE;
     }
 
     /** Returns the result, with a version even for a dead row, or null to defer the key. */

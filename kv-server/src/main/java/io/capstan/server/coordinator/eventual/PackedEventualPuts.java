@@ -1,16 +1,18 @@
 package io.capstan.server.coordinator.eventual;
 
-import static java.util.concurrent.CompletableFuture.completedFuture;
-
 import io.capstan.error.CapstanException;
+import io.capstan.runtime.Futures;
 import io.capstan.runtime.Ticker;
 import io.capstan.server.cluster.metadata.ClusterState;
 import io.capstan.server.coordinator.eventual.EventualWrites.CompletedWrite;
 import io.capstan.server.coordinator.request.OperationResponse;
+import io.capstan.server.coordinator.request.PackPart;
+import io.capstan.server.coordinator.request.PackPositions;
 import io.capstan.server.coordinator.request.PackedPutsResponse;
 import io.capstan.server.coordinator.request.PackedPutsResponse.Answered;
 import io.capstan.server.coordinator.request.PackedPutsResponse.Deferred;
 import io.capstan.server.coordinator.request.Placements;
+import io.capstan.server.core.quorum.Footprints;
 import io.capstan.server.core.quorum.LastWriteWins;
 import io.capstan.server.core.quorum.QuorumRule;
 import io.capstan.server.eventual.quorum.PackedWriteResult;
@@ -25,45 +27,81 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletionStage;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
- * Packed puts in EVENTUAL keyspaces (quorums.md Q14). All rows share one quorum write, with one
- * request per replica. If any put needs more, all are deferred to {@link EventualWrites}.
- * Thread-safe.
+ * Packed puts in EVENTUAL keyspaces (quorums.md Q14). The rows of each replica set share one quorum
+ * write, with one request per replica. If any put needs more, all of its set are deferred to {@link
+ * EventualWrites}. Thread-safe.
  */
 public final class PackedEventualPuts {
+  private static final Logger LOG = LoggerFactory.getLogger(PackedEventualPuts.class);
+
   private final SliceQuorums quorum;
   private final Placements placements;
   private final WriteStamps stamps;
   private final Ticker ticker;
+  private final RowBudget budget;
 
   public PackedEventualPuts(
-      SliceQuorums quorum, Placements placements, WriteStamps stamps, Ticker ticker) {
+      SliceQuorums quorum,
+      Placements placements,
+      WriteStamps stamps,
+      Ticker ticker,
+      RowBudget budget) {
     this.quorum = quorum;
     this.placements = placements;
     this.stamps = stamps;
     this.ticker = ticker;
+    this.budget = budget;
   }
 
-  /**
-   * Writes a pack that {@code PackingRules} allows. Throws before anything is sent if any put must
-   * be rejected.
-   */
-  public CompletionStage<PackedPutsResponse> putAll(EventualContext context, PackedPuts puts) {
-    List<ReplicaKey> keys = new ArrayList<>(puts.getKeysCount());
-    puts.getKeysList().forEach(key -> keys.add(context.key(key)));
-    if (!context.shareStableReplicas(keys)) {
-      return completedFuture(Deferred.UNSENT);
+  /** Divides a pack that {@code PackingRules} allows by replica set. No part fails. */
+  public List<PackPart<PackedPutsResponse>> putAll(EventualContext context, PackedPuts puts) {
+    List<ReplicaKey> keys = context.keys(puts.getKeysList());
+    return ReplicaGroups.<PackedPutsResponse>divide(
+        context,
+        keys,
+        Deferred.UNSENT,
+        set ->
+            List.of(
+                new PackPart<>(set, () -> admit(context, puts, set, set.select(keys)))
+                    .recovering(PackedEventualPuts::deferral)));
+  }
+
+  /** Leaves rejected puts to the single path, which gives each its own result. */
+  private static PackedPutsResponse deferral(Throwable failure) {
+    if (!(Futures.unwrap(failure) instanceof CapstanException)) {
+      LOG.error("packed puts failed", failure);
+      return Deferred.SENT;
     }
+    return CapstanException.from(failure).failure().definite() ? Deferred.UNSENT : Deferred.SENT;
+  }
+
+  private CompletionStage<PackedPutsResponse> admit(
+      EventualContext context, PackedPuts puts, PackPositions set, List<ReplicaKey> keys) {
+    long bytes =
+        set.bytes(puts.getKeysList())
+            + set.bytes(puts.getValuesList())
+            + (long) set.size() * Footprints.REQUEST_BYTES;
+    return budget.admitWrite(context, bytes, () -> write(context, puts, set, keys));
+  }
+
+  /** Writes the rows of one replica set. Throws before anything is sent if a put is invalid. */
+  private CompletionStage<PackedPutsResponse> write(
+      EventualContext context, PackedPuts puts, PackPositions set, List<ReplicaKey> keys) {
     RequestQuorum rules = RequestQuorum.ofWrite(context);
     QuorumRule needed = rules.write(context.replicas(keys.get(0).slice()));
+    List<Stamp> checked = stamps.ofAll(set.select(puts.getStampsList()));
     List<ReplicaWrite> rows = new ArrayList<>(keys.size());
     for (int i = 0; i < keys.size(); i++) {
-      Stamp stamp = stamps.of(puts.getStamps(i));
+      Stamp stamp = checked.get(i);
       EventualWrites.requireLaterThanPurge(context, keys.get(i).slice(), stamp);
       rows.add(
           new ReplicaWrite(
-              keys.get(i), EventualWrites.row(puts.getValues(i), puts.getTtlMillis(), stamp)));
+              keys.get(i),
+              EventualWrites.row(puts.getValues(set.get(i)), puts.getTtlMillis(), stamp)));
     }
     return quorum
         .writeAll(rows, needed, context.request().deadlineNanos())

@@ -2,6 +2,7 @@ package io.capstan.server.coordinator.eventual;
 
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
+import io.capstan.server.core.quorum.Footprints;
 import io.capstan.server.eventual.quorum.InFlightRuns;
 import io.capstan.server.node.scheduling.KeyspaceScheduler;
 import java.util.ArrayDeque;
@@ -11,6 +12,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.LongPredicate;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -70,6 +72,15 @@ public final class RowBudget {
     CompletionStage<T> result = turn.thenCompose(granted -> granted.during(work));
     resumeSoon(lease);
     return result;
+  }
+
+  /** Makes large writes wait here, because overflowing a replica's queue has an unknown outcome. */
+  public <T> CompletionStage<T> admitWrite(
+      EventualContext context, long bytes, Supplier<CompletionStage<T>> write) {
+    return bytes < Footprints.LARGE_BYTES
+        ? write.get()
+        : admit(
+            context.incarnation(), bytes, context.request().deadlineNanos(), memory -> write.get());
   }
 
   /** Starts a request without waiting, but charges it for its rows. */

@@ -2,6 +2,7 @@ package io.capstan.server.coordinator.eventual;
 
 import com.google.protobuf.ByteString;
 import io.capstan.version.Stamp;
+import java.util.List;
 
 /** The source of stamps for EVENTUAL writes; see {@link GuardedStamps}. Thread-safe. */
 public interface WriteStamps {
@@ -13,6 +14,11 @@ public interface WriteStamps {
    *     UNAVAILABLE if the write must be rejected
    */
   Stamp of(ByteString given);
+
+  /** Works like {@link #of} for the stamps of a pack, none of which may be empty. */
+  default List<Stamp> ofAll(List<ByteString> given) {
+    return given.stream().map(this::of).toList();
+  }
 
   /**
    * Issues a stamp that is later than {@code predecessor}, without affecting other writes.

@@ -6,6 +6,8 @@ import io.capstan.error.Failure;
 import io.capstan.protocol.EventualTags;
 import io.capstan.protocol.TransactSteps;
 import io.capstan.ring.BatchKeys;
+import io.capstan.ring.ShardLayout;
+import io.capstan.ring.SliceRanges;
 import io.capstan.server.cluster.metadata.ClusterState;
 import io.capstan.session.ClusterIncarnation;
 import io.capstan.v1.Keyspace;
@@ -141,11 +143,30 @@ public final class Routing {
   /** Returns true if the header names a shard, and all keys belong to it. */
   public static boolean areInNamedShard(
       ClusterState state, Keyspace keyspace, OperationHeader header, List<ByteString> keys) {
-    if (!header.hasShard() || state.shards().size() == 1) {
-      return header.hasShard() && header.getShard() == 0;
+    return header.hasShard()
+        && keys.stream().allMatch(key -> isInShard(state, keyspace, header.getShard(), key));
+  }
+
+  public static boolean isInShard(
+      ClusterState state, Keyspace keyspace, int shard, ByteString key) {
+    return shard
+        == (state.shards().size() == 1 ? 0 : state.shardOf(keyspace, key.toByteArray()).getId());
+  }
+
+  /**
+   * Completes the header of a get whose pack stated only its shard. The sender evidently expected
+   * the key's slice there, so the get can be relayed if that slice has migrated (sharding.md R21).
+   */
+  public static OperationHeader withSliceOfKey(
+      ClusterState state, OperationHeader header, ByteString key) {
+    if (!state.layout().hasChanged() || !state.hasKeyspace(header.getKeyspace())) {
+      return header;
     }
-    return keys.stream()
-        .allMatch(key -> state.shardOf(keyspace, key.toByteArray()).getId() == header.getShard());
+    Keyspace keyspace = state.keyspace(header.getKeyspace(), 0);
+    int slice = ShardLayout.sliceOf(keyspace.getHashTags(), key.toByteArray());
+    return ShardLayout.isPinned(keyspace)
+        ? header
+        : header.toBuilder().setSlices(SliceRanges.between(slice, slice + 1)).build();
   }
 
   /** Returns the key of a single-row operation, or null for any other operation. */

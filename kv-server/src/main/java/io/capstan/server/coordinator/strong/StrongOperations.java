@@ -12,6 +12,7 @@ import io.capstan.runtime.Ticker;
 import io.capstan.server.cluster.metadata.ClusterState;
 import io.capstan.server.coordinator.request.OperationRequest;
 import io.capstan.server.coordinator.request.OperationResponse;
+import io.capstan.server.coordinator.request.PackPart;
 import io.capstan.server.coordinator.request.PackedGetsResponse;
 import io.capstan.server.coordinator.request.RequestSpans;
 import io.capstan.server.core.SessionTable;
@@ -23,6 +24,7 @@ import io.capstan.v1.Keyspace;
 import io.capstan.v1.Level;
 import io.capstan.v1.Operation;
 import io.capstan.v1.OperationHeader;
+import io.capstan.v1.PackedGets;
 import io.capstan.v1.PackedPuts;
 import io.capstan.v1.Shard;
 import io.capstan.v1.Transact;
@@ -79,11 +81,10 @@ public final class StrongOperations {
         : reads.read(state, replica(part.shard()), part, keyspace, request, snapshots, ticker);
   }
 
-  /** Executes packed gets of the shard that their header names. */
-  public CompletionStage<PackedGetsResponse> getAll(
-      ClusterState state, Keyspace keyspace, OperationRequest first, List<ByteString> keys) {
-    return reads.getAll(
-        state, replica(state.shard(first.header().getShard())), keyspace, first, keys);
+  /** Divides packed gets by shard and session floor. */
+  public List<PackPart<PackedGetsResponse>> getAll(
+      ClusterState state, Keyspace keyspace, OperationRequest first, PackedGets gets) {
+    return new PackedStrongGets(state, keyspace, first, gets).divide(replicas, reads);
   }
 
   /**

@@ -104,7 +104,14 @@ public final class StrongReads {
       OperationRequest request,
       SnapshotRunner snapshots,
       Ticker ticker) {
-    Lookup lookup = new Lookup(state, replica, part, keyspace, request);
+    Lookup lookup =
+        new Lookup(
+            state,
+            replica,
+            part,
+            keyspace,
+            request,
+            sessionFloor(state, replica, keyspace, request));
     if (isBulk(request.operation())) {
       if (state.supports(Feature.SNAPSHOT_READS) && SnapshotRequests.supports(keyspace)) {
         lookup.snapshot = () -> snapshots.read(state, part, request);
@@ -118,32 +125,35 @@ public final class StrongReads {
         request.operation().hasReadChanges() ? at -> lookup.changes(at, ticker) : lookup::at);
   }
 
-  /** Reads keys of one shard at one read point. {@code first} is the get of the first key. */
+  /**
+   * Reads keys of one shard at one read point. May be called on an event loop.
+   *
+   * @param first the pack's first get, whose shard and session are ignored
+   * @param floor the log index that a SESSION read must reflect, and 0 at other levels
+   */
   CompletionStage<PackedGetsResponse> getAll(
       ClusterState state,
       ShardReplica replica,
       Keyspace keyspace,
       OperationRequest first,
+      long floor,
       List<ByteString> keys) {
-    Shard shard = state.shard(first.header().getShard());
+    Shard shard = state.shard(replica.shard().getId());
     Lookup lookup =
-        new Lookup(state, replica, new Part(shard, SliceRanges.of(shard)), keyspace, first);
+        new Lookup(state, replica, new Part(shard, SliceRanges.of(shard)), keyspace, first, floor);
+    CompletionStage<ReadPoint> point = lookup.begin();
+    return point.thenComposeAsync(
+        at -> lookup.packed(at, keys),
+        point.toCompletableFuture().isDone() ? Runnable::run : this::resumePacked);
+  }
 
-    return lookup.afterReadPoint(
-        at -> {
-          OwnershipRecord before = replica.rows().ownership();
-          return new PackedLookups(
-                  key -> replica.rows().get(keyspace.getIncarnation(), key),
-                  lookup.locks,
-                  keyspace.getIncarnation(),
-                  clock)
-              .read(keys, readers)
-              .thenApply(
-                  results ->
-                      lookup.served.servedAllSince(before) && !lookup.isDeposed(at)
-                          ? lookup.packed(at, results)
-                          : PackedGetsResponse.ALL_DEFERRED);
-        });
+  /** Stays on an event loop, which {@link PackedLookups} leaves if it must. */
+  private void resumePacked(Runnable lookups) {
+    if (Threads.mayBlock()) {
+      rowReaders.execute(lookups);
+    } else {
+      lookups.run();
+    }
   }
 
   /** Returns the number of gets that reused another get's lookup. */
@@ -218,10 +228,13 @@ public final class StrongReads {
         .build();
   }
 
-  /** Returns the log index that a SESSION read must reflect, or {@code READ_STRONG}. */
+  /** Returns the log index that a read must reflect for its session, or {@code READ_STRONG}. */
   private static long sessionFloor(
       ClusterState state, ShardReplica replica, Keyspace keyspace, OperationRequest request) {
     OperationHeader header = request.header();
+    if (Routing.level(header, keyspace) != Level.LEVEL_SESSION) {
+      return 0;
+    }
     boolean floorMatchesShard =
         header.hasShard() || Scans.isScan(request.operation()) || !keyspace.getHashTags();
     return floorMatchesShard
@@ -254,7 +267,8 @@ public final class StrongReads {
         ShardReplica replica,
         Part part,
         Keyspace keyspace,
-        OperationRequest request) {
+        OperationRequest request,
+        long floor) {
       this.served = new ServedSlices(state.layout(), keyspace, part, replica.rows());
       this.state = state;
       this.replica = replica;
@@ -262,8 +276,7 @@ public final class StrongReads {
       this.request = request;
       this.locks = replica.rows().transactions().locks();
       Level level = Routing.level(request.header(), keyspace);
-      this.floor =
-          level == Level.LEVEL_SESSION ? sessionFloor(state, replica, keyspace, request) : 0;
+      this.floor = floor;
       this.given = floor == SessionToken.READ_STRONG ? Level.LEVEL_STRONG : level;
       this.receipts = new Receipts(state, self, request, replica);
     }
@@ -316,10 +329,16 @@ public final class StrongReads {
                   readPoint().thenApply(at -> at.withWaitedMicros(micros + at.waitedMicros())));
     }
 
-    /** Returns the response to packed gets, all of whose rows must have been read. */
-    PackedGetsResponse packed(ReadPoint point, List<@Nullable GetResult> results) {
-      return PackedGetsResponse.of(
-          response(point, ByteString.EMPTY, Outcome.newBuilder()).header(), results);
+    CompletionStage<PackedGetsResponse> packed(ReadPoint point, List<ByteString> keys) {
+      OwnershipRecord before = replica.rows().ownership();
+      return new PackedLookups(replica.rows(), incarnation, clock, keys)
+          .read(readers, uncached)
+          .thenApply(
+              results ->
+                  served.servedAllSince(before) && !isDeposed(point)
+                      ? PackedGetsResponse.of(
+                          response(point, ByteString.EMPTY, Outcome.newBuilder()).header(), results)
+                      : PackedGetsResponse.ALL_DEFERRED);
     }
 
     CompletionStage<OperationResponse> at(ReadPoint point) {

@@ -5,16 +5,22 @@ import io.capstan.error.Failure;
 import io.capstan.runtime.Flushes;
 import io.capstan.runtime.Futures;
 import io.capstan.server.coordinator.Coordinator;
+import io.capstan.server.coordinator.admission.InboundQueue;
 import io.capstan.server.coordinator.gateway.Gateway;
 import io.capstan.server.coordinator.request.OperationRequest;
 import io.capstan.server.coordinator.request.OperationResponse;
+import io.capstan.server.coordinator.request.PackPart;
+import io.capstan.server.coordinator.request.PackPositions;
 import io.capstan.server.coordinator.request.PackedGetsResponse;
 import io.capstan.server.coordinator.request.PackedPutsResponse;
 import io.capstan.server.coordinator.request.PackedPutsResponse.Answered;
 import io.capstan.server.coordinator.request.PackedPutsResponse.Deferred;
+import io.capstan.server.coordinator.request.PackedPutsResponse.Logged;
 import io.capstan.server.node.config.Timeouts;
 import io.capstan.server.security.Caller;
 import io.capstan.server.security.ForwardedCallers;
+import io.capstan.v1.OperationHeader;
+import io.capstan.v1.Outcome;
 import io.capstan.v1.RequestContext;
 import io.capstan.v1.RequestFrame;
 import io.capstan.v1.ResponseFrame;
@@ -22,6 +28,8 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
+import java.util.function.BiConsumer;
+import java.util.function.Consumer;
 
 /**
  * The execution of one caller's pipelined items: it checks them, passes them to the coordinator,
@@ -52,7 +60,7 @@ final class PipelineItems {
   private final Gateway gateway;
   private final CheckedOperations operations;
   private final Caller sender;
-  private final Executor workers;
+  private final InboundQueue unpacked;
   private final long deadlineMaxNanos;
 
   /** Serves {@code sender}: a client, or a node that forwards the operations of its clients. */
@@ -67,7 +75,7 @@ final class PipelineItems {
     this.gateway = gateway;
     this.operations = operations;
     this.sender = sender;
-    this.workers = workers;
+    this.unpacked = new InboundQueue(workers);
     this.deadlineMaxNanos = timeouts.requestDeadlineMax().toNanos();
   }
 
@@ -75,13 +83,13 @@ final class PipelineItems {
     return coordinator.epoch();
   }
 
-  /** Starts the items of a frame. May read from disk. */
+  /** Starts the items of a frame. May read from disk, unless all items are packed. */
   void start(Frame frame, List<RequestFrame.Item> items) {
     for (int index = 0; index < items.size(); index++) {
       RequestFrame.Item item = items.get(index);
-      if (item.hasGets() || item.hasPuts()) {
+      if (PackedItems.isPacked(item)) {
         try {
-          startPacked(frame, index, item);
+          new Pack(frame, index, item).start();
         } catch (RuntimeException bug) {
           frame.abort(bug);
         }
@@ -89,10 +97,6 @@ final class PipelineItems {
         startSingle(frame, index, item);
       }
     }
-  }
-
-  private void startUnpacked(Frame frame, int index, List<RequestFrame.Item> singles) {
-    singles.forEach(single -> startSingle(frame, index, single));
   }
 
   private void check(Frame frame, RequestFrame.Item item) {
@@ -105,70 +109,122 @@ final class PipelineItems {
     frame.backlog().admit(item.getOperation());
   }
 
-  /** Starts a packed item. Permissions are per keyspace, so its first operation stands for all. */
-  private void startPacked(Frame frame, int index, RequestFrame.Item packed) {
-    RequestFrame.Item first = PackedItems.single(packed, 0);
-    try {
-      PackedItems.checkLimits(packed);
-      check(frame, first);
-    } catch (CapstanException refusal) { // each operation needs its own error and audit record
-      startUnpacked(frame, index, PackedItems.singles(packed));
-      return;
-    }
-    OperationRequest request = request(frame, first);
-    abortOnFailure(
-        frame,
-        packed.hasGets()
-            ? coordinator
-                .getAll(request, packed.getGets().getKeysList(), frame.arrivedNanos())
-                .thenAccept(done -> finishGets(frame, index, packed, done))
-            : coordinator
-                .putAll(request, packed.getPuts(), frame.arrivedNanos())
-                .thenAccept(done -> finishPuts(frame, index, packed, done)));
-  }
+  /** The execution of a packed item, whose parts are answered as they finish. */
+  private final class Pack {
+    private final Frame frame;
+    private final int index;
+    private final RequestFrame.Item item;
 
-  private void finishPuts(
-      Frame frame, int index, RequestFrame.Item packed, PackedPutsResponse done) {
-    if (done instanceof Answered answered) {
-      frame.answer(index, PackedItems.answered(packed, answered));
-    } else if (done == Deferred.UNSENT) {
-      Flushes.hereOr(workers)
-          .execute(() -> startUnpacked(frame, index, PackedItems.singles(packed)));
-    } else {
-      Flushes.hereOr(workers).execute(() -> startAgain(frame, index, packed));
+    Pack(Frame frame, int index, RequestFrame.Item item) {
+      this.frame = frame;
+      this.index = index;
+      this.item = item;
     }
-  }
 
-  /** Starts the checked puts of a packed item singly, after replicas may have stored them. */
-  private void startAgain(Frame frame, int index, RequestFrame.Item packed) {
-    for (RequestFrame.Item put : PackedItems.singles(packed)) {
+    /** Starts all parts. Permissions are per keyspace, so the first operation stands for all. */
+    void start() {
+      RequestFrame.Item first = PackedItems.single(item, 0);
+      try {
+        PackedItems.checkLimits(item);
+        check(frame, first);
+      } catch (CapstanException refusal) { // each operation needs its own error and audit record
+        unpack(PackPositions.all(PackedItems.operations(item)), this::startAlone);
+        return;
+      }
+      OperationRequest request = request(frame, first);
+      if (item.hasGets()) {
+        start(coordinator.getAll(request, item.getGets(), frame.arrivedNanos()), this::finishGets);
+      } else {
+        start(coordinator.putAll(request, item.getPuts(), frame.arrivedNanos()), this::finishPuts);
+      }
+    }
+
+    private <R> void start(List<PackPart<R>> parts, BiConsumer<PackPositions, R> finish) {
+      for (PackPart<R> part : parts) {
+        abortOnFailure(
+            frame, part.start().thenAccept(done -> finish.accept(part.positions(), done)));
+      }
+    }
+
+    private void finishGets(PackPositions part, PackedGetsResponse done) {
+      ResponseFrame.Item answer = PackedItems.answered(item.getGets(), part, done);
+      if (frame.backlog().overflows(answer)) {
+        answer =
+            PackedItems.answered(
+                item.getGets(),
+                part,
+                PackedGetsResponse.refused(frame.backlog().refusal().error()));
+      }
+      int answered = PackedItems.operations(answer);
+      if (answered > 0) {
+        frame.answer(index, answer);
+      }
+      if (answered < part.size()) {
+        unpack(part.filter(i -> done.result(i) == null), this::startAlone);
+      }
+    }
+
+    private void finishPuts(PackPositions part, PackedPutsResponse done) {
+      if (done instanceof Answered answered) {
+        frame.answer(index, PackedItems.answered(item.getPuts(), part, answered));
+      } else if (done instanceof Logged logged) {
+        finishLogged(part, logged);
+      } else {
+        unpack(part, done == Deferred.UNSENT ? this::startAlone : this::startAgain);
+      }
+    }
+
+    private void finishLogged(PackPositions part, Logged done) {
+      ResponseFrame.Item answer = PackedItems.answered(item.getPuts(), part, done);
+      int written = answer.getPuts().getIdsCount();
+      if (written > 0) {
+        frame.answer(index, answer);
+      }
+      done.errors()
+          .forEach(
+              (i, error) -> {
+                var failed =
+                    new OperationResponse(
+                        done.header(), Outcome.newBuilder().setError(error).build());
+                frame.answer(index, answered(item.getPuts().getIds(part.get(i)), failed));
+              });
+      if (written + done.errors().size() < part.size()) {
+        unpack(part.filter(done::isDeferred), this::startAlone);
+      }
+    }
+
+    /** Starts operations singly, on a worker because they may read from disk. */
+    private void unpack(PackPositions positions, Consumer<RequestFrame.Item> start) {
+      Runnable singles =
+          () -> {
+            for (int i = 0; i < positions.size(); i++) {
+              start.accept(PackedItems.single(item, positions.get(i)));
+            }
+          };
       abortOnFailure(
           frame,
-          CompletableFuture.completedFuture(put)
-              .thenCompose(item -> coordinator.execute(request(frame, item), frame.arrivedNanos()))
+          CompletableFuture.runAsync(
+              singles, Flushes.hereOr(task -> unpacked.add(positions.size(), task))));
+    }
+
+    private void startAlone(RequestFrame.Item single) {
+      if (item.getGets().getShardsCount() == 0) {
+        startSingle(frame, index, single);
+        return;
+      }
+      OperationHeader header =
+          coordinator.withSliceOfKey(single.getHeader(), single.getOperation().getGet().getKey());
+      startSingle(frame, index, single.toBuilder().setHeader(header).build());
+    }
+
+    /** Starts a checked put that replicas may already have stored. */
+    private void startAgain(RequestFrame.Item put) {
+      abortOnFailure(
+          frame,
+          coordinator
+              .execute(request(frame, put), frame.arrivedNanos())
               .thenAccept(
                   done -> frame.answer(index, answered(put.getId(), done.afterEarlierAttempt()))));
-    }
-  }
-
-  private void finishGets(
-      Frame frame, int index, RequestFrame.Item packed, PackedGetsResponse done) {
-    ResponseFrame.Item item = PackedItems.answered(packed, done);
-    int answered = PackedItems.operations(item);
-    if (frame.backlog().overflows(item)) {
-      frame.answer(
-          index,
-          PackedItems.answered(
-              packed, PackedGetsResponse.refused(frame.backlog().refusal().error())));
-      return;
-    }
-    if (answered > 0) {
-      frame.answer(index, item);
-    }
-    if (answered < PackedItems.operations(packed)) {
-      // This thread may be an event loop, which must not read rows.
-      Flushes.hereOr(workers)
-          .execute(() -> startUnpacked(frame, index, PackedItems.deferred(packed, done)));
     }
   }
 

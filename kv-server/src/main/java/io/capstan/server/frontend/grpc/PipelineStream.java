@@ -7,6 +7,7 @@ import io.capstan.runtime.Flushes;
 import io.capstan.runtime.Ticker;
 import io.capstan.server.coordinator.admission.InboundQueue;
 import io.capstan.server.coordinator.request.OperationResponse;
+import io.capstan.server.node.scheduling.LoopTasks;
 import io.capstan.server.observability.metrics.ClientMeters;
 import io.capstan.server.observability.metrics.FrameOutcomes;
 import io.capstan.server.transport.budget.StreamMemory;
@@ -114,7 +115,7 @@ final class PipelineStream implements StreamObserver<RequestFrame> {
       refusal =
           CapstanException.of(
               Failure.MALFORMED_FRAME,
-              "a packed item needs at least one key, and one id per key; puts also need one value and one stamp per key");
+              "a packed item needs at least one key, and one id per key; puts also need one value and one stamp per key (or one sequence), and gets that list sessions or shards need one per key");
       frames.drain();
       return;
     }
@@ -136,10 +137,21 @@ final class PipelineStream implements StreamObserver<RequestFrame> {
       workers.execute(() -> startPart(new FrameParts(frame), now, operationBytes));
       return;
     } else if (operations > 0) {
-      Received received = receive(frame, now, operationBytes);
-      inbound.add(operations, () -> execution.start(received, frame.getItemsList()));
+      start(receive(frame, now, operationBytes), frame, operations);
     }
     whenThereIsRoom(this::requestFrame);
+  }
+
+  /** Starts a small frame of packed items on this event loop, and any other frame on a worker. */
+  private void start(Received received, RequestFrame frame, int operations) {
+    List<RequestFrame.Item> items = frame.getItemsList();
+    Runnable start = () -> execution.start(received, items);
+    boolean inline =
+        items.stream().allMatch(PackedItems::isPacked)
+            && LoopTasks.offer(LoopTasks.cost(operations, PackedItems.valueBytes(items)), start);
+    if (!inline) {
+      inbound.add(operations, start);
+    }
   }
 
   private Received receive(RequestFrame frame, long arrivedNanos, long operationBytes) {
@@ -268,6 +280,8 @@ final class PipelineStream implements StreamObserver<RequestFrame> {
           .setEpoch(execution.epoch())
           .setAcceptsPackedGets(true)
           .setAcceptsPackedPuts(true)
+          .setAcceptsMixedPacks(true)
+          .setAcceptsStrongPuts(true)
           .addAllItems(items)
           .build();
     }

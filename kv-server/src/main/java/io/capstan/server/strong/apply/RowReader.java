@@ -5,6 +5,7 @@ import io.capstan.log.v1.OwnershipRecord;
 import io.capstan.server.core.Row;
 import io.capstan.server.storage.ScanOrder;
 import io.capstan.server.strong.log.LogPosition;
+import io.capstan.version.LogVersion;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
@@ -19,6 +20,9 @@ import org.jspecify.annotations.Nullable;
  * Thread-safe.
  */
 public interface RowReader {
+  /** The result of {@link #getCached} for a key that needs {@link #get}. Compare it by identity. */
+  Row UNCACHED = new Row(0, 0, new LogVersion(1, 0), ByteString.EMPTY);
+
   /**
    * A read result and the log position that it reflects.
    *
@@ -90,6 +94,11 @@ public interface RowReader {
    * position for a session's floor.
    */
   @Nullable Row get(int keyspaceIncarnation, ByteString key);
+
+  /** Returns the same as {@link #get}, or else {@link #UNCACHED}. Never waits for a disk. */
+  default @Nullable Row getCached(int keyspaceIncarnation, ByteString key) {
+    return UNCACHED;
+  }
 
   /**
    * Returns the rows of the given keys from one snapshot, in the order of the keys.

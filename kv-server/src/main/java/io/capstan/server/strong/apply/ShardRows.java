@@ -99,9 +99,31 @@ public final class ShardRows implements RowReader, HistoryReader {
   }
 
   @Override
+  @SuppressWarnings("ReferenceEquality") // UNCACHED is a sentinel
   public @Nullable Row get(int keyspaceIncarnation, ByteString key) {
+    Row row = withoutSnapshot(keyspaceIncarnation, key, RowStore::get);
+    return row == UNCACHED
+        ? getAll(keyspaceIncarnation, List.of(key)).rows().get(0).orElse(null)
+        : row;
+  }
+
+  @Override
+  public @Nullable Row getCached(int keyspaceIncarnation, ByteString key) {
+    return withoutSnapshot(keyspaceIncarnation, key, RowStore::getCached);
+  }
+
+  private interface PointLookup {
+    byte @Nullable [] get(RowStore store, byte[] key);
+  }
+
+  /** Returns {@link #UNCACHED} if a lookup does, or if a row with an expiry changes meanwhile. */
+  private @Nullable Row withoutSnapshot(
+      int keyspaceIncarnation, ByteString key, PointLookup lookup) {
     byte[] diskKey = keys.row(keyspaceIncarnation, key).toBytes();
-    byte[] value = store.get(diskKey);
+    byte[] value = lookup.get(store, diskKey);
+    if (RowStore.isUncached(value)) {
+      return UNCACHED;
+    }
     requireReadable(keyspaceIncarnation);
     Row row = value == null ? null : RowCodec.decode(diskKey, value);
     if (row == null || row.expiryMillis() == 0) {
@@ -109,11 +131,12 @@ public final class ShardRows implements RowReader, HistoryReader {
     }
     // Every write gives a row a new version. A row that is unchanged afterward was therefore
     // current at this shard time, and no snapshot is needed.
-    ShardTime time = ShardTime.of(applied(store::get));
-    if (!Arrays.equals(value, store.get(diskKey))) {
-      return getAll(keyspaceIncarnation, List.of(key)).rows().get(0).orElse(null);
+    byte[] record = lookup.get(store, keys.applied().toBytes());
+    if (RowStore.isUncached(record) || !Arrays.equals(value, lookup.get(store, diskKey))) {
+      return UNCACHED;
     }
     requireReadable(keyspaceIncarnation);
+    ShardTime time = ShardTime.of(applied(appliedKey -> record));
     return row.isLiveAt(time.millis()) ? time.withWallExpiry(row) : null;
   }
 

@@ -53,4 +53,9 @@ public abstract class ForwardingShardLog implements ShardLog {
   public long visibleIndex() {
     return own.visibleIndex();
   }
+
+  @Override
+  public long appliedIndex() {
+    return own.appliedIndex();
+  }
 }

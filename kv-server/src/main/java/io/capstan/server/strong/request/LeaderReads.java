@@ -5,6 +5,8 @@ import io.capstan.error.Failure;
 import io.capstan.peer.v1.TermCheckRequest;
 import io.capstan.runtime.Flushes;
 import io.capstan.runtime.Futures;
+import io.capstan.runtime.Threads;
+import io.capstan.server.node.scheduling.LoopTasks;
 import io.capstan.server.strong.log.LogPosition;
 import io.capstan.server.strong.log.ReadMode;
 import io.capstan.server.strong.log.ReplicaRuntime;
@@ -72,7 +74,8 @@ public final class LeaderReads {
 
   /**
    * Confirms that this replica was the leader at some point after the call, and that it has applied
-   * every write acknowledged before the call.
+   * every write acknowledged before the call. A caller that must not block may be resumed on an
+   * event loop.
    *
    * @return the read point; failures are always definite: NOT_LEADER, UNAVAILABLE, OVERLOADED or
    *     REPLICA_FAILED
@@ -89,7 +92,7 @@ public final class LeaderReads {
    * (state-machine.md R9).
    */
   CompletionStage<ReadPoint> confirmThroughLog(long deadlineNanos) {
-    Read read = new Read(deadlineNanos, new CompletableFuture<>());
+    Read read = new Read(deadlineNanos);
     throughLog(read);
     return read.promise();
   }
@@ -99,7 +102,7 @@ public final class LeaderReads {
    * callers, which would otherwise fill the log of an idle shard.
    */
   CompletionStage<ReadPoint> confirmByTerm(long deadlineNanos) {
-    Read read = new Read(deadlineNanos, new CompletableFuture<>());
+    Read read = new Read(deadlineNanos);
     return rounds.offer(read) ? read.promise() : CompletableFuture.failedFuture(rounds.full());
   }
 
@@ -114,15 +117,19 @@ public final class LeaderReads {
       runtime.replies().execute(() -> refuse(reads, CapstanException.from(failure)));
       return;
     }
-    // Finish on the executor: a single-voter round completes immediately and would recurse.
-    round
-        .confirmed()
-        .thenAccept(
-            confirmed ->
-                runtime
-                    .scheduler()
-                    .completions()
-                    .add(reads.size(), () -> finish(round, reads, confirmed)));
+    round.confirmed().thenAccept(confirmed -> finishSoon(round, reads, confirmed));
+  }
+
+  /** Finishes in a new task, because a single-voter round completes at once and would recurse. */
+  private void finishSoon(TermRound round, List<Read> reads, boolean confirmed) {
+    Runnable finish = () -> finish(round, reads, confirmed);
+    boolean needsWorker = false;
+    for (Read read : reads) {
+      needsWorker |= read.mayBlock();
+    }
+    if (needsWorker || !LoopTasks.offer(reads.size(), finish)) {
+      runtime.scheduler().completions().add(reads.size(), finish);
+    }
   }
 
   private Set<String> preferredAt(long now) {
@@ -223,7 +230,12 @@ public final class LeaderReads {
             "group " + group.lineage() + " changed its term while the read was confirmed");
   }
 
-  private record Read(long deadlineNanos, CompletableFuture<ReadPoint> promise) {
+  /** A waiting read. If it began on a thread that may block, so may its continuation. */
+  private record Read(long deadlineNanos, CompletableFuture<ReadPoint> promise, boolean mayBlock) {
+    Read(long deadlineNanos) {
+      this(deadlineNanos, new CompletableFuture<>(), Threads.mayBlock());
+    }
+
     void settle(Supplier<ReadPoint> point, @Nullable Throwable failure) {
       if (failure == null) {
         promise.complete(point.get());

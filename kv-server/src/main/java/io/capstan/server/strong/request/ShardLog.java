@@ -74,4 +74,11 @@ public interface ShardLog {
 
   /** Returns {@link RaftGroup#visibleIndex}, which a session must record after a read here. */
   long visibleIndex();
+
+  /**
+   * Returns an index up to which session floors need no wait. It may be lower than the true one.
+   */
+  default long appliedIndex() {
+    return 0;
+  }
 }

@@ -227,6 +227,11 @@ public final class StrongShard implements ShardLog, AutoCloseable {
     return group.visibleIndex();
   }
 
+  @Override
+  public long appliedIndex() {
+    return group.applied().index();
+  }
+
   /** Returns the replica's status for operators. Reads the log size from disk. */
   public GroupStatus status() {
     return group.status();

@@ -10,6 +10,7 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.protobuf.ByteString;
+import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.ring.Shards;
 import io.capstan.ring.Token;
@@ -21,18 +22,26 @@ import io.capstan.server.coordinator.request.PackedGetsResponse;
 import io.capstan.server.core.Row;
 import io.capstan.server.eventual.quorum.FakeReplica;
 import io.capstan.server.eventual.quorum.ReplicaKey;
+import io.capstan.server.node.scheduling.LoopTasks;
+import io.capstan.server.testing.TestLoop;
 import io.capstan.session.SessionToken;
+import io.capstan.session.SettledScope;
 import io.capstan.v1.GetResult;
 import io.capstan.v1.Level;
 import io.capstan.v1.OperationHeader;
+import io.capstan.v1.PackedGets;
 import io.capstan.v1.Quorum;
 import io.capstan.v1.Receipt;
 import io.capstan.v1.RequestContext;
 import io.capstan.version.HybridTime;
 import io.capstan.version.Stamp;
+import java.util.ArrayDeque;
 import java.util.List;
+import java.util.Queue;
+import java.util.concurrent.CompletableFuture;
 import java.util.random.RandomGenerator;
 import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -63,16 +72,52 @@ class PackedGetsTest {
         .setWantReceipt(true);
   }
 
-  private PackedGetsResponse getAll(OperationHeader.Builder header, List<String> keys) {
+  /** The part that answers a get, and the get's index in it. */
+  private record Answer(CompletableFuture<PackedGetsResponse> part, int index) {
+    @Nullable GetResult result() {
+      return part.join().result(index);
+    }
+  }
+
+  private static PackedGets.Builder pack(List<String> keys) {
+    return PackedGets.newBuilder().addAllKeys(keys.stream().map(ByteString::copyFromUtf8).toList());
+  }
+
+  /** Starts all parts, and returns the answers in the order of the keys. */
+  private List<Answer> start(OperationHeader.Builder header, PackedGets.Builder gets) {
     OperationRequest first =
         new OperationRequest(
             RequestContext.getDefaultInstance(),
             header.build(),
-            get(keys.get(0)),
+            get(gets.getKeys(0).toStringUtf8()),
             "",
             Long.MAX_VALUE);
-    List<ByteString> bytes = keys.stream().map(ByteString::copyFromUtf8).toList();
-    return node.coordinator.getAll(first, bytes, System.nanoTime()).toCompletableFuture().join();
+    Answer[] answers = new Answer[gets.getKeysCount()];
+    for (var part : node.coordinator.getAll(first, gets.build(), System.nanoTime())) {
+      var response = part.start().toCompletableFuture();
+      for (int i = 0; i < part.positions().size(); i++) {
+        assertNull(answers[part.positions().get(i)]);
+        answers[part.positions().get(i)] = new Answer(response, i);
+      }
+    }
+    return List.of(answers);
+  }
+
+  /** Returns the response of the first key's part. */
+  private PackedGetsResponse getAll(OperationHeader.Builder header, List<String> keys) {
+    return start(header, pack(keys)).get(0).part().join();
+  }
+
+  private static List<Boolean> done(List<Answer> answers) {
+    return answers.stream().map(answer -> answer.part().isDone()).toList();
+  }
+
+  private static List<Boolean> hasResult(List<Answer> answers) {
+    return answers.stream().map(answer -> answer.result() != null).toList();
+  }
+
+  private ByteString floor(int shard, long index) {
+    return node.state().sessionAt(node.state().shard(shard).getLineage(), index, List.of());
   }
 
   private static long served(PackedGetsResponse response) {
@@ -143,19 +188,26 @@ class PackedGetsTest {
       node.n2.outOfReach(random.nextInt(8) == 0);
       OperationHeader.Builder header =
           eventual(random.nextBoolean() ? Quorum.QUORUM_ONE : Quorum.QUORUM_MAJORITY)
-              .setLevel(random.nextBoolean() ? Level.LEVEL_SESSION : Level.LEVEL_EVENTUAL)
-              .setSession(randomSession(random, changed, (Stamp) row.version()));
+              .setLevel(random.nextBoolean() ? Level.LEVEL_SESSION : Level.LEVEL_EVENTUAL);
+      PackedGets.Builder gets = pack(KEYS);
+      KEYS.forEach(key -> gets.addSessions(randomSession(random, changed, (Stamp) row.version())));
+      boolean oneSession = random.nextBoolean();
+      if (oneSession) {
+        header.setSession(gets.getSessions(0));
+        gets.clearSessions();
+      }
       node.nowMillis += 10;
 
-      PackedGetsResponse packed = getAll(header, KEYS);
+      List<Answer> answers = start(header, gets);
 
       for (int i = 0; i < KEYS.size(); i++) {
-        GetResult result = packed.result(i);
+        GetResult result = answers.get(i).result();
         if (result != null) {
-          assertEqualsSingle(header, KEYS.get(i), packed, result);
+          var own = oneSession ? header : header.clone().setSession(gets.getSessions(i));
+          assertEqualsSingle(own, KEYS.get(i), answers.get(i).part().join(), result);
+          served++;
         }
       }
-      served += served(packed);
     }
     assertTrue(served > 1_000 && served < 300L * KEYS.size(), served + " served");
   }
@@ -201,8 +253,128 @@ class PackedGetsTest {
 
   @Test
   void keysOfAnotherShardAreDeferred() {
-    assertEquals(0, served(getAll(strong(), List.of(KEYS.get(0), keysOfShard(1, 1).get(0)))));
+    assertEquals(1, served(getAll(strong(), List.of(KEYS.get(0), keysOfShard(1, 1).get(0)))));
     assertEquals(0, served(getAll(strong().clearShard(), KEYS)));
+  }
+
+  @Test
+  void eachShardHasOneReadPointAndItsOwnToken() {
+    List<String> other = keysOfShard(1, 2);
+    node.row(other.get(0), new byte[1]);
+    var gets = pack(List.of(KEYS.get(0), other.get(0), KEYS.get(1), other.get(1)));
+
+    List<Answer> answers = start(strong(), gets.addAllShards(List.of(0, 1, 0, 0)));
+
+    assertEquals(List.of(true, true, true, false), hasResult(answers));
+    assertEquals(2, node.shard.asked.size());
+    assertTrue(requireNonNull(answers.get(1).result()).getFound());
+    assertEquals(floor(1, 42), answers.get(1).part().join().header().getSession());
+    assertEquals(floor(0, 42), answers.get(2).part().join().header().getSession());
+  }
+
+  @Test
+  void oneSessionsFloorDelaysAndFailsNoOtherSession() {
+    CompletableFuture<Void> near = node.shard.delayFloor(42);
+    CompletableFuture<Void> far = node.shard.delayFloor(99);
+    var sessions = List.of(floor(0, 99), floor(0, 7), floor(0, 42), floor(0, 41), floor(1, 99));
+
+    List<Answer> answers =
+        start(
+            strong().setLevel(Level.LEVEL_SESSION),
+            pack(KEYS.subList(0, 5)).addAllSessions(sessions));
+
+    assertEquals(List.of(false, true, false, true, true), done(answers));
+    assertEquals(3, node.shard.asked.size());
+    near.complete(null);
+    assertEquals(List.of(false, true, true, true, true), done(answers));
+    far.completeExceptionally(CapstanException.of(Failure.NOT_CAUGHT_UP, "behind"));
+    assertEquals(List.of(false, true, true, true, true), hasResult(answers));
+    assertNotNull(answers.get(0).part().join().error());
+  }
+
+  @Test
+  void aSessionThatNeedsAMajorityDelaysNoReadAtOne() {
+    SessionToken settled =
+        node.state().newSession().withSettled(EVENTUAL, SettledScope.GLOBAL, stamp(1));
+    var sessions = List.of(ByteString.copyFrom(settled.toBytes()), ByteString.EMPTY);
+    node.n2.mute(true);
+
+    List<Answer> answers =
+        start(
+            eventual(Quorum.QUORUM_ONE).setLevel(Level.LEVEL_SESSION),
+            pack(KEYS.subList(0, 2)).addAllSessions(sessions));
+
+    assertEquals(List.of(false, true), done(answers));
+    assertNotNull(answers.get(1).result());
+  }
+
+  @Test
+  void aMalformedTokenDefersOnlyItsOwnGet() {
+    var gets =
+        pack(KEYS.subList(0, 2))
+            .addSessions(ByteString.copyFromUtf8("?"))
+            .addSessions(ByteString.EMPTY);
+
+    for (var header : List.of(strong(), eventual(Quorum.QUORUM_MAJORITY))) {
+      assertEquals(
+          List.of(false, true), hasResult(start(header.setLevel(Level.LEVEL_SESSION), gets)));
+    }
+  }
+
+  @Test
+  void eachReplicaSetHasItsOwnQuorum() {
+    var placed = node.metadata.toBuilder();
+    placed.getSlicesBuilder(key(KEYS.get(1)).slice()).clearReplicas().addReplicas("n1");
+    placed.getSlicesBuilder(key(KEYS.get(2)).slice()).clearReplicas().addReplicas("n2");
+    node.metadata = placed.build();
+    node.n2.mute(true);
+
+    List<Answer> answers = start(eventual(Quorum.QUORUM_ALL), pack(KEYS.subList(0, 3)));
+
+    assertEquals(List.of(false, true, true), done(answers));
+    assertEquals(List.of(true, false), hasResult(answers.subList(1, 3)));
+  }
+
+  @Test
+  void anEventLoopLeavesUncachedRowsOfAllShardsToOneWorkerTask() {
+    Queue<Runnable> tasks = new ArrayDeque<>();
+    node.readers = tasks::add;
+    node.row(KEYS.get(0), new byte[1], node.nowMillis + 1_000);
+    var gets = pack(List.of(KEYS.get(0), keysOfShard(1, 1).get(0))).addShards(0).addShards(1);
+
+    try (TestLoop loop = new TestLoop()) {
+      List<Answer> uncached = loop.inTurn(() -> start(strong(), gets));
+      assertEquals(List.of(false, false), done(uncached));
+      tasks.remove().run();
+      assertEquals(List.of(true, true), done(uncached));
+
+      List<Answer> cached = loop.inTurn(() -> start(strong(), gets));
+      assertEquals(List.of(true, true), done(cached));
+      assertEquals(uncached.get(0).result(), cached.get(0).result());
+
+      node.shardTime(node.nowMillis + 2_000);
+      List<Answer> expired = loop.inTurn(() -> start(strong(), gets));
+      assertTrue(tasks.isEmpty());
+      assertEquals(GetResult.getDefaultInstance(), expired.get(0).result());
+    }
+  }
+
+  @Test
+  void anEventLoopReadsNoMoreThanItsBudget() {
+    getAll(strong(), KEYS);
+    Queue<Runnable> tasks = new ArrayDeque<>();
+    node.readers = tasks::add;
+
+    try (TestLoop loop = new TestLoop()) {
+      List<Answer> answers =
+          loop.inTurn(
+              () -> {
+                LoopTasks.current().spend(LoopTasks.BUDGET - 1);
+                return start(strong(), pack(KEYS));
+              });
+      tasks.remove().run();
+      assertEquals(KEYS.size(), served(answers.get(0).part().join()));
+    }
   }
 
   @Test
@@ -268,7 +440,9 @@ class PackedGetsTest {
     moving.getSlicesBuilder(key(KEYS.get(3)).slice()).addNextReplicas("n1").addNextReplicas("n3");
     node.metadata = moving.build();
 
-    assertEquals(0, served(getAll(eventual(Quorum.QUORUM_ONE), KEYS)));
+    assertEquals(
+        List.of(true, true, true, false),
+        hasResult(start(eventual(Quorum.QUORUM_ONE), pack(KEYS.subList(0, 4)))));
   }
 
   @Test

@@ -14,6 +14,8 @@ import com.google.protobuf.UnknownFieldSet;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.error.GrpcErrors;
+import io.capstan.log.v1.WriteOutcome;
+import io.capstan.protocol.Feature;
 import io.capstan.ring.Shards;
 import io.capstan.runtime.Threads;
 import io.capstan.runtime.Ticker;
@@ -34,7 +36,10 @@ import io.capstan.v1.Get;
 import io.capstan.v1.GetRequest;
 import io.capstan.v1.GetResponse;
 import io.capstan.v1.KeyValueGrpc;
+import io.capstan.v1.Level;
 import io.capstan.v1.OperationHeader;
+import io.capstan.v1.PackedGets;
+import io.capstan.v1.PackedPutResults;
 import io.capstan.v1.RequestFrame;
 import io.capstan.v1.ResponseFrame;
 import io.capstan.v1.Scan;
@@ -272,6 +277,110 @@ class DataServiceTest {
 
     assertTrue(
         String.valueOf(status.getDescription()).contains("one id per key"), status::toString);
+  }
+
+  @Test
+  void aMixedPackIsAnsweredInPartsWhileOneSessionWaits() {
+    CompletableFuture<Void> caughtUp = node.shard.delayFloor(99);
+    ByteString ahead =
+        node.state().sessionAt(node.state().shard(shardOfK()).getLineage(), 99, List.of());
+    RequestFrame.Builder frame = packed(0, "k", "k", "k", "k").toBuilder();
+    frame.getItemsBuilder(0).getHeaderBuilder().clearShard().setLevel(Level.LEVEL_SESSION);
+    frame
+        .getItemsBuilder(0)
+        .getGetsBuilder()
+        .addAllSessions(List.of(ahead, ByteString.EMPTY, ahead.substring(1), ByteString.EMPTY))
+        .addAllShards(List.of(shardOfK(), shardOfK(), shardOfK(), 1 - shardOfK()));
+    Client client = new Client();
+    ClientCall<RequestFrame, ResponseFrame> call = open(client);
+    call.request(100);
+
+    call.sendMessage(frame.build());
+    call.halfClose();
+
+    Await.until("the other gets are answered", () -> client.answered().equals(List.of(1L, 2L, 3L)));
+    caughtUp.complete(null);
+    Await.result(client.closed);
+    assertEquals(ids(4), client.answered());
+    assertEquals(List.of(2L, 3L), failed(client));
+  }
+
+  @Test
+  void incompleteListsOfSessionsOrShardsEndThePipeline() {
+    for (var list :
+        List.of(
+            PackedGets.newBuilder().addShards(0),
+            PackedGets.newBuilder().addSessions(ByteString.EMPTY))) {
+      RequestFrame.Builder frame = packed(0, "k", "k").toBuilder();
+      frame.getItemsBuilder(0).mergeGets(list.build());
+
+      assertEquals(
+          Status.Code.INVALID_ARGUMENT, Await.result(served(frame.build()).closed).getCode());
+    }
+  }
+
+  @Test
+  void aCachedRowIsServedWithoutAWorker() {
+    get("k");
+    workers.shutdownNow();
+    node.readers = workers;
+    Client client = new Client();
+    var call = overNetty().newCall(KeyValueGrpc.getPipelineMethod(), CallOptions.DEFAULT);
+    call.start(client, new Metadata());
+    call.request(1);
+
+    call.sendMessage(packed(0, "k"));
+    call.halfClose();
+
+    Await.result(client.closed);
+    assertEquals(1, client.frames.remove().getItems(0).getGets().getResultsCount());
+  }
+
+  private static RequestFrame strongPuts(long... sequences) {
+    var frame = RequestFrame.newBuilder().setFormat(1);
+    var item = frame.addItemsBuilder().setHeader(HEADER);
+    item.getHeaderBuilder()
+        .setShard(shardOfK())
+        .getRequestIdBuilder()
+        .setSession(5)
+        .setFirstIncomplete(1);
+    for (int i = 0; i < sequences.length; i++) {
+      item.getPutsBuilder()
+          .addIds(i)
+          .addKeys(ByteString.copyFromUtf8("k"))
+          .addValues(ByteString.EMPTY)
+          .addSequences(sequences[i]);
+    }
+    return frame.build();
+  }
+
+  @Test
+  void strongPutsShareOneCommandAndKeepTheirOwnOutcomes() {
+    ByteString version = ByteString.copyFromUtf8("version");
+    var outcome = WriteOutcome.newBuilder().setApplied(true);
+    outcome.addPartsBuilder().setErrorValue(Failure.KEYSPACE_GONE.number());
+    outcome.addPartsBuilder().setApplied(true).setVersion(version);
+    outcome.addPartsBuilder().setConflict(true);
+    node.shard.answering(outcome.build());
+    node.metadata = node.metadata.toBuilder().setFormat(Feature.LATEST_FORMAT).build();
+
+    Client client = served(strongPuts(3, 9, 4));
+
+    assertEquals(ids(3), client.answered());
+    assertEquals(List.of(0L), failed(client));
+    assertEquals(
+        PackedPutResults.newBuilder().addIds(1).addVersions(version).build(),
+        client.frames.remove().getItems(0).getPuts());
+    assertEquals(2, node.shard.written.size());
+    assertEquals(4, node.shard.written.get(1).getSequence()); // the locked put, on its own
+  }
+
+  @Test
+  void aFullDiskRefusesEachPackedStrongPut() {
+    node.fillDisk();
+
+    assertEquals(ids(2), failed(served(strongPuts(1, 2))));
+    assertEquals(List.of(), node.shard.written);
   }
 
   /** Returns a frame of packed puts with consecutive ids and decreasing stamps. */
