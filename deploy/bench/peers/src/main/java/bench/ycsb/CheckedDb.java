@@ -9,9 +9,12 @@ import site.ycsb.ByteIterator;
 import site.ycsb.DB;
 import site.ycsb.DBException;
 import site.ycsb.Status;
+import site.ycsb.StringByteIterator;
 
 /** A YCSB binding that throws on failure, because YCSB's workloads ignore the returned status. */
 final class CheckedDb extends DB {
+  private static final int INSERT_ATTEMPTS = 4;
+
   private final DB binding;
 
   private CheckedDb(DB binding) {
@@ -55,9 +58,20 @@ final class CheckedDb extends DB {
     return check(binding.update(table, key, values));
   }
 
+  /**
+   * Retries, because a missing record would fail every later read. YCSB's own retry would store
+   * empty fields, since the first attempt consumes the values.
+   */
   @Override
   public Status insert(String table, String key, Map<String, ByteIterator> values) {
-    return check(binding.insert(table, key, values));
+    Map<String, String> fields = StringByteIterator.getStringMap(values);
+    for (int attempt = 1; ; attempt++) {
+      Status status = binding.insert(table, key, StringByteIterator.getByteIteratorMap(fields));
+      if (status.isOk() || attempt == INSERT_ATTEMPTS) {
+        return check(status);
+      }
+      System.out.println("    retrying an insert after " + status.getName());
+    }
   }
 
   @Override
