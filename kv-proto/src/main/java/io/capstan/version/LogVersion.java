@@ -1,6 +1,6 @@
 package io.capstan.version;
 
-import java.nio.ByteBuffer;
+import io.capstan.util.BigEndian;
 import java.util.Comparator;
 
 /**
@@ -38,13 +38,17 @@ public record LogVersion(long index, int position) implements Version, Comparabl
     return index << POSITION_BITS | position;
   }
 
-  static LogVersion read(ByteBuffer fields) {
-    return new LogVersion(fields.getLong(), fields.getInt());
+  static LogVersion decode(byte[] bytes) {
+    return new LogVersion(BigEndian.getLong(bytes, 1), BigEndian.getInt(bytes, 1 + Long.BYTES));
   }
 
   @Override
   public byte[] toBytes() {
-    return ByteBuffer.allocate(BYTES).put(KIND).putLong(index).putInt(position).array();
+    byte[] bytes = new byte[BYTES];
+    bytes[0] = KIND;
+    BigEndian.putLong(bytes, 1, index);
+    BigEndian.putInt(bytes, 1 + Long.BYTES, position);
+    return bytes;
   }
 
   @Override

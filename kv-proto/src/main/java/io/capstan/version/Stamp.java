@@ -1,5 +1,6 @@
 package io.capstan.version;
 
+import io.capstan.util.BigEndian;
 import java.nio.ByteBuffer;
 
 /**
@@ -45,9 +46,21 @@ public record Stamp(HybridTime time, long writerHigh, long writerLow, long seque
 
   @Override
   public byte[] toBytes() {
-    ByteBuffer bytes = ByteBuffer.allocate(1 + BYTES).put(KIND);
-    write(bytes);
-    return bytes.array();
+    byte[] bytes = new byte[1 + BYTES];
+    bytes[0] = KIND;
+    BigEndian.putLong(bytes, 1, time.value());
+    BigEndian.putLong(bytes, 1 + Long.BYTES, writerHigh);
+    BigEndian.putLong(bytes, 1 + 2 * Long.BYTES, writerLow);
+    BigEndian.putLong(bytes, 1 + 3 * Long.BYTES, sequence);
+    return bytes;
+  }
+
+  static Stamp decode(byte[] bytes) {
+    return new Stamp(
+        new HybridTime(BigEndian.getLong(bytes, 1)),
+        BigEndian.getLong(bytes, 1 + Long.BYTES),
+        BigEndian.getLong(bytes, 1 + 2 * Long.BYTES),
+        BigEndian.getLong(bytes, 1 + 3 * Long.BYTES));
   }
 
   @Override

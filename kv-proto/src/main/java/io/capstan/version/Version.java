@@ -1,7 +1,5 @@
 package io.capstan.version;
 
-import java.nio.ByteBuffer;
-
 /**
  * A version, which orders the writes of one key.
  *
@@ -20,10 +18,10 @@ public sealed interface Version permits LogVersion, Stamp {
    */
   static Version parse(byte[] bytes) {
     if (bytes.length == LogVersion.BYTES && bytes[0] == LogVersion.KIND) {
-      return LogVersion.read(ByteBuffer.wrap(bytes, 1, bytes.length - 1));
+      return LogVersion.decode(bytes);
     }
     if (bytes.length == 1 + Stamp.BYTES && bytes[0] == Stamp.KIND) {
-      return Stamp.read(ByteBuffer.wrap(bytes, 1, bytes.length - 1));
+      return Stamp.decode(bytes);
     }
     String kind = bytes.length == 0 ? "no kind" : "kind " + bytes[0];
     throw new IllegalArgumentException(

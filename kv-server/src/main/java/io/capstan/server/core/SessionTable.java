@@ -9,9 +9,9 @@ import java.util.Map;
 import java.util.NavigableSet;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -161,12 +161,10 @@ public final class SessionTable {
     return sessions.size();
   }
 
-  /** Returns the sessions changed since the last call, by id. A removed one maps to empty. */
-  public SortedMap<Long, Optional<SessionRecord>> takeChanges() {
-    TreeMap<Long, Optional<SessionRecord>> taken = new TreeMap<>();
-    changes.forEach((session, state) -> taken.put(session, state.map(SessionState::toRecord)));
+  /** Passes on the sessions changed since the last call, in id order. A removed one is empty. */
+  public void takeChanges(BiConsumer<Long, Optional<SessionRecord>> action) {
+    changes.forEach((session, state) -> action.accept(session, state.map(SessionState::toRecord)));
     changes.clear();
-    return taken;
   }
 
   private void register(long session, SessionState state) {

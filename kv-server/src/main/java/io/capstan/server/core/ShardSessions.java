@@ -10,11 +10,11 @@ import io.capstan.server.core.SessionTable.Eviction;
 import io.capstan.v1.SliceRange;
 import io.capstan.version.LogVersion;
 import java.util.BitSet;
-import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.function.BiConsumer;
 import java.util.function.Supplier;
 
 /**
@@ -29,7 +29,7 @@ final class ShardSessions {
           "the session does not cover rows that came from another shard; open a new one");
 
   private final SessionTable own = new SessionTable();
-  private final Map<Integer, SessionTable> tables = new TreeMap<>(Map.of(SessionKey.OWN, own));
+  private final Map<Integer, SessionTable> guests = new TreeMap<>();
 
   void open(long id, String user, long nowMillis, Eviction eviction) {
     own.open(id, user, nowMillis, eviction);
@@ -40,25 +40,27 @@ final class ShardSessions {
   }
 
   void expire(long nowMillis) {
-    tables.values().forEach(table -> table.expire(nowMillis));
+    own.expire(nowMillis);
+    guests.forEach((shard, table) -> table.expire(nowMillis));
   }
 
   int size() {
-    int size = 0;
-    for (SessionTable table : tables.values()) {
+    int size = own.size();
+    for (SessionTable table : guests.values()) {
       size += table.size();
     }
     return size;
   }
 
   /** See {@link SessionTable#takeChanges}. */
-  Map<SessionKey, Optional<SessionRecord>> takeChanges() {
-    Map<SessionKey, Optional<SessionRecord>> changes = new LinkedHashMap<>();
-    tables.forEach(
-        (shard, table) ->
-            table.takeChanges().forEach((id, row) -> changes.put(new SessionKey(shard, id), row)));
-    tables.values().removeIf(table -> table != own && table.size() == 0);
-    return changes;
+  void takeChanges(BiConsumer<SessionKey, Optional<SessionRecord>> action) {
+    own.takeChanges((id, row) -> action.accept(new SessionKey(SessionKey.OWN, id), row));
+    if (!guests.isEmpty()) {
+      guests.forEach(
+          (shard, table) ->
+              table.takeChanges((id, row) -> action.accept(new SessionKey(shard, id), row)));
+      guests.values().removeIf(table -> table.size() == 0);
+    }
   }
 
   /** Applies a command at most once per request id, and returns the recorded outcome. */
@@ -121,7 +123,8 @@ final class ShardSessions {
   /** Records that no session has the outcomes for slices that another shard has been serving. */
   void uncover(SliceRange slices) {
     BitSet arriving = Footprint.of(slices);
-    tables.values().forEach(table -> table.updateAll(session -> session.uncover(arriving)));
+    own.updateAll(session -> session.uncover(arriving));
+    guests.values().forEach(table -> table.updateAll(session -> session.uncover(arriving)));
   }
 
   /** Merges one part of a source's session. After the last part, the session covers the slices. */
@@ -161,6 +164,8 @@ final class ShardSessions {
   }
 
   private SessionTable table(SessionKey key) {
-    return tables.computeIfAbsent(key.shard(), shard -> new SessionTable());
+    return key.shard() == SessionKey.OWN
+        ? own
+        : guests.computeIfAbsent(key.shard(), shard -> new SessionTable());
   }
 }

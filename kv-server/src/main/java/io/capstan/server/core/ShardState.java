@@ -27,6 +27,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -172,6 +173,10 @@ public final class ShardState {
     return sessions.size();
   }
 
+  public int droppedCount() {
+    return droppedKeyspaces.size();
+  }
+
   /** Returns the incarnations of the keyspaces whose drop this shard has applied. */
   public Set<Integer> droppedKeyspaces() {
     return Set.copyOf(droppedKeyspaces);
@@ -186,8 +191,10 @@ public final class ShardState {
             .setShardTimeMillis(time.millis())
             .setTimeOffsetMillis(time.offsetMillis())
             .setLeasePauseMillis(time.leasePauseMillis())
-            .setVersionOffset(versionOffset)
-            .addAllDroppedKeyspaces(droppedKeyspaces);
+            .setVersionOffset(versionOffset);
+    if (!droppedKeyspaces.isEmpty()) {
+      row.addAllDroppedKeyspaces(droppedKeyspaces);
+    }
     transactions.save(row);
     loads.save(row);
     if (feeds.anyRuns()) {
@@ -199,8 +206,8 @@ public final class ShardState {
   }
 
   /** See {@link SessionTable#takeChanges}. */
-  public Map<SessionKey, Optional<SessionRecord>> takeSessionChanges() {
-    return sessions.takeChanges();
+  public void takeSessionChanges(BiConsumer<SessionKey, Optional<SessionRecord>> action) {
+    sessions.takeChanges(action);
   }
 
   /**

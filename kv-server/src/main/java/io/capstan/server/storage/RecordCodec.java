@@ -1,9 +1,10 @@
 package io.capstan.server.storage;
 
+import com.google.protobuf.CodedOutputStream;
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.MessageLite;
 import com.google.protobuf.Parser;
-import java.nio.ByteBuffer;
+import java.io.IOException;
 
 /**
  * The codec for stored protobuf records (sessions, the applied record, metadata). The message is
@@ -13,8 +14,14 @@ public final class RecordCodec {
   private RecordCodec() {}
 
   public static byte[] encode(byte[] key, MessageLite message) {
-    byte[] bytes = message.toByteArray();
-    return SealedValue.seal(key, bytes.length, body -> body.put(bytes));
+    int size = message.getSerializedSize();
+    byte[] value = SealedValue.allocate(size);
+    try {
+      message.writeTo(CodedOutputStream.newInstance(value, SealedValue.BODY, size));
+    } catch (IOException e) {
+      throw new AssertionError("I/O on a byte array cannot fail", e);
+    }
+    return SealedValue.seal(key, value);
   }
 
   /**
@@ -23,9 +30,9 @@ public final class RecordCodec {
    * @throws CorruptRowException if the value is corrupt or was encoded for another key
    */
   public static <M extends MessageLite> M decode(byte[] key, byte[] value, Parser<M> parser) {
-    ByteBuffer body = SealedValue.open(key, value);
+    int size = SealedValue.verify(key, value);
     try {
-      return parser.parseFrom(body);
+      return parser.parseFrom(value, SealedValue.BODY, size);
     } catch (InvalidProtocolBufferException e) {
       throw new CorruptRowException(key, "a record", e);
     }

@@ -2,8 +2,9 @@ package io.capstan.server.storage;
 
 import com.google.protobuf.UnsafeByteOperations;
 import io.capstan.server.core.Row;
+import io.capstan.util.BigEndian;
 import io.capstan.version.Version;
-import java.nio.ByteBuffer;
+import java.util.Arrays;
 
 /**
  * The codec for a {@link Row}. The on-disk format must never change. It is the body of a {@link
@@ -14,7 +15,13 @@ import java.nio.ByteBuffer;
  * </pre>
  */
 public final class RowCodec {
-  private static final int FIXED_BYTES = 1 + 8 + 1;
+  // The offsets of the fields in a stored value.
+  private static final int FLAGS = SealedValue.BODY;
+  private static final int EXPIRY = FLAGS + 1;
+  private static final int VERSION_LENGTH = EXPIRY + Long.BYTES;
+  private static final int VERSION = VERSION_LENGTH + 1;
+
+  private static final int FIXED_BYTES = VERSION - FLAGS;
   private static final int VERSION_BYTES_MAX = 0xFF;
 
   private RowCodec() {}
@@ -25,15 +32,13 @@ public final class RowCodec {
       throw new IllegalArgumentException(
           "a version of " + version.length + " bytes, limit " + VERSION_BYTES_MAX);
     }
-    return SealedValue.seal(
-        key,
-        FIXED_BYTES + version.length + row.payload().size(),
-        body ->
-            body.put((byte) row.flags())
-                .putLong(row.expiryMillis())
-                .put((byte) version.length)
-                .put(version)
-                .put(row.payload().asReadOnlyByteBuffer()));
+    byte[] value = SealedValue.allocate(FIXED_BYTES + version.length + row.payload().size());
+    value[FLAGS] = (byte) row.flags();
+    BigEndian.putLong(value, EXPIRY, row.expiryMillis());
+    value[VERSION_LENGTH] = (byte) version.length;
+    System.arraycopy(version, 0, value, VERSION, version.length);
+    row.payload().copyTo(value, VERSION + version.length);
+    return SealedValue.seal(key, value);
   }
 
   /**
@@ -43,22 +48,23 @@ public final class RowCodec {
    * @throws CorruptRowException if the value is corrupt or was encoded for another key
    */
   public static Row decode(byte[] key, byte[] value) {
-    ByteBuffer body = SealedValue.open(key, value);
-    if (body.remaining() < FIXED_BYTES) {
+    int size = SealedValue.verify(key, value);
+    if (size < FIXED_BYTES) {
       throw new CorruptRowException(
-          key, "a row of at least " + FIXED_BYTES + " bytes", body.remaining() + " bytes");
+          key, "a row of at least " + FIXED_BYTES + " bytes", size + " bytes");
     }
-    int flags = Byte.toUnsignedInt(body.get());
-    long expiryMillis = body.getLong();
-    byte[] version = new byte[Byte.toUnsignedInt(body.get())];
-    if (body.remaining() < version.length) {
+    int versionBytes = Byte.toUnsignedInt(value[VERSION_LENGTH]);
+    int rest = size - FIXED_BYTES;
+    if (rest < versionBytes) {
       throw new CorruptRowException(
-          key, "a version of " + version.length + " bytes", body.remaining() + " bytes");
+          key, "a version of " + versionBytes + " bytes", rest + " bytes");
     }
-    body.get(version);
     try {
       return new Row(
-          flags, expiryMillis, Version.parse(version), UnsafeByteOperations.unsafeWrap(body));
+          Byte.toUnsignedInt(value[FLAGS]),
+          BigEndian.getLong(value, EXPIRY),
+          Version.parse(Arrays.copyOfRange(value, VERSION, VERSION + versionBytes)),
+          UnsafeByteOperations.unsafeWrap(value, VERSION + versionBytes, rest - versionBytes));
     } catch (IllegalArgumentException e) {
       throw new CorruptRowException(key, "a row", e);
     }

@@ -1,7 +1,7 @@
 package io.capstan.server.storage;
 
 import com.google.protobuf.ByteString;
-import java.nio.ByteBuffer;
+import io.capstan.util.BigEndian;
 import java.util.Arrays;
 
 /**
@@ -24,6 +24,8 @@ public record RowKey(Kind kind, int keyspaceIncarnation, int shard, ByteString r
   public static final int SHARD_MAX = 0xFFFF;
 
   public static final int PREFIX_BYTES = 7;
+
+  private static final int SHARD_OFFSET = PREFIX_BYTES - Short.BYTES;
 
   /** The type of a stored value, which determines the key's suffix. Numbers are never reused. */
   public enum Kind {
@@ -86,6 +88,8 @@ public record RowKey(Kind kind, int keyspaceIncarnation, int shard, ByteString r
      */
     VERSION(50);
 
+    private static final Kind[] ALL = values();
+
     private final byte number;
 
     Kind(int number) {
@@ -93,7 +97,7 @@ public record RowKey(Kind kind, int keyspaceIncarnation, int shard, ByteString r
     }
 
     private static Kind of(byte number) {
-      for (Kind kind : values()) {
+      for (Kind kind : ALL) {
         if (kind.number == number) {
           return kind;
         }
@@ -142,21 +146,22 @@ public record RowKey(Kind kind, int keyspaceIncarnation, int shard, ByteString r
       throw new IllegalArgumentException(
           "a key has at least " + PREFIX_BYTES + " bytes, not " + key.length);
     }
-    ByteBuffer bytes = ByteBuffer.wrap(key);
-    Kind kind = Kind.of(bytes.get());
-    int incarnation = bytes.getInt();
-    int shard = Short.toUnsignedInt(bytes.getShort());
-    return new RowKey(kind, incarnation, shard, ByteString.copyFrom(bytes));
+    ByteString rest = ByteString.copyFrom(key, PREFIX_BYTES, key.length - PREFIX_BYTES);
+    return new RowKey(Kind.of(key[0]), BigEndian.getInt(key, 1), shardOf(key), rest);
   }
 
   /** Returns the shard of a key produced by {@link #toBytes}, without parsing the rest. */
   public static int shardOf(byte[] key) {
-    return Short.toUnsignedInt(ByteBuffer.wrap(key).getShort(PREFIX_BYTES - Short.BYTES));
+    return (Byte.toUnsignedInt(key[SHARD_OFFSET]) << Byte.SIZE)
+        | Byte.toUnsignedInt(key[SHARD_OFFSET + 1]);
   }
 
   public byte[] toBytes() {
     byte[] key = new byte[PREFIX_BYTES + rest.size()];
-    ByteBuffer.wrap(key).put(kind.number).putInt(keyspaceIncarnation).putShort((short) shard);
+    key[0] = kind.number;
+    BigEndian.putInt(key, 1, keyspaceIncarnation);
+    key[SHARD_OFFSET] = (byte) (shard >> Byte.SIZE);
+    key[SHARD_OFFSET + 1] = (byte) shard;
     rest.copyTo(key, PREFIX_BYTES);
     return key;
   }

@@ -1,7 +1,6 @@
 package io.capstan.server.storage;
 
-import java.nio.ByteBuffer;
-import java.util.function.Consumer;
+import io.capstan.util.BigEndian;
 import java.util.zip.CRC32C;
 
 /**
@@ -14,33 +13,40 @@ import java.util.zip.CRC32C;
  * <p>The checksum covers the key, so a value stored under the wrong key is also detected.
  */
 final class SealedValue {
+  /** The offset of the body in an envelope. */
+  static final int BODY = 1;
+
   private static final byte FORMAT = 1;
-  private static final int FORMAT_BYTES = 1;
+
   private static final int CHECKSUM_BYTES = 4;
 
   private SealedValue() {}
 
-  /** Wraps a body in an envelope. {@code body} must write exactly {@code bodyBytes} bytes. */
-  static byte[] seal(byte[] key, int bodyBytes, Consumer<ByteBuffer> body) {
-    byte[] value = new byte[FORMAT_BYTES + bodyBytes + CHECKSUM_BYTES];
-    ByteBuffer rest = ByteBuffer.wrap(value).put(FORMAT);
-    body.accept(rest);
-    rest.putInt(checksum(key, value, value.length - CHECKSUM_BYTES));
+  /** Returns an envelope whose body the caller must fill before {@link #seal}. */
+  static byte[] allocate(int bodyBytes) {
+    return new byte[BODY + bodyBytes + CHECKSUM_BYTES];
+  }
+
+  /** Completes an envelope in place, and returns it. */
+  static byte[] seal(byte[] key, byte[] value) {
+    int bodyEnd = value.length - CHECKSUM_BYTES;
+    value[0] = FORMAT;
+    BigEndian.putInt(value, bodyEnd, checksum(key, value, bodyEnd));
     return value;
   }
 
   /**
-   * Verifies an envelope and returns its body.
+   * Verifies an envelope and returns the size of its body.
    *
    * @throws CorruptRowException if the value is corrupt or was sealed for another key
    */
-  static ByteBuffer open(byte[] key, byte[] value) {
-    if (value.length < FORMAT_BYTES + CHECKSUM_BYTES) {
+  static int verify(byte[] key, byte[] value) {
+    if (value.length < BODY + CHECKSUM_BYTES) {
       throw new CorruptRowException(
-          key, "at least " + (FORMAT_BYTES + CHECKSUM_BYTES) + " bytes", value.length + " bytes");
+          key, "at least " + (BODY + CHECKSUM_BYTES) + " bytes", value.length + " bytes");
     }
     int bodyEnd = value.length - CHECKSUM_BYTES;
-    int expected = ByteBuffer.wrap(value).getInt(bodyEnd);
+    int expected = BigEndian.getInt(value, bodyEnd);
     int found = checksum(key, value, bodyEnd);
     if (expected != found) {
       throw new CorruptRowException(key, "checksum " + hex(expected), hex(found));
@@ -48,7 +54,7 @@ final class SealedValue {
     if (value[0] != FORMAT) {
       throw new CorruptRowException(key, "format " + FORMAT, Byte.toString(value[0]));
     }
-    return ByteBuffer.wrap(value, FORMAT_BYTES, bodyEnd - FORMAT_BYTES).slice();
+    return bodyEnd - BODY;
   }
 
   private static int checksum(byte[] key, byte[] value, int end) {

@@ -14,6 +14,8 @@ import io.capstan.log.v1.WriteOutcome;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.NavigableMap;
+import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
 
 class SessionTableTest {
@@ -36,7 +38,7 @@ class SessionTableTest {
     DeduplicationResult admission = table.admit(7, "", 1, 1, 0);
 
     assertEquals(Failure.SESSION_EXPIRED, ((DeduplicationResult.Refused) admission).failure());
-    assertEquals(Map.of(), table.takeChanges());
+    assertEquals(Map.of(), takeChanges(table));
   }
 
   @Test
@@ -79,18 +81,18 @@ class SessionTableTest {
   void takeChangesReturnsTheLatestStateOfEachChangedSession() {
     table.open(7, "", 10, SAME_USER);
     table.open(8, "", 20, SAME_USER);
-    table.takeChanges();
+    takeChanges(table);
 
     table.admit(8, "", 1, 1, 30);
     table.remember(8, 1, WriteOutcome.getDefaultInstance());
     table.admit(8, "", 2, 1, 30);
     table.expire(10 + HOUR + 1);
-    Map<Long, Optional<SessionRecord>> changes = table.takeChanges();
+    Map<Long, Optional<SessionRecord>> changes = takeChanges(table);
 
     assertEquals(List.of(7L, 8L), List.copyOf(changes.keySet()));
     assertEquals(Optional.empty(), changes.get(7L));
     assertEquals(Optional.of(state(8).toRecord()), changes.get(8L));
-    assertEquals(Map.of(), table.takeChanges());
+    assertEquals(Map.of(), takeChanges(table));
   }
 
   @Test
@@ -99,7 +101,7 @@ class SessionTableTest {
     table.open(2, "", 5, SAME_USER);
     table.admit(2, "", 1, 1, 20);
     SessionTable restored = new SessionTable();
-    table.takeChanges().forEach((session, row) -> restored.restore(session, row.orElseThrow()));
+    takeChanges(table).forEach((session, row) -> restored.restore(session, row.orElseThrow()));
 
     restored.expire(10 + HOUR + 1);
 
@@ -120,5 +122,11 @@ class SessionTableTest {
     SessionState state = table.find(session);
     assertNotNull(state);
     return state;
+  }
+
+  private static NavigableMap<Long, Optional<SessionRecord>> takeChanges(SessionTable table) {
+    NavigableMap<Long, Optional<SessionRecord>> changes = new TreeMap<>();
+    table.takeChanges(changes::put);
+    return changes;
   }
 }

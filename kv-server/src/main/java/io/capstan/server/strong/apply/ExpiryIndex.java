@@ -7,6 +7,7 @@ import io.capstan.server.storage.RowStore.Entry;
 import io.capstan.server.storage.RowStore.PageLimit;
 import io.capstan.server.storage.ShardKeys;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -64,7 +65,7 @@ final class ExpiryIndex {
 
   /** Returns a lower bound on the next expiry in shard time, or {@link #NEVER} if there is none. */
   long earliestMillis() {
-    return earliest.values().stream().mapToLong(Long::longValue).min().orElse(NEVER);
+    return earliest.isEmpty() ? NEVER : Collections.min(earliest.values());
   }
 
   /** Records that an index entry is being added to the store. */

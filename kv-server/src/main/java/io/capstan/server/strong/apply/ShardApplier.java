@@ -63,6 +63,7 @@ public final class ShardApplier implements LogApplier {
 
   private final RowStore store;
   private final ShardKeys keys;
+  private final byte[] appliedKey;
   private final DigestMarks marks;
   private final SideloadedFiles files;
   private final ChangeWaiters waiters = new ChangeWaiters();
@@ -105,6 +106,7 @@ public final class ShardApplier implements LogApplier {
     this.files = files;
     this.store = store;
     this.keys = keys;
+    this.appliedKey = keys.applied().toBytes();
     this.marks = marks;
     this.expiries = ExpiryIndex.empty(keys);
   }
@@ -160,7 +162,7 @@ public final class ShardApplier implements LogApplier {
     }
     PendingRows rows = new PendingRows(store, keys, expiries, commands.getRepeatsExpiry());
     List<WriteOutcome> outcomes = state.apply(commands, at.index(), rows);
-    if (commands.getCommandsList().stream().anyMatch(Command::hasDropKeyspace)) {
+    if (state.droppedCount() != dropped.size()) {
       // publish first, so that readers see the drop rather than missing rows
       dropped = state.droppedKeyspaces();
     }
@@ -270,11 +272,13 @@ public final class ShardApplier implements LogApplier {
   /** Sets the complete flag in the stored applied record, if the record exists. */
   private void record(boolean nowComplete) {
     try (RowStore.View view = store.snapshot()) {
-      byte[] key = keys.applied().toBytes();
+
       AppliedRecords.read(view, keys)
           .map(row -> row.toBuilder().setComplete(nowComplete).build())
           .ifPresent(
-              row -> store.write(new RowStore.Batch().put(key, RecordCodec.encode(key, row))));
+              row ->
+                  store.write(
+                      new RowStore.Batch().put(appliedKey, RecordCodec.encode(appliedKey, row))));
     }
   }
 
@@ -446,8 +450,7 @@ public final class ShardApplier implements LogApplier {
   private RowStore.Batch batch(PendingRows rows, LogPosition at) {
     RowStore.Batch batch = new RowStore.Batch();
     rows.addTo(batch);
-    state.takeSessionChanges().forEach((session, row) -> addSession(session, row, batch));
-    byte[] appliedKey = keys.applied().toBytes();
+    state.takeSessionChanges((session, row) -> addSession(session, row, batch));
     AppliedRecord applied = state.toRecord(at.term(), at.index());
     return batch.put(appliedKey, RecordCodec.encode(appliedKey, applied));
   }
