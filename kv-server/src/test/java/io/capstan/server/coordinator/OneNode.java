@@ -95,6 +95,7 @@ public final class OneNode {
 
   public final FakeShard shard = new FakeShard();
   public final Coordinator coordinator;
+  final StrongOperations strong;
 
   /** The coordinator's cluster metadata, which a test may replace. */
   public ClusterMetadata metadata = formed("n1", "n2");
@@ -160,6 +161,7 @@ public final class OneNode {
             () -> 0,
             diskChecks);
     RequestRates rates = new RequestRates(0, Map.of(), Ticker.system());
+    strong = strong(guard);
     coordinator =
         new Coordinator(
             this::state,
@@ -174,7 +176,7 @@ public final class OneNode {
                 new SlowRequests(Duration.ZERO, Map::of),
                 Tracing.OFF,
                 Ticker.system()),
-            strong(guard),
+            strong,
             eventual(),
             Ticker.system());
   }

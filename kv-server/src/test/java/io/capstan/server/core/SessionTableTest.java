@@ -13,8 +13,8 @@ import io.capstan.log.v1.SessionRecord;
 import io.capstan.log.v1.WriteOutcome;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.NavigableMap;
+import java.util.Optional;
 import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
 
