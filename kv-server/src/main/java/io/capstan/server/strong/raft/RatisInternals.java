@@ -12,6 +12,7 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import org.apache.ratis.protocol.RaftPeerId;
 import org.apache.ratis.server.RaftServer;
+import org.apache.ratis.server.leader.LeaderState;
 import org.apache.ratis.util.Timestamp;
 import org.jspecify.annotations.Nullable;
 
@@ -57,6 +58,11 @@ public final class RatisInternals {
    */
   public static void awaitAllVotes(RaftServer.Division replica) {
     ((AtomicBoolean) get(replica, "firstElectionSinceStartup")).set(true);
+  }
+
+  /** Ends a leadership if no majority has replied within the maximum election timeout. */
+  public static void checkLeadership(LeaderState leader) {
+    call(leader, "checkLeadership", List.of());
   }
 
   /** Returns a test for a leadership transfer in progress, during which the log must not grow. */

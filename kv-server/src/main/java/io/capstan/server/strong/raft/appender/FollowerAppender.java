@@ -65,6 +65,7 @@ final class FollowerAppender {
   private long submittedAtLastAppend;
 
   private long appendedNanos;
+  private long silenceDueNanos;
   private long snapshotNoticeDueNanos;
   private long notifiedCommit = RaftLog.INVALID_LOG_INDEX;
 
@@ -84,6 +85,7 @@ final class FollowerAppender {
     this.loop = group.links().loop();
     long electionNanos = log.getServer().properties().minRpcTimeout().toLong(TimeUnit.NANOSECONDS);
     this.heartbeats = new HeartbeatSchedule(electionNanos / 2, loop.nanos());
+    postponeSilenceCheck();
   }
 
   FollowerLog log() {
@@ -141,12 +143,32 @@ final class FollowerAppender {
     }
     lagNanos = lag.update(follower.getMatchIndex(), logEnd - 1, now);
     promptSuccessor = lagNanos < TAKEOVER_LAG_NANOS + group.spareDelayNanos() && !unfitToLead;
-    long due = replicate(now, logEnd, spareUntil);
+    long due = Math.min(replicate(now, logEnd, spareUntil), checkSilence(now, logEnd));
     notifyDistantReaders(now);
     if (now >= heartbeats.periodicDueNanos()) {
       sendHeartbeat(Priority.BACKGROUND);
     }
     return Math.min(Math.min(due, notifyOfCommit(now)), heartbeats.periodicDueNanos());
+  }
+
+  /**
+   * Checks for a lost majority as soon as this follower times out with entries uncommitted. Ratis
+   * checks only once per timeout, so it could keep their writers waiting for twice as long.
+   */
+  private long checkSilence(long now, long logEnd) {
+    if (log.getRaftLog().getLastCommittedIndex() >= logEnd - 1) {
+      return NEVER;
+    }
+    if (now >= silenceDueNanos) {
+      postponeSilenceCheck();
+      loop.blocking().execute(log::checkLeadership);
+    }
+    return silenceDueNanos;
+  }
+
+  private void postponeSilenceCheck() {
+    long millis = log.getServer().properties().maxRpcTimeoutMs() + 1L;
+    silenceDueNanos = loop.nanos() + TimeUnit.MILLISECONDS.toNanos(millis);
   }
 
   private long replicate(long now, long logEnd, long spareUntil) {
@@ -281,6 +303,7 @@ final class FollowerAppender {
 
   private void record(RaftReply<AppendEntriesReplyProto> reply) {
     follower.updateLastRpcResponseTime();
+    postponeSilenceCheck();
     unfitToLead = reply.unfitToLead();
     if (reply.hasReaders()) {
       heartbeats.readersReported(loop.nanos());

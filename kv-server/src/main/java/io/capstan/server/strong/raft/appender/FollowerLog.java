@@ -30,6 +30,7 @@ final class FollowerLog extends LogAppenderBase {
   private static final int BACKTRACK_MAX = 1024;
 
   private final GroupAppenders group;
+  private final Runnable leadershipCheck;
 
   /** The number of entries to skip at the next mismatch. */
   private int backtrack;
@@ -38,9 +39,11 @@ final class FollowerLog extends LogAppenderBase {
       RaftServer.Division division,
       LeaderState leader,
       FollowerInfo follower,
-      GroupAppenders group) {
+      GroupAppenders group,
+      Runnable leadershipCheck) {
     super(division, leader, follower);
     this.group = group;
+    this.leadershipCheck = leadershipCheck;
   }
 
   @Override
@@ -221,6 +224,15 @@ final class FollowerLog extends LogAppenderBase {
       case SUCCESS, SNAPSHOT_UNAVAILABLE -> follower.setAttemptedToInstallSnapshot();
       case NOT_LEADER -> recordTerm(reply.getTerm());
       default -> {} // the transfer is in progress
+    }
+  }
+
+  /** Makes the leader step down if no majority has replied within the election timeout. Blocks. */
+  void checkLeadership() {
+    synchronized (getServer()) {
+      if (isRunning()) {
+        leadershipCheck.run();
+      }
     }
   }
 

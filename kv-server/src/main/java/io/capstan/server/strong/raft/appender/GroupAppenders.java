@@ -83,9 +83,8 @@ public final class GroupAppenders {
   }
 
   /** Creates an appender, which Ratis starts and stops. */
-  public LogAppender create(LeaderState leader, FollowerInfo follower) {
-
-    return new FollowerLog(division, leader, follower, this);
+  public LogAppender create(LeaderState leader, FollowerInfo follower, Runnable leadershipCheck) {
+    return new FollowerLog(division, leader, follower, this, leadershipCheck);
   }
 
   /** Abandons a new replica unless its peer id is wanted, and triggers Ratis's timeout check. */

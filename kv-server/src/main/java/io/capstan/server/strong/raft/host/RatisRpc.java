@@ -144,7 +144,7 @@ final class RatisRpc implements RaftServerRpc, ServerFactory {
                     spareDelay,
                     () -> Handover.stepDown(division),
                     machine.termGate()::announce));
-    return appenders.create(leader, follower);
+    return appenders.create(leader, follower, () -> RatisInternals.checkLeadership(leader));
   }
 
   @Override
