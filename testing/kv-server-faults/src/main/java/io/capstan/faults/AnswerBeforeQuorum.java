@@ -68,7 +68,7 @@ public final class AnswerBeforeQuorum implements BrokenMode {
 
     @Override
     public CompletionStage<CommandResult> write(Command command, long deadlineNanos) {
-      return command.getWrite().hasPut()
+      return command.getWrite().hasPut() || command.hasPuts()
           ? super.readPoint(Level.LEVEL_EVENTUAL, 0, 0, deadlineNanos)
               .thenCompose(local -> put(command, local, deadlineNanos))
           : super.write(command, deadlineNanos);

@@ -5,11 +5,13 @@ import io.capstan.log.v1.Command;
 import io.capstan.log.v1.CompareAndSet;
 import io.capstan.log.v1.Write;
 import io.capstan.server.coordinator.strong.ShardReplica;
+import io.capstan.server.core.PutPacks;
 import io.capstan.server.core.Row;
 import io.capstan.server.strong.request.CommandResult;
 import io.capstan.server.strong.request.ForwardingShardLog;
 import io.capstan.server.strong.request.ShardLog;
 import io.capstan.version.LogVersion;
+import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
@@ -51,15 +53,15 @@ public final class DirtyRead implements BrokenMode {
 
     @Override
     public CompletionStage<CommandResult> write(Command command, long deadlineNanos) {
-      Optional<ByteString> value = value(command.getWrite());
-      if (value.isEmpty()) {
-        return super.write(command, deadlineNanos);
+      Map<Place, Row> rows = new HashMap<>();
+      LogVersion next = new LogVersion(Math.max(0, visibleIndex()) + 1, 0);
+      for (Command single : PutPacks.singles(command)) {
+        Place place = new Place(single.getKeyspaceIncarnation(), single.getWrite().getKey());
+        value(single.getWrite()).ifPresent(value -> rows.put(place, Row.of(next, value)));
       }
-      Place place = new Place(command.getKeyspaceIncarnation(), command.getWrite().getKey());
-      Row row = Row.of(new LogVersion(Math.max(0, visibleIndex()) + 1, 0), value.get());
-      undecided.put(place, row);
+      undecided.putAll(rows);
       return super.write(command, deadlineNanos)
-          .whenComplete((written, failure) -> undecided.remove(place, row));
+          .whenComplete((written, failure) -> rows.forEach(undecided::remove));
     }
 
     private static Optional<ByteString> value(Write write) {

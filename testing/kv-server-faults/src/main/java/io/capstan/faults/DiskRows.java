@@ -16,6 +16,11 @@ record DiskRows(RowStore own, FaultyDisk disk) implements RowStore {
   }
 
   @Override
+  public byte @Nullable [] getCached(byte[] key) {
+    return own.getCached(key);
+  }
+
+  @Override
   public void write(Batch batch) {
     try {
       disk.write();

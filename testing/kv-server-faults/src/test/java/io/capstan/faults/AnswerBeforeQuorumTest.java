@@ -30,6 +30,14 @@ class AnswerBeforeQuorumTest {
   }
 
   @Test
+  void aPackIsAcknowledgedBeforeCommitToo() {
+    var answer = OneReplica.write(replica.broken, OneReplica.pack("v", "a", "b"));
+
+    assertTrue(answer.toCompletableFuture().isDone());
+    assertFalse(replica.log.answers.get(0).isDone());
+  }
+
+  @Test
   void anIncrementStillWaitsForTheCommit() {
     var increment = Write.newBuilder().setKey(OneReplica.bytes("k")).setIncrement(1);
     var answer = OneReplica.write(replica.broken, OneReplica.command(increment));

@@ -39,6 +39,16 @@ class DirtyReadTest {
   }
 
   @Test
+  void everyPutOfAPackIsVisibleUntilItIsApplied() {
+    var unused = OneReplica.write(replica.broken, OneReplica.pack("new", "first", "k"));
+    assertEquals("new", OneReplica.value(replica.broken, "k"));
+
+    replica.answer(WriteOutcome.getDefaultInstance());
+
+    assertEquals("old", OneReplica.value(replica.broken, "k"));
+  }
+
+  @Test
   void aLostPutIsVisibleUntilItFails() {
     var unused = OneReplica.write(replica.broken, OneReplica.put("k", "lost"));
     assertEquals("lost", OneReplica.value(replica.broken, "k"));

@@ -48,6 +48,15 @@ final class OneReplica {
     store.write(new RowStore.Batch().put(diskKey, RowCodec.encode(diskKey, row)));
   }
 
+  /** Returns a pack that puts one value under each key. */
+  static Command pack(String value, String... keys) {
+    var pack = Command.newBuilder().setKeyspaceIncarnation(KEYSPACE);
+    for (String key : keys) {
+      pack.getPutsBuilder().addKeys(bytes(key)).addValues(bytes(value));
+    }
+    return pack.build();
+  }
+
   static Command command(Write.Builder write) {
     return Command.newBuilder()
         .setKeyspaceIncarnation(KEYSPACE)
