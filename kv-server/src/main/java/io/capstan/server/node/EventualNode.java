@@ -13,6 +13,7 @@ import io.capstan.server.cluster.placement.SliceMoves;
 import io.capstan.server.cluster.placement.SliceTransfers;
 import io.capstan.server.coordinator.request.OperationRequest;
 import io.capstan.server.coordinator.request.OperationResponse;
+import io.capstan.server.coordinator.request.PackPart;
 import io.capstan.server.coordinator.request.PackedGetsResponse;
 import io.capstan.server.coordinator.request.PackedPutsResponse;
 import io.capstan.server.eventual.ingest.SliceSource;
@@ -172,25 +173,21 @@ public final class EventualNode {
         failure -> OperationResponse.refused(CapstanException.from(failure).error()));
   }
 
-  /** Executes a plain get as a pack of one. Any error defers the get to {@link #execute}. */
-  public CompletionStage<PackedGetsResponse> getPacked(OperationRequest get) {
-    return CompletableFuture.completedFuture(view.get())
-        .thenCompose(
-            state -> {
-              OperationHeader header = get.header();
-              Keyspace keyspace =
-                  state.keyspace(header.getKeyspace(), header.getKeyspaceIncarnation());
-              return shards
-                  .operations()
-                  .getAll(
-                      state,
-                      keyspace,
-                      get,
-                      PackedGets.newBuilder().addKeys(get.operation().getGet().getKey()).build())
-                  .get(0)
-                  .start();
-            })
-        .exceptionally(failure -> PackedGetsResponse.ALL_DEFERRED);
+  /**
+   * Divides packed gets that share the header of {@code get}. Any error defers them to {@link
+   * #execute}.
+   */
+  public List<PackPart<PackedGetsResponse>> getPacked(OperationRequest get, PackedGets gets) {
+    try {
+      ClusterState state = view.get();
+      OperationHeader header = get.header();
+      Keyspace keyspace = state.keyspace(header.getKeyspace(), header.getKeyspaceIncarnation());
+      return shards.operations().getAll(state, keyspace, get, gets).stream()
+          .map(part -> part.recovering(failure -> PackedGetsResponse.ALL_DEFERRED))
+          .toList();
+    } catch (CapstanException refusal) {
+      return PackPart.whole(gets.getKeysCount(), PackedGetsResponse.ALL_DEFERRED);
+    }
   }
 
   /**

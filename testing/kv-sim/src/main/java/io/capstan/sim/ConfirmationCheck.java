@@ -14,11 +14,13 @@ import io.capstan.server.storage.RowStore;
 import io.capstan.server.storage.ShardKeys;
 import io.capstan.util.Sha256;
 import java.nio.ByteBuffer;
+import java.util.BitSet;
 import java.util.List;
 
 /** A check that each Merkle leaf that a node confirms is the digest of the rows on its disk. */
 final class ConfirmationCheck {
   private static final RowStore.PageLimit PAGE = new RowStore.PageLimit(256, 1 << 20);
+  private static final int LEAF_BYTES = 1 + 2 * Long.BYTES;
 
   private ConfirmationCheck() {}
 
@@ -29,11 +31,20 @@ final class ConfirmationCheck {
       return;
     }
     cluster.coverage().saw(Mechanism.READ_CONFIRMED);
-    // Simulated packs have one key.
-    ByteString key = request.hasRead() ? request.getRead() : request.getReadKeys().getKeys(0);
-    ByteBuffer leaf = request.getLeaves().asReadOnlyByteBuffer();
+    for (int position : BitSet.valueOf(answer.getConfirmed().toByteArray()).stream().toArray()) {
+      ByteString key =
+          request.hasRead() ? request.getRead() : request.getReadKeys().getKeys(position);
+      checkLeaf(
+          cluster,
+          node,
+          ReplicaKey.of(request.getKeyspaceIncarnation(), key),
+          request.getLeaves().substring(position * LEAF_BYTES).asReadOnlyByteBuffer());
+    }
+  }
+
+  private static void checkLeaf(
+      SimulatedCluster cluster, String node, ReplicaKey row, ByteBuffer leaf) {
     SimulatedDisk disk = cluster.node(node).disk();
-    ReplicaKey row = ReplicaKey.of(request.getKeyspaceIncarnation(), key);
     if (cluster.plan().syncMillis() == 0 && isUnsynced(disk, row.toBytes())) {
       cluster.judge().violated(node + " confirmed a row that it has not synced");
     }

@@ -7,25 +7,35 @@ import io.capstan.ring.KeySlices;
 import io.capstan.ring.Token;
 import io.capstan.server.coordinator.request.OperationRequest;
 import io.capstan.server.coordinator.request.OperationResponse;
+import io.capstan.server.coordinator.request.PackPart;
+import io.capstan.server.coordinator.request.PackedGetsResponse;
 import io.capstan.server.coordinator.request.PackedPutsResponse.Answered;
 import io.capstan.server.coordinator.request.PackedPutsResponse.Deferred;
 import io.capstan.server.node.EventualNode;
 import io.capstan.session.SessionToken;
 import io.capstan.v1.GetResult;
+import io.capstan.v1.Level;
 import io.capstan.v1.Operation;
 import io.capstan.v1.OutcomeHeader;
+import io.capstan.v1.PackedGets;
 import io.capstan.v1.PackedPuts;
 import io.capstan.v1.Put;
 import io.capstan.v1.PutResult;
 import io.capstan.version.Stamp;
 import io.capstan.version.Version;
+import java.util.ArrayDeque;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.Deque;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
 import java.util.function.Supplier;
 
 /** The execution of a get or put on the packed path, with the response in its single form. */
 final class PackedRequests {
-  private PackedRequests() {}
+  private static final int MIXED_GETS_MAX = 3;
+
+  private final Deque<OperationRequest> recentSessionGets = new ArrayDeque<>();
 
   static boolean isPossible(OperationRequest request) {
     Operation operation = request.operation();
@@ -35,21 +45,46 @@ final class PackedRequests {
   }
 
   /** Executes the request, and executes it singly on {@code threads} if the node defers it. */
-  static CompletionStage<OperationResponse> execute(
+  CompletionStage<OperationResponse> execute(
       EventualNode node, OperationRequest request, Executor threads) {
     Supplier<CompletionStage<OperationResponse>> singly =
         () -> completedFuture(request).thenComposeAsync(node::execute, threads);
     return request.operation().hasPut() ? put(node, request, singly) : get(node, request, singly);
   }
 
-  private static CompletionStage<OperationResponse> get(
+  /**
+   * Returns a pack that ends with the get. A SESSION get follows earlier ones of any session and
+   * key.
+   */
+  private PackedGets pack(OperationRequest get) {
+    var pack = PackedGets.newBuilder();
+    if (get.header().getLevel() != Level.LEVEL_SESSION) {
+      return pack.addKeys(get.operation().getGet().getKey()).build();
+    }
+    if (recentSessionGets.size() == MIXED_GETS_MAX) {
+      recentSessionGets.remove();
+    }
+    recentSessionGets.add(get);
+    for (OperationRequest each : recentSessionGets) {
+      pack.addKeys(each.operation().getGet().getKey()).addSessions(each.header().getSession());
+    }
+    return pack.build();
+  }
+
+  /** Executes only the part that has the get, because no client awaits the others. */
+  private CompletionStage<OperationResponse> get(
       EventualNode node,
       OperationRequest get,
       Supplier<CompletionStage<OperationResponse>> singly) {
-    return node.getPacked(get)
+    PackedGets pack = pack(get);
+    PackPart<PackedGetsResponse> part =
+        Collections.max(
+            node.getPacked(get, pack),
+            Comparator.comparingInt(each -> each.positions().get(each.positions().size() - 1)));
+    return part.start()
         .thenCompose(
             packed -> {
-              GetResult result = packed.result(0);
+              GetResult result = packed.result(part.positions().size() - 1);
               if (result == null) {
                 return singly.get();
               }
@@ -98,7 +133,7 @@ final class PackedRequests {
 
   private static OutcomeHeader unpacked(OutcomeHeader shared, ByteString key, ByteString version) {
     long token = KeySlices.sessionHash(shared.getRowFloors().getKeyspaceIncarnation(), key);
-    OutcomeHeader.Builder header = shared.toBuilder().clearRowFloors();
+    OutcomeHeader.Builder header = shared.toBuilder().clearRowFloors().clearSession();
     if (shared.hasReceipt()) {
       header.getReceiptBuilder().setVersion(version).setShard(Token.sliceOf(token));
     }

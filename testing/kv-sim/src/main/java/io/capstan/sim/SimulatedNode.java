@@ -36,6 +36,7 @@ import java.io.UncheckedIOException;
 import java.security.MessageDigest;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.BitSet;
 import java.util.List;
 import java.util.Map;
 import java.util.SplittableRandom;
@@ -55,6 +56,7 @@ final class SimulatedNode {
 
   private final String id;
   private final SimulatedCluster cluster;
+  private final PackedRequests packed = new PackedRequests();
   // The node's copy of the metadata, which survives restarts.
   private ClusterMetadata metadata;
   private final Substitutes substitutes;
@@ -295,7 +297,7 @@ final class SimulatedNode {
     inProcess(
         (on, target) -> {
           boolean packs = PackedRequests.isPossible(request) && packable++ % 2 == 0;
-          var done = packs ? PackedRequests.execute(target, request, on) : target.execute(request);
+          var done = packs ? packed.execute(target, request, on) : target.execute(request);
           Futures.reportFailure(done.thenAccept(response -> on.run(() -> answer.accept(response))));
         });
   }
@@ -348,8 +350,11 @@ final class SimulatedNode {
               .forEach(each -> check.accept(each.getKey(), each.getRow()));
       case READ -> check.accept(request.getRead(), answer.getRow());
       case READ_KEYS -> {
-        for (int i = 0; i < answer.getKeyRows().getRowsCount(); i++) {
-          check.accept(request.getReadKeys().getKeys(i), answer.getKeyRows().getRows(i));
+        BitSet confirmed = BitSet.valueOf(answer.getConfirmed().toByteArray());
+        int position = -1;
+        for (ReplicaRow row : answer.getKeyRows().getRowsList()) {
+          position = confirmed.nextClearBit(position + 1);
+          check.accept(request.getReadKeys().getKeys(position), row);
         }
       }
       default -> {}

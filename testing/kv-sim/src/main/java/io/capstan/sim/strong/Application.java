@@ -17,6 +17,7 @@ import io.capstan.sim.strong.model.Call;
 import io.capstan.sim.strong.model.SessionCheck;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.Collection;
 import java.util.List;
 import java.util.Optional;
 import java.util.SplittableRandom;
@@ -136,6 +137,9 @@ final class Application {
       case RANGE_TRANSACTION -> writes.transact(TransactionBody::scanAndWrite);
       case MIXED_TRANSACTION -> writes.transact(TransactionBody::mixed);
       case READ_ONLY_TRANSACTION -> writes.transact(TransactionBody::readOnly);
+      case PARALLEL_PUTS -> writes.parallelPuts();
+      case PARALLEL_SESSION_GETS ->
+          writes.putOrDelete().thenCompose(written -> reads.parallelSessionGets());
       case TOUCH -> writes.touch();
       case PAYMENT -> writes.transact(TransactionBody::payment);
     };
@@ -171,15 +175,15 @@ final class Application {
     return call.id() + "." + values++;
   }
 
-  static String writerOf(String value) {
-    return value.substring(0, value.indexOf('.'));
+  /** Returns the options of a write whose trace context names its call. It is never packed. */
+  static RequestOptions options(Call call, RandomGenerator random) {
+    return untraced(random).withTraceparent(call.id());
   }
 
   /** Returns the options of a write. Some deadlines pass while it commits. */
-  static RequestOptions options(Call call, RandomGenerator random) {
-    return RequestOptions.DEFAULT
-        .withTraceparent(call.id())
-        .withDeadline(random.nextInt(4) == 0 ? Duration.ofMillis(random.nextInt(5, 50)) : DEADLINE);
+  static RequestOptions untraced(RandomGenerator random) {
+    return RequestOptions.DEFAULT.withDeadline(
+        random.nextInt(4) == 0 ? Duration.ofMillis(random.nextInt(5, 50)) : DEADLINE);
   }
 
   /** Reports a failure that no fault explains. */
@@ -208,6 +212,14 @@ final class Application {
 
   static CompletableFuture<Void> done() {
     return CompletableFuture.allOf();
+  }
+
+  /** Returns a stage that completes once all have ended, and fails if one has failed. */
+  static CompletionStage<Void> allOf(Collection<? extends CompletionStage<?>> stages) {
+    return CompletableFuture.allOf(
+        stages.stream()
+            .map(CompletionStage::toCompletableFuture)
+            .toArray(CompletableFuture<?>[]::new));
   }
 
   /** Runs a step for each item, one after another. */

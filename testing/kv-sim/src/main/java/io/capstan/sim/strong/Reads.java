@@ -19,7 +19,6 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.random.RandomGenerator;
 import java.util.stream.IntStream;
@@ -65,12 +64,31 @@ final class Reads {
             });
   }
 
-  /** Sends STRONG gets together, so that those of one shard are packed. */
+  /** Sends STRONG gets together, so that those for one node are packed. */
   CompletionStage<Void> parallelGets() {
-    return CompletableFuture.allOf(
+    return Application.allOf(
         run.keys.inOneKeyspace(random).some(3, random).stream()
-            .map(key -> get(key, Level.STRONG).toCompletableFuture())
-            .toArray(CompletableFuture<?>[]::new));
+            .map(key -> get(key, Level.STRONG))
+            .toList());
+  }
+
+  /** Sends SESSION gets together with those of a new session, so that a pack has several floors. */
+  CompletionStage<Void> parallelSessionGets() {
+    Reads newcomer = new Reads(application.sharingClient(run.plan.clients()), random);
+    List<CompletionStage<?>> gets = new ArrayList<>();
+    for (Key key : run.keys.registers().inOneKeyspace(random).some(6, random)) {
+      gets.add(newcomer.concurrentGet(key));
+      gets.add(concurrentGet(key));
+    }
+    return Application.allOf(gets);
+  }
+
+  /** Reads at level SESSION, without ordering the session's gets of other keys. */
+  private CompletionStage<Void> concurrentGet(Key key) {
+    Call call = application.begin();
+    return keyspace(key.keyspace(), Level.SESSION)
+        .get(key.bytes())
+        .thenAccept(answer -> check(call, Level.SESSION, List.of(read(key, answer.value()))));
   }
 
   CompletionStage<Void> multiGet(List<Key> keys, Level level) {
@@ -223,8 +241,7 @@ final class Reads {
     if (run.plan.isUpgraded() && !key.isCounter() && !run.history.wasTouched(key, value)) {
       row.get()
           .expiresAt()
-          .ifPresent(
-              expiry -> run.history.expiries().reported(Application.writerOf(value), expiry));
+          .ifPresent(expiry -> run.history.expiries().reported(Call.writerOf(value), expiry));
     }
     return new Action.Read(key, value);
   }

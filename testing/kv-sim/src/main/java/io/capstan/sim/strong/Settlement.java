@@ -77,6 +77,9 @@ final class Settlement {
       verdict.count(Count.TRANSACTIONS);
     }
     history.acknowledged(call, sums(result));
+    if (result instanceof WriteResult.Put put) {
+      verdict.require(call.hasVersion(put.version()), () -> "wrong version of " + call);
+    }
     return true;
   }
 

@@ -7,6 +7,7 @@ import io.capstan.client.AsyncKeyspace;
 import io.capstan.client.Expected;
 import io.capstan.client.Level;
 import io.capstan.client.RangeDeletion;
+import io.capstan.client.RequestOptions;
 import io.capstan.client.WriteOp;
 import io.capstan.client.WriteResult;
 import io.capstan.sim.strong.model.Action;
@@ -15,7 +16,9 @@ import io.capstan.sim.strong.model.Count;
 import io.capstan.sim.strong.model.Key;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -47,9 +50,34 @@ final class Writes {
       call.actions().add(new Action.Write(key, null, 0));
       return settle(call, keyspace(key, call).delete(key.bytes()).thenApply(Answer::value));
     }
-    return settle(
-        call,
-        keyspace(key, call).put(key.bytes(), newValue(key, call), ttl).thenApply(Answer::value));
+    RequestOptions options =
+        random.nextBoolean() ? Application.untraced(random) : Application.options(call, random);
+    return settle(call, put(key, call, options));
+  }
+
+  /** Sends puts together, so that those of one shard are packed, and then settles each alone. */
+  CompletionStage<Void> parallelPuts() {
+    Keys keys = run.keys.registers().inOneKeyspace(random);
+    RequestOptions options = Application.untraced(random);
+    Map<Call, CompletionStage<WriteResult>> puts = new LinkedHashMap<>();
+    for (int i = random.nextInt(2, 6); i > 0; i--) {
+      Call call = application.begin();
+      puts.put(call, put(keys.one(random), call, options));
+    }
+    return application
+        .toleratingFaults(Application.allOf(puts.values()))
+        .thenCompose(
+            ended ->
+                Application.inTurn(
+                    List.copyOf(puts.entrySet()), put -> settle(put.getKey(), put.getValue())));
+  }
+
+  private CompletionStage<WriteResult> put(Key key, Call call, RequestOptions options) {
+    return application
+        .keyspace(key.keyspace())
+        .with(options)
+        .put(key.bytes(), newValue(key, call), ttl)
+        .thenApply(Answer::value);
   }
 
   CompletionStage<Void> touch() {

@@ -110,6 +110,13 @@ class StrongRunTest {
 
   @Test
   @Tag("slow")
+  void aPackThatBypassesDeduplicationIsFound() {
+    assertFound(
+        "applied twice", firstViolation(seed -> run(seed, new UnrecordedPacks()), "applied twice"));
+  }
+
+  @Test
+  @Tag("slow")
   void aFeedThatSkipsAnEventIsFound() {
     assertFound("the feed", firstViolation(new FeedSkipsEvents()));
   }

@@ -1,6 +1,7 @@
 package io.capstan.sim.strong.cluster;
 
 import io.capstan.sim.environment.SimulatedProcess;
+import io.capstan.sim.strong.model.Count;
 import io.capstan.transport.ChannelFactory;
 import io.capstan.v1.GetClusterRequest;
 import io.capstan.v1.GetTimeRequest;
@@ -14,6 +15,7 @@ import io.grpc.MethodDescriptor;
 import io.grpc.Status;
 import java.time.Duration;
 import java.util.HashSet;
+import java.util.List;
 import java.util.Set;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
@@ -150,9 +152,13 @@ public final class ClientChannels implements ChannelFactory {
     private void send(Server to, RequestFrame frame) {
       for (RequestFrame.Item item : frame.getItemsList()) {
         cluster.commits.sent(item);
+        cluster.verdict.count(
+            Count.PACKS_ACROSS_SHARDS, Math.min(1, item.getGets().getShardsCount()));
+        cluster.verdict.count(
+            Count.PACKS_ACROSS_SESSIONS, Math.min(1, item.getGets().getSessionsCount()));
         if (item.getHeader().hasRequestId()
             && item.getHeader().getDeadlineMillis() < LOST_BELOW_MILLIS) {
-          unanswered.add(item.getId());
+          unanswered.addAll(item.hasPuts() ? item.getPuts().getIdsList() : List.of(item.getId()));
         }
       }
       frame
@@ -173,7 +179,10 @@ public final class ClientChannels implements ChannelFactory {
           .clearItems()
           .addAllItems(
               frame.getItemsList().stream()
-                  .filter(item -> !unanswered.contains(item.getId()))
+                  .filter(
+                      item ->
+                          !unanswered.contains(
+                              item.hasPuts() ? item.getPuts().getIds(0) : item.getId()))
                   .toList())
           .build();
     }

@@ -3,6 +3,7 @@ package io.capstan.sim.strong.cluster;
 import io.capstan.log.v1.Command;
 import io.capstan.log.v1.ShardEntry;
 import io.capstan.server.core.EntryCodec;
+import io.capstan.server.core.PutPacks;
 import io.capstan.server.strong.apply.ShardApplied;
 import io.capstan.server.strong.apply.ShardApplier;
 import io.capstan.server.strong.log.LogApplier;
@@ -203,7 +204,8 @@ public final class ReplicatedLog {
                         decoded.getTimeMillis(),
                         StrongCluster.print(command),
                         StrongCluster.print(outcome)));
-        cluster.commits.applied(shard.getId(), command, outcome);
+        cluster.commits.applied(
+            shard.getId(), PutPacks.singles(command), PutPacks.outcomes(command, outcome));
       }
     }
   }

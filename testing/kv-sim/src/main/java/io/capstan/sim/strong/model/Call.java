@@ -60,4 +60,14 @@ public final class Call {
   public String toString() {
     return id + " (begun at #" + beganAt + ") " + actions;
   }
+
+  /** Returns the id of the call that has written a value. */
+  public static String writerOf(String value) {
+    return value.substring(0, value.indexOf('.'));
+  }
+
+  /** Returns true if the log has committed this call with the given version. */
+  public boolean hasVersion(byte[] reported) {
+    return ByteString.copyFrom(reported).equals(version);
+  }
 }

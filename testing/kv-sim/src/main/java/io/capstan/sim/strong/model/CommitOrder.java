@@ -4,7 +4,9 @@ import com.google.protobuf.ByteString;
 import io.capstan.log.v1.Command;
 import io.capstan.log.v1.WriteOutcome;
 import io.capstan.ring.SliceRanges;
+import io.capstan.v1.Operation;
 import io.capstan.v1.OperationHeader;
+import io.capstan.v1.PackedPuts;
 import io.capstan.v1.RequestFrame;
 import io.capstan.v1.RequestId;
 import io.capstan.v1.SliceRange;
@@ -25,15 +27,29 @@ public final class CommitOrder {
   private final History history;
   private final Verdict verdict;
   private final Map<Id, Sent> requests = new HashMap<>();
+  private final Map<ByteString, Sent> putsByValue = new HashMap<>();
   private final Map<String, Set<Key>> deleted = new HashMap<>();
 
-  private record Id(int shard, long session, long sequence) {}
+  private record Id(int shard, long session, long sequence) {
+    static Id of(OperationHeader header, long sequence) {
+      RequestId id = header.getRequestId();
+      return new Id(id.hasShard() ? id.getShard() : header.getShard(), id.getSession(), sequence);
+    }
+
+    static Id of(int shard, Command command) {
+      return new Id(
+          command.hasSessionShard() ? command.getSessionShard() : shard,
+          command.getSession(),
+          command.getSequence());
+    }
+  }
 
   private static final class Sent {
     final Call call;
     final List<Action> actions;
     final Set<Key> deleted = new HashSet<>();
     @Nullable ByteString version;
+    boolean wasPacked;
 
     Sent(Call call) {
       this.call = call;
@@ -46,38 +62,59 @@ public final class CommitOrder {
     this.verdict = verdict;
   }
 
-  /** Binds a request id to the call that the request's trace context names. */
+  /**
+   * Binds request ids to calls. A put names its call in its value, and other writes in their trace
+   * context.
+   */
   public void sent(RequestFrame.Item item) {
     OperationHeader header = item.getHeader();
-    RequestId id = header.getRequestId();
-    if (id.getSession() != 0 && !item.getOperation().hasFindOutcome()) {
-      requests.computeIfAbsent(
-          new Id(
-              id.hasShard() ? id.getShard() : header.getShard(), id.getSession(), id.getSequence()),
-          unused -> new Sent(history.call(header.getTraceparent())));
+    Operation operation = item.getOperation();
+    Id id = Id.of(header, header.getRequestId().getSequence());
+    if (item.hasPuts()) {
+      PackedPuts puts = item.getPuts();
+      for (int i = 0; i < puts.getSequencesCount(); i++) {
+        requests.putIfAbsent(Id.of(header, puts.getSequences(i)), putOf(puts.getValues(i)));
+      }
+    } else if (operation.hasPut()) {
+      requests.putIfAbsent(id, putOf(operation.getPut().getValue()));
+    } else if (id.session() != 0 && !operation.hasFindOutcome()) {
+      requests.computeIfAbsent(id, unused -> new Sent(history.call(header.getTraceparent())));
     }
   }
 
-  /** Handles the first application of a command. */
-  public void applied(int shard, Command command, WriteOutcome outcome) {
-    count(command, outcome);
-    if (command.getSequence() == 0 || command.hasFindOutcome() || !outcome.getApplied()) {
-      return;
+  private Sent putOf(ByteString value) {
+    return putsByValue.computeIfAbsent(
+        value, unused -> new Sent(history.call(Call.writerOf(value.toStringUtf8()))));
+  }
+
+  /** Handles the first application of a command, or of the puts of one pack. */
+  public void applied(int shard, List<Command> singles, List<WriteOutcome> outcomes) {
+    for (int i = 0; i < singles.size(); i++) {
+      Command single = singles.get(i);
+      count(single, outcomes.get(i));
+      boolean isWrite =
+          single.getWrite().hasPut() || (single.getSequence() != 0 && !single.hasFindOutcome());
+      if (isWrite && outcomes.get(i).getApplied()) {
+        written(Id.of(shard, single), single, outcomes.get(i), singles.size() > 1);
+      }
     }
-    Id id =
-        new Id(
-            command.hasSessionShard() ? command.getSessionShard() : shard,
-            command.getSession(),
-            command.getSequence());
-    Sent sent = requests.get(id);
+  }
+
+  private void written(Id id, Command command, WriteOutcome outcome, boolean isPacked) {
+    // Only a broken server logs a put without its id.
+    Sent sent = id.session() == 0 ? putsByValue.get(command.getWrite().getPut()) : requests.get(id);
     if (sent == null) {
       verdict.violated("no client has sent the applied request " + id);
     } else if (command.hasDeleteRange()) {
       deleteRange(sent, outcome.hasSlices() ? outcome.getSlices() : command.getSlices());
     } else if (outcome.getVersion().equals(sent.version)) {
       verdict.count(Count.DEDUPLICATED_RETRIES);
+      verdict.count(Count.PACKED_RETRIES, isPacked ? 1 : 0);
+      verdict.count(Count.SINGLE_RETRIES_OF_PACKED_PUTS, sent.wasPacked && !isPacked ? 1 : 0);
     } else {
       sent.version = outcome.getVersion();
+      sent.wasPacked = isPacked;
+      verdict.count(Count.PACKED_PUTS, isPacked ? 1 : 0);
       identify(sent.call, command, outcome);
       history.commit(sent.call, sent.actions);
       verdict.count(Count.COMMITS);
