@@ -48,7 +48,7 @@ public record StorageConfig(
           "128MiB",
           "heap memory for recently used rows of both modes; at most an eighth of the maximum heap."
               + " 0B disables the cache",
-          "holds about 350,000 rows of 100 bytes; a hit costs a fraction of a RocksDB lookup");
+          "holds about 500,000 rows of 100 bytes; a hit costs a fraction of a RocksDB lookup");
   static final Setting<Integer> DISK_RESERVE =
       Setting.of(
           "storage-disk-reserve",

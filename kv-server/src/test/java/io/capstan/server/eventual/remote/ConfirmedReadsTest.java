@@ -40,6 +40,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -193,6 +194,27 @@ class ConfirmedReadsTest {
 
     assertTrue(read().settled());
     assertEquals(Optional.of(NEW), there.held(KEY));
+  }
+
+  @Test
+  void aLocalReadThatMovedToAWorkerIsStillConfirmed() {
+    CompletableFuture<Void> worker = new CompletableFuture<>();
+    local =
+        new ForwardingReplica(here) {
+          @Override
+          public boolean isLocal() {
+            return true;
+          }
+
+          @Override
+          public CompletionStage<KeyRows> readAll(List<ReplicaKey> keys) {
+            return worker.thenCompose(started -> here.readAll(keys));
+          }
+        };
+    var read = quorum.readAgreed(KEYS, QuorumRule.of(NODES, 2), 1);
+    worker.complete(null);
+    assertEquals(OLD, Await.result(read).rows().row(39));
+    assertCounts(40, 0);
   }
 
   @Test
