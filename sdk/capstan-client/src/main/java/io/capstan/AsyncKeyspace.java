@@ -604,7 +604,7 @@ public final class AsyncKeyspace<K, V> {
   }
 
   V decodedValue(Object key, byte[] bytes) {
-    return decoded(values, bytes, "the value of " + Failures.printed(key));
+    return decoded(values, bytes, () -> "the value of " + Failures.printed(key));
   }
 
   byte[] key(K key) {
@@ -628,12 +628,16 @@ public final class AsyncKeyspace<K, V> {
   }
 
   <T> T decoded(Codec<T> codec, byte[] bytes, String what) {
+    return decoded(codec, bytes, () -> what);
+  }
+
+  private <T> T decoded(Codec<T> codec, byte[] bytes, Supplier<String> what) {
     try {
       return Objects.requireNonNull(codec.decode(bytes), "the codec returned null");
     } catch (RuntimeException e) {
       throw new CodecException(
           "Cannot decode %s in keyspace %s (%d bytes): %s"
-              .formatted(what, name(), bytes.length, e.getMessage()),
+              .formatted(what.get(), name(), bytes.length, e.getMessage()),
           e);
     }
   }

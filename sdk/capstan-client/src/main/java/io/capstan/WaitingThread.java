@@ -1,5 +1,7 @@
 package io.capstan;
 
+import io.capstan.client.transport.WokenCallers;
+import io.capstan.runtime.Flushes;
 import io.capstan.runtime.Threads;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
@@ -25,11 +27,13 @@ final class WaitingThread implements Executor, ForkJoinPool.ManagedBlocker {
 
   @Override
   public void execute(Runnable task) {
-    tasks.add(task);
+    boolean wakes = !stoppedWaiting && !thread.equals(Thread.currentThread());
+    tasks.add(wakes ? WokenCallers.ofThisThread().expect(task) : task);
     if (stoppedWaiting) {
       handOver();
-    } else if (!thread.equals(Thread.currentThread())) {
-      LockSupport.unpark(thread);
+    } else if (wakes) {
+      // A woken thread could preempt this one in the middle of a response frame.
+      Flushes.soon(() -> LockSupport.unpark(thread));
     }
   }
 

@@ -2,6 +2,7 @@ package io.capstan.client.transport;
 
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
+import io.capstan.runtime.Timers;
 import io.capstan.v1.KeyValueGrpc;
 import io.capstan.v1.ResponseFrame;
 import io.grpc.Channel;
@@ -11,6 +12,7 @@ import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
@@ -25,7 +27,7 @@ import org.jspecify.annotations.Nullable;
  * the responses share one frame.
  *
  * <p>Senders delegate draining to the channel's own thread, so that operations sent in quick
- * succession also share a frame.
+ * succession also share a frame. That thread first lets its {@link WokenCallers} run.
  *
  * <p>When a pipeline breaks, all sent and queued operations are lost. The next operation opens a
  * new pipeline.
@@ -80,11 +82,24 @@ public final class NodeStream {
     if (closed) {
       drain();
     } else if (!writeScheduled.get() && writeScheduled.compareAndSet(false, true)) {
-      try {
-        writer.execute(this::write);
-      } catch (RejectedExecutionException channelsClosed) {
-        write();
-      }
+      submit(this::writeAfterWokenCallers);
+    }
+  }
+
+  private void submit(Runnable task) {
+    try {
+      writer.execute(task);
+    } catch (RejectedExecutionException channelsClosed) {
+      write();
+    }
+  }
+
+  private void writeAfterWokenCallers() {
+    boolean deferred =
+        writer instanceof ScheduledExecutorService loop
+            && WokenCallers.ofThisThread().defer(() -> submit(this::write), Timers.on(loop));
+    if (!deferred) {
+      write();
     }
   }
 

@@ -124,6 +124,23 @@ class EnvelopeTest {
   }
 
   @Test
+  void anAbsentRowTakesNoFloorFromTheRestOfItsPack() {
+    HeldToken session = new HeldToken(Optional.empty());
+    Envelope envelope = new Envelope(session, () -> 0, "");
+    Request get = request(Operation.newBuilder().setGet(Get.newBuilder().setKey(KEY)));
+    Stamp stamp = new Stamp(HybridTime.ofMillis(2), 1, 2, 3);
+    var answer = shows(stamp).toBuilder();
+    answer.getHeaderBuilder().getRowFloorsBuilder().setKeyspaceIncarnation(9).setSettled(true);
+
+    envelope.answered(journalled(0), get, answer.build());
+    assertEquals(Optional.empty(), session.latestStamp());
+
+    answer.getOutcomeBuilder().getGetBuilder().setVersion(ByteString.copyFrom(stamp.toBytes()));
+    envelope.answered(journalled(0), get, answer.build());
+    assertEquals(Optional.of(stamp), session.latestStamp(), "a tombstone has a floor");
+  }
+
+  @Test
   void scannedRowsCountAsSeenUnlessTheScanIsKeysOnly() {
     Envelope envelope = new Envelope(new HeldToken(Optional.empty()), () -> 0, "");
     Stamp version = new Stamp(HybridTime.ofMillis(2), 1, 2, 3);

@@ -28,14 +28,25 @@ class RouterTest {
 
   /** Returns the nodes that many requests go to, in a shard that n1 leads. */
   private static Set<String> chosen(String open, Optional<String> preferred, Affinity affinity) {
-    return chosen(NODES, open, preferred, affinity);
+    return chosen(1, NODES, open, preferred, affinity);
   }
 
   private static Set<String> chosen(
-      List<String> replicas, String open, Optional<String> preferred, Affinity affinity) {
+      int shards,
+      List<String> replicas,
+      String open,
+      Optional<String> preferred,
+      Affinity affinity) {
     var cluster = GetClusterResponse.newBuilder();
     NODES.forEach(id -> cluster.addNodes(Node.newBuilder().setId(id).setAddress(id)));
-    cluster.addShardsBuilder().addAllReplicas(replicas).addAllNextReplicas(NODES).setLeader("n1");
+    for (int id = 0; id < shards; id++) {
+      cluster
+          .addShardsBuilder()
+          .setId(id)
+          .addAllReplicas(replicas)
+          .addAllNextReplicas(NODES)
+          .setLeader(NODES.get(id));
+    }
     ClusterView view = new ClusterView(cluster.build());
     Router router =
         new Router(
@@ -52,13 +63,21 @@ class RouterTest {
 
   @Test
   void aLeaderThatIsNotYetAListedReplicaIsUsed() {
-    assertEquals(Set.of("n1"), chosen(List.of("n2", "n3"), "", Optional.empty(), Affinity.LEADER));
+    assertEquals(
+        Set.of("n1"), chosen(1, List.of("n2", "n3"), "", Optional.empty(), Affinity.LEADER));
   }
 
   @Test
   void aRequestJoinsAnOpenFrameAndIsSpreadOtherwise() {
     assertEquals(Set.of("n3"), chosen("n3", Optional.empty(), Affinity.ANY));
     assertEquals(Set.copyOf(NODES), chosen("", Optional.empty(), Affinity.ANY));
+  }
+
+  @Test
+  void withAShardPerNodeASessionReadJoinsItsLeadersOpenFrame() {
+    assertEquals(Set.of("n1"), chosen(3, NODES, "n1", Optional.empty(), Affinity.ANY_LEADER_LAST));
+    assertEquals(
+        Set.of("n2", "n3"), chosen(3, NODES, "", Optional.empty(), Affinity.ANY_LEADER_LAST));
   }
 
   @Test
