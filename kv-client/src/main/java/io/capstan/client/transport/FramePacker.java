@@ -10,22 +10,27 @@ import io.capstan.v1.Receipt;
 import io.capstan.v1.RequestFrame;
 import io.capstan.v1.ResponseFrame;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 
 /**
  * The builder of one request frame. It packs plain gets and puts into items that a node serves with
- * one set of checks. Not thread-safe.
+ * one set of checks. A shard's STRONG writes keep their order. Not thread-safe.
  */
 final class FramePacker {
   /** The number of most recent packs of its group that an operation may join. */
   private static final int PACKS_SEARCHED = 8;
 
   private final RequestFrame.Builder frame = RequestFrame.newBuilder();
-  // The packs by shard or replica set, of which a node can have many. Mixed packs are in group 0.
+  // The packs of gets and EVENTUAL puts by shard or replica set. Mixed packs are in group 0.
   private final Map<Integer, List<Pack>> gets = new LinkedHashMap<>();
   private final Map<Integer, List<Pack>> puts = new LinkedHashMap<>();
+
+  /** The open pack of each shard. */
+  private final Map<Integer, Pack> strongPuts = new LinkedHashMap<>();
+
   private final PackSupport support;
   private int operations;
 
@@ -35,23 +40,49 @@ final class FramePacker {
 
   void add(long id, Exchange exchange) {
     operations++;
-    boolean strongWrite = exchange.header().requestId() != null;
-    int group = support.mixed() && !strongWrite ? 0 : exchange.replicaSet();
-    if (support.gets() && exchange.isPackableGet()) {
-      packFor(gets, group, exchange).add(id, exchange);
-    } else if ((strongWrite ? support.strongPuts() : support.eventualPuts())
-        && exchange.isPackablePut()) {
-      packFor(puts, group, exchange).add(id, exchange);
+    if (exchange.header().requestId() != null) {
+      addStrongWrite(id, exchange);
+    } else if (support.gets() && exchange.isPackableGet()) {
+      packFor(gets, exchange).add(id, exchange);
+    } else if (support.eventualPuts() && exchange.isPackablePut()) {
+      packFor(puts, exchange).add(id, exchange);
     } else {
-      frame.addItems(
-          RequestFrame.Item.newBuilder()
-              .setId(id)
-              .setHeader(exchange.header().toProto())
-              .setOperation(exchange.operation()));
+      addSingle(id, exchange);
     }
   }
 
-  private Pack packFor(Map<Integer, List<Pack>> groups, int group, Exchange exchange) {
+  private void addStrongWrite(long id, Exchange exchange) {
+    if (!support.strongPuts() || !exchange.isPackablePut()) {
+      closeStrongPacks(); // a batch can span shards
+      addSingle(id, exchange);
+      return;
+    }
+    Pack pack = strongPuts.get(exchange.header().shard());
+    if (pack == null || !pack.admits(exchange)) {
+      if (pack != null) {
+        frame.addItems(pack.toItem());
+      }
+      pack = new Pack.Puts(exchange);
+      strongPuts.put(exchange.header().shard(), pack);
+    }
+    pack.add(id, exchange);
+  }
+
+  private void closeStrongPacks() {
+    addItems(strongPuts.values());
+    strongPuts.clear();
+  }
+
+  private void addSingle(long id, Exchange exchange) {
+    frame.addItems(
+        RequestFrame.Item.newBuilder()
+            .setId(id)
+            .setHeader(exchange.header().toProto())
+            .setOperation(exchange.operation()));
+  }
+
+  private Pack packFor(Map<Integer, List<Pack>> groups, Exchange exchange) {
+    int group = support.mixed() ? 0 : exchange.replicaSet();
     List<Pack> packs = groups.computeIfAbsent(group, unused -> new ArrayList<>());
     for (int i = packs.size() - 1; i >= Math.max(0, packs.size() - PACKS_SEARCHED); i--) {
       if (packs.get(i).admits(exchange)) {
@@ -72,12 +103,13 @@ final class FramePacker {
 
   /** Returns the frame with all its items. Must be called once. */
   RequestFrame.Builder finish() {
+    closeStrongPacks();
     puts.values().forEach(this::addItems);
     gets.values().forEach(this::addItems);
     return frame;
   }
 
-  private void addItems(List<Pack> packs) {
+  private void addItems(Collection<Pack> packs) {
     packs.forEach(pack -> frame.addItems(pack.toItem()));
   }
 

@@ -201,13 +201,24 @@ class FramePackerTest {
   @Test
   void strongPutsArePackedByShardAndSession() {
     assertEquals(
-        List.of(List.of(1L, 4L), List.of(2L), List.of(3L)),
+        List.of(List.of(1L, 3L), List.of(4L), List.of(2L)),
         items(
             ALL,
             strongPut(0, 7, 1, 1),
             strongPut(1, 7, 2, 1),
-            strongPut(0, 8, 3, 1),
-            strongPut(0, 7, 4, 1)));
+            strongPut(0, 7, 3, 1),
+            strongPut(0, 8, 4, 1)));
+  }
+
+  @Test
+  void strongWritesKeepTheirOrder() {
+    Exchange put = strongPut(0, 7, 1, 1);
+    Exchange unpackable = put(put.header().toProto(), "", Put.newBuilder().setKeepExpiry(true));
+    Exchange expiring = put(put.header().toProto(), "", Put.newBuilder().setTtlMillis(5));
+
+    assertEquals(
+        List.of(List.of(1L), List.of(-2L), List.of(3L), List.of(4L), List.of(5L)),
+        items(ALL, put, unpackable, put, expiring, put));
   }
 
   @Test
