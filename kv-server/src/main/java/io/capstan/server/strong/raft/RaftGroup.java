@@ -218,7 +218,9 @@ public final class RaftGroup implements GroupReplica {
         .tryRun(
             term(),
             () -> {
-              boolean leads = leads();
+              // Ratis logs a lost majority under the division's lock, which can wait for a disk.
+              boolean leads =
+                  leads() && appenders().map(GroupAppenders::hearsFromMajority).orElse(true);
               if (leads) {
                 submission.run();
               }

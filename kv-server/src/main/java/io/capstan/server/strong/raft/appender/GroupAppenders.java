@@ -112,6 +112,15 @@ public final class GroupAppenders {
         .map(appender -> appender.log().getFollowerId());
   }
 
+  /** Returns true if the {@link #responsive} voters and the leader are a majority. */
+  public boolean hearsFromMajority() {
+    int heard = 1;
+    for (FollowerAppender appender : appenders) {
+      heard += appender.isResponsive() && !appender.log().isNewcomer() ? 1 : 0;
+    }
+    return 2 * heard > division.getRaftConf().getCurrentPeers().size();
+  }
+
   /** Brings a follower up to date at once, because it has begun to serve reads or is to lead. */
   public void catchUpNow(RaftPeerId follower) {
     loop.execute(() -> reportReaders(follower));
