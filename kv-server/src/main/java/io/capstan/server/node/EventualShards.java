@@ -200,6 +200,10 @@ final class EventualShards implements AutoCloseable {
     return quorums.operations().times();
   }
 
+  void beginShutdown() {
+    quorums.operations().beginShutdown();
+  }
+
   /** Returns the handler for requests from other coordinators. */
   ReplicaRequests requests() {
     return requests;

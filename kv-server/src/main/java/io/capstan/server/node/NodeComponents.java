@@ -90,7 +90,7 @@ final class NodeComponents {
     readiness = new Readiness(threads.readiness(), threads.timer());
     connections = Connections.of(config, List.of(traffic));
     channels = connections.channels();
-    storage = NodeStorage.open(config, seams, threads.timer());
+    storage = NodeStorage.open(config, seams, threads.diskSpace());
     tracing = Tracing.start(config.trace().endpoint(), config.node().id());
 
     cluster = Membership.of(config, seams, storage, channels, metrics, threads, fatal);

@@ -20,6 +20,7 @@ import java.util.concurrent.TimeUnit;
  * arriving until the process exits.
  *
  * @param timer runs short tasks only
+ * @param diskSpace measures the free space, which can hang with the disk
  * @param membership applies metadata changes and runs housekeeping, one task at a time
  * @param readiness publishes readiness, also while housekeeping waits for the disk
  * @param purging truncates Raft logs
@@ -34,6 +35,7 @@ import java.util.concurrent.TimeUnit;
  */
 record NodeThreads(
     ScheduledExecutorService timer,
+    ScheduledExecutorService diskSpace,
     ExecutorService membership,
     ExecutorService readiness,
     ExecutorService purging,
@@ -52,6 +54,7 @@ record NodeThreads(
     ExecutorService workers = fixed("capstan-worker", counts.workers());
     return new NodeThreads(
         Threads.scheduler("capstan-timer"),
+        Threads.scheduler("capstan-disk-space"),
         fixed("capstan-membership", 1),
         fixed("capstan-ready", 1),
         fixed("capstan-purge", 1),
@@ -92,6 +95,7 @@ record NodeThreads(
   public void close() {
     timer.shutdownNow();
     List.of(
+            diskSpace,
             membership,
             readiness,
             purging,

@@ -12,6 +12,7 @@ import java.util.TreeSet;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
 import java.util.function.ToLongFunction;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -26,6 +27,7 @@ final class BulkReadRun<T> extends QuorumRun<PageEffect> {
   private final PageQuorum quorum;
   private final Map<String, T> pages = new TreeMap<>();
   private @Nullable CapstanException permanentFailure;
+  private List<PageEffect> postponed = List.of();
 
   BulkReadRun(
       QuorumOperations owner,
@@ -49,9 +51,28 @@ final class BulkReadRun<T> extends QuorumRun<PageEffect> {
 
   /** Starts a read whose first node has already been asked. */
   void beginAfter(String node, CompletionStage<T> response) {
-    PageEffect sent = new PageEffect.Ask(node);
-    step(() -> quorum.begin().stream().filter(effect -> !effect.equals(sent)).toList());
+    step(() -> beginWithout(node));
     await(node, response);
+  }
+
+  /** Starts a read that asks further nodes once the first has responded, or a hedge is due. */
+  void beginInTurn(String node, CompletionStage<T> response) {
+    synchronized (this) {
+      postponed = beginWithout(node);
+    }
+    await(node, response);
+    Futures.onCompletion(response, (page, failure) -> step(this::takePostponed));
+  }
+
+  private List<PageEffect> beginWithout(String node) {
+    PageEffect sent = new PageEffect.Ask(node);
+    return quorum.begin().stream().filter(effect -> !effect.equals(sent)).toList();
+  }
+
+  private List<PageEffect> takePostponed() {
+    List<PageEffect> taken = quorum.isOver() ? List.of() : postponed;
+    postponed = List.of();
+    return taken;
   }
 
   @Override
@@ -66,7 +87,7 @@ final class BulkReadRun<T> extends QuorumRun<PageEffect> {
 
   @Override
   List<PageEffect> hedge() {
-    return quorum.hedge();
+    return Stream.concat(takePostponed().stream(), quorum.hedge().stream()).toList();
   }
 
   @Override

@@ -8,23 +8,19 @@ import io.capstan.server.eventual.merkle.LeafRead;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 
 /**
  * The requests of one quorum read (quorums.md Q16). The first replica, normally the coordinator's
- * own, supplies rows and their Merkle leaves, which further replicas confirm. A request waits for
- * no sync and no remote replica: without the first response, it is a plain read. Thread-safe.
+ * own, supplies rows and their Merkle leaves, which further replicas confirm. A request never waits
+ * for the first response: without it, the request is a plain read. Thread-safe.
  */
 final class ConfirmedRead {
   private final Confirmations confirmations;
   private final List<ReplicaKey> keys;
   private final AtomicBoolean hasBegun = new AtomicBoolean();
-
-  /** The end of a local first read, which an event loop may have left to a worker. */
-  private volatile CompletionStage<?> localRead = CompletableFuture.completedFuture(null);
 
   // Written under this.
   private volatile @Nullable Basis basis;
@@ -72,25 +68,16 @@ final class ConfirmedRead {
 
   /** Returns the equivalent of {@link Replica#readAll}. */
   CompletionStage<KeyRows> readAll(Replica replica) {
-    if (hasBegun.getAndSet(true)) {
-      return localRead.thenCompose(ended -> confirmAll(replica));
+    if (!hasBegun.getAndSet(true)) {
+      List<@Nullable LeafRead> leaves = readLeaves(replica);
+      return replica
+          .readAll(keys)
+          .thenApply(
+              rows -> {
+                keep(rows, leaves);
+                return rows;
+              });
     }
-    List<@Nullable LeafRead> leaves = readLeaves(replica);
-    CompletionStage<KeyRows> first =
-        replica
-            .readAll(keys)
-            .thenApply(
-                rows -> {
-                  keep(rows, leaves);
-                  return rows;
-                });
-    if (replica.isLocal()) {
-      localRead = first.handle((rows, failure) -> true);
-    }
-    return first;
-  }
-
-  private CompletionStage<KeyRows> confirmAll(Replica replica) {
     Basis known = basis;
     if (known == null || known.leaves().isEmpty()) {
       confirmations.recordUnconfirmed(keys.size());

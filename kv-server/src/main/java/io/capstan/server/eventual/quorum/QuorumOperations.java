@@ -3,6 +3,7 @@ package io.capstan.server.eventual.quorum;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.runtime.RoundTrips;
+import io.capstan.runtime.Threads;
 import io.capstan.runtime.Ticker;
 import io.capstan.server.core.Row;
 import io.capstan.server.core.quorum.PageQuorum;
@@ -222,9 +223,7 @@ public final class QuorumOperations implements SliceQuorums, AutoCloseable {
       return new RoutedWriteRun(this, rows, needed, route.get(), deadlineNanos);
     }
     boolean localSuffices =
-        needed.isAnyOne()
-            && !sharesResponses()
-            && replicas.apply(needed.replicas().get(0)).filter(Replica::isLocal).isPresent();
+        needed.isAnyOne() && !sharesResponses() && isLocal(needed.replicas().get(0));
     return localSuffices
         ? new LocalWriteRun(this, rows, needed, spareCopies, deadlineNanos)
         : new WriteRun(this, rows, new QuorumWrite(needed), deadlineNanos);
@@ -280,22 +279,51 @@ public final class QuorumOperations implements SliceQuorums, AutoCloseable {
   @Override
   public CompletionStage<AgreedRows> readAgreed(
       List<ReplicaKey> keys, QuorumRule needed, long deadlineNanos) {
-    String nearest = needed.replicas().get(0);
-    // The nearest replica is the coordinator's own, which responds at once and needs no hedging.
     CompletionStage<AgreedRows> agreed =
         needed.isAnyOne()
-            ? ask(nearest, replica -> replica.readAll(keys))
-                .thenApply(rows -> new AgreedRows(rows, Set.of(nearest)))
+            ? readNearest(keys, needed, deadlineNanos)
             : readConfirmed(keys, needed, deadlineNanos);
     return agreed.exceptionally(noQuorum -> AgreedRows.none());
   }
 
+  private CompletionStage<AgreedRows> readNearest(
+      List<ReplicaKey> keys, QuorumRule need, long deadlineNanos) {
+    String nearest = need.replicas().get(0);
+    Function<Replica, CompletionStage<KeyRows>> read = replica -> replica.readAll(keys);
+    CompletionStage<KeyRows> first = ask(nearest, read);
+    return first.toCompletableFuture().isDone()
+        ? first.thenApply(rows -> new AgreedRows(rows, Set.of(nearest)))
+        : readAfter(first, read, need, deadlineNanos).thenApply(AgreedRows::of);
+  }
+
+  /** Reads the local rows first, even if that needs a worker, so that peers only confirm them. */
   private CompletionStage<AgreedRows> readConfirmed(
       List<ReplicaKey> keys, QuorumRule need, long deadlineNanos) {
     ConfirmedRead read = new ConfirmedRead(confirmations, keys);
-    return readInBulk(read::readAll, KeyRows::footprint, List.of(need), deadlineNanos)
-        .whenComplete((rows, failure) -> read.release())
-        .thenApply(AgreedRows::of);
+    String nearest = need.replicas().get(0);
+    var responses =
+        !Threads.mayBlock() && isLocal(nearest) && need.counts(nearest)
+            ? readAfter(ask(nearest, read::readAll), read::readAll, need, deadlineNanos)
+            : readInBulk(read::readAll, KeyRows::footprint, List.of(need), deadlineNanos);
+    return responses.whenComplete((rows, failure) -> read.release()).thenApply(AgreedRows::of);
+  }
+
+  private CompletionStage<Map<String, KeyRows>> readAfter(
+      CompletionStage<KeyRows> nearest,
+      Function<Replica, CompletionStage<KeyRows>> read,
+      QuorumRule need,
+      long deadlineNanos) {
+    BulkReadRun<KeyRows> run =
+        new BulkReadRun<>(
+            this, read, KeyRows::footprint, new PageQuorum(List.of(need)), deadlineNanos);
+    var result = run.result();
+    run.beginInTurn(need.replicas().get(0), nearest);
+    runs.add(run);
+    return result;
+  }
+
+  private boolean isLocal(String node) {
+    return replicas.apply(node).filter(Replica::isLocal).isPresent();
   }
 
   private <T> CompletionStage<Map<String, T>> readInBulk(
@@ -394,9 +422,14 @@ public final class QuorumOperations implements SliceQuorums, AutoCloseable {
     hints.keep(node, key, row);
   }
 
+  /** Stops delaying copies, so that they reach the peers while the node drains. */
+  public void beginShutdown() {
+    spareCopies.close();
+  }
+
   @Override
   public void close() {
-    spareCopies.close();
+    beginShutdown();
     runs.close();
   }
 }

@@ -1,12 +1,11 @@
 package io.capstan.server.storage.files;
 
+import io.capstan.runtime.Sweeper;
 import io.capstan.runtime.Threads;
 import io.capstan.runtime.Ticker;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.concurrent.Executor;
-import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.ScheduledFuture;
 import java.util.concurrent.TimeUnit;
@@ -31,7 +30,7 @@ public final class DiskGuard implements AutoCloseable {
   private final Path path;
   private final DiskReserve reserve;
   private final ScheduledFuture<?> checks;
-  private final Executor scheduler;
+  private final Sweeper backgroundCheck;
   private final Ticker ticker;
   private final long intervalNanos;
   private final AtomicLong admissionCheckNanos;
@@ -45,7 +44,7 @@ public final class DiskGuard implements AutoCloseable {
    *
    * @param path any path on the disk to monitor
    * @param interval the time between measurements while writes arrive
-   * @param scheduler runs the checks, which are cheap
+   * @param scheduler runs the checks, which may wait for the disk
    */
   public DiskGuard(
       FileOps files,
@@ -57,7 +56,7 @@ public final class DiskGuard implements AutoCloseable {
     this.files = files;
     this.path = path;
     this.reserve = reserve;
-    this.scheduler = scheduler;
+    this.backgroundCheck = new Sweeper(scheduler, 0, () -> false, this::check);
     this.ticker = ticker;
     this.intervalNanos = interval.toNanos();
     this.admissionCheckNanos = new AtomicLong(ticker.nanos());
@@ -82,12 +81,8 @@ public final class DiskGuard implements AutoCloseable {
   private void checkSoon() {
     if (Threads.mayBlock()) {
       check();
-      return;
-    }
-    try {
-      scheduler.execute(this::check);
-    } catch (RejectedExecutionException stopping) {
-      // The last measurement stands.
+    } else {
+      backgroundCheck.soon();
     }
   }
 

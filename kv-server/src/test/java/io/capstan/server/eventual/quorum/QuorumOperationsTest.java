@@ -20,6 +20,7 @@ import io.capstan.server.storage.RowStore;
 import io.capstan.server.storage.ScanOrder;
 import io.capstan.server.storage.files.ManualScheduler;
 import io.capstan.server.testing.Await;
+import io.capstan.server.testing.TestLoop;
 import io.capstan.version.HybridTime;
 import io.capstan.version.Stamp;
 import java.lang.ref.WeakReference;
@@ -28,6 +29,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.atomic.AtomicLong;
@@ -35,6 +37,8 @@ import java.util.function.Function;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** A coordinator over three replicas, some of which are unavailable. */
 @Timeout(60)
@@ -115,6 +119,41 @@ class QuorumOperationsTest {
         .handle((done, thrown) -> CapstanException.from(thrown).failure())
         .toCompletableFuture()
         .join();
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {1, 2})
+  void peersAnswerAPackWhoseLocalReadHangs(int needed) {
+    Replica hung =
+        new ForwardingReplica(a) {
+          @Override
+          public boolean isLocal() {
+            return true;
+          }
+
+          @Override
+          public CompletionStage<KeyRows> readAll(List<ReplicaKey> keys) {
+            return new CompletableFuture<>();
+          }
+        };
+    try (TestLoop loop = new TestLoop();
+        var reads =
+            new QuorumOperations(
+                node -> node.equals("a") ? Optional.of(hung) : replica(node),
+                hints,
+                ticker,
+                timers,
+                HEDGE_AFTER,
+                new RoundTrips(),
+                incarnation -> false)) {
+      var read =
+          loop.inTurn(
+              () ->
+                  reads.readAgreed(List.of(KEY), QuorumRule.of(NODES, needed), DEADLINE.toNanos()));
+      assertEquals(
+          Set.copyOf(NODES.subList(1, 1 + needed)),
+          Await.result(after(HEDGE_AFTER, read)).answered());
+    }
   }
 
   @Test

@@ -32,6 +32,7 @@ import io.capstan.server.eventual.replica.CountedReplica;
 import io.capstan.server.observability.tracing.Tracing;
 import io.capstan.server.storage.files.FakeDisk;
 import io.capstan.server.testing.Await;
+import io.capstan.server.testing.TestLoop;
 import io.capstan.version.HybridTime;
 import io.capstan.version.Stamp;
 import java.io.IOException;
@@ -211,9 +212,11 @@ class ConfirmedReadsTest {
             return worker.thenCompose(started -> here.readAll(keys));
           }
         };
-    var read = quorum.readAgreed(KEYS, QuorumRule.of(NODES, 2), 1);
-    worker.complete(null);
-    assertEquals(OLD, Await.result(read).rows().row(39));
+    try (TestLoop loop = new TestLoop()) {
+      var read = loop.inTurn(() -> quorum.readAgreed(KEYS, QuorumRule.of(NODES, 2), 1));
+      worker.complete(null);
+      assertEquals(OLD, Await.result(read).rows().row(39));
+    }
     assertCounts(40, 0);
   }
 
