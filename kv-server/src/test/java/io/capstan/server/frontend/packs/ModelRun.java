@@ -50,6 +50,8 @@ final class ModelRun {
 
   void take(Step step) throws IOException {
     workload.learnShards(Integer.MAX_VALUE);
+    Caller bystander = workload.newBulkWriter();
+    traffic.complete(bystander.retriable(), () -> Grouping.PACKED);
     round(workload.newPuts());
     switch (step) {
       case LOST_RESPONSES -> loseResponses();
@@ -58,6 +60,7 @@ final class ModelRun {
       case SPLIT -> split();
       case MERGE -> merge();
     }
+    traffic.complete(bystander.retriable());
     round(workload.newPuts());
   }
 
@@ -87,18 +90,23 @@ final class ModelRun {
     round(puts);
   }
 
+  /** Sends one put per key, so that no later put hides one that has ignored a lock. */
   private void writeLockedRows() {
-    List<Write> puts = workload.newPuts();
+    List<Write> puts = workload.newBulkWriter().retriable();
     var transaction = new HeldTransaction(cluster, model, workload.newBatch());
     transaction.prepare();
     List<Request> requests = new ArrayList<>(puts);
     requests.addAll(workload.latestGets(Mode.MODE_STRONG));
-    var frames = traffic.broadcast(requests);
+    var frames =
+        cluster.running().stream()
+            .map(node -> traffic.send(node, requests, Grouping.PACKED))
+            .toList();
     cluster.shards().forEach(cluster::openSession); // lets the puts reach the locks
     transaction.commit();
     read(Mode.MODE_STRONG);
     traffic.loseResponses(frames, FrameCall::awaitAll);
-    round(puts);
+    traffic.complete(puts);
+    read(Mode.MODE_STRONG);
   }
 
   private void restartLeader() throws IOException {
@@ -110,9 +118,21 @@ final class ModelRun {
     traffic.loseResponses(frames, FrameCall::cancel);
     traffic.complete(workload.latestGets(Mode.MODE_STRONG));
     traffic.complete(workload.withRetries(puts));
-    traffic.complete(workload.newPuts());
+    List<Write> missed = workload.putsOfNewCallers();
+    traffic.complete(missed);
     cluster.start(random.nextBoolean());
+    readBack(missed, leader);
     MODES.forEach(this::read);
+  }
+
+  /** Reads rows that a node has missed, each after a get that has no floor. */
+  private void readBack(List<Write> missed, String node) {
+    List<Request> gets = new ArrayList<>();
+    for (Write put : missed) {
+      gets.add(new Caller().sessionGet(put.keyspace(), put.key()));
+      gets.add(put.caller().sessionGet(put.keyspace(), put.key()));
+    }
+    traffic.loseResponses(List.of(traffic.send(node, gets, Grouping.PACKED)), FrameCall::awaitAll);
   }
 
   private void split() {

@@ -121,8 +121,9 @@ final class Traffic {
     frames.forEach(sent -> end.apply(sent.call()).forEach(reply -> check(sent, reply)));
   }
 
-  private Sent send(String node, List<Request> ordered, Grouping grouping) {
-    List<Request> requests = random.nextInt(3) == 0 ? shuffled(ordered) : ordered;
+  Sent send(String node, List<Request> ordered, Grouping grouping) {
+    List<Request> requests =
+        grouping == Grouping.SCATTERED && random.nextBoolean() ? shuffled(ordered) : ordered;
     List<RequestFrame.Item> singles = new ArrayList<>();
     for (Request request : requests) {
       if (request instanceof Write write) {

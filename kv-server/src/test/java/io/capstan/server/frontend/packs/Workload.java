@@ -21,7 +21,6 @@ final class Workload {
   private static final int RETRIABLE_MAX = 60;
   private static final int LARGE_VALUE_BYTES = 20_000;
 
-  /** The first caller writes only at ONE, so that its floors are stamps of single keys. */
   private final List<Caller> callers = List.of(new Caller(), new Caller(), new Caller());
 
   private final ModelCluster cluster;
@@ -38,11 +37,11 @@ final class Workload {
 
   /** Updates the view of the first callers. The others keep sending by the old shards. */
   void learnShards(int count) {
-    callers.stream()
-        .limit(count)
-        .forEach(
-            caller ->
-                caller.learn(cluster.shards(), shard -> cluster.openSession(shard).session()));
+    callers.stream().limit(count).forEach(this::learnShards);
+  }
+
+  private void learnShards(Caller caller) {
+    caller.learn(cluster.shards(), shard -> cluster.openSession(shard).session());
   }
 
   List<Write> newPuts() {
@@ -66,14 +65,33 @@ final class Workload {
     if (mode == Mode.MODE_STRONG) {
       return caller.strongPut(cluster.keyspace(mode), put);
     }
+    return eventualPut(
+        caller, put, random.nextBoolean() ? Quorum.QUORUM_ONE : Quorum.QUORUM_MAJORITY);
+  }
+
+  private Write eventualPut(Caller caller, Put put, Quorum quorum) {
     stampMillis = Math.max(stampMillis, Clocks.system().millis());
-    return caller.eventualPut(
-        cluster.keyspace(mode),
-        put,
-        new Stamp(HybridTime.ofMillis(stampMillis), 1, 1, values),
-        caller.equals(callers.get(0)) || random.nextBoolean()
-            ? Quorum.QUORUM_ONE
-            : Quorum.QUORUM_MAJORITY);
+    Stamp stamp = new Stamp(HybridTime.ofMillis(stampMillis), 1, 1, values);
+    return caller.eventualPut(cluster.keyspace(Mode.MODE_EVENTUAL), put, stamp, quorum);
+  }
+
+  /**
+   * Returns a new caller with consecutive puts of all STRONG keys, which it never declares
+   * complete.
+   */
+  Caller newBulkWriter() {
+    Caller caller = new Caller();
+    learnShards(caller);
+    keys(Mode.MODE_STRONG)
+        .forEach(key -> caller.strongPut(cluster.keyspace(Mode.MODE_STRONG), put(key, 0)));
+    return caller;
+  }
+
+  /** Returns a put at ONE of each EVENTUAL key, each by a caller that has no other floor. */
+  List<Write> putsOfNewCallers() {
+    return keys(Mode.MODE_EVENTUAL)
+        .map(key -> eventualPut(new Caller(), put(key, 0), Quorum.QUORUM_ONE))
+        .toList();
   }
 
   /** Returns puts of half of the STRONG keys, for one transaction under the id of the first. */
