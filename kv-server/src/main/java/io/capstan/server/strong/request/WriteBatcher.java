@@ -191,7 +191,7 @@ public final class WriteBatcher implements AutoCloseable {
   private void dispatch(Batch batch, boolean mayRunHere, Runnable finish) {
     if (mayRunHere && batch.weight() <= INLINE_WRITES_MAX && queue.hasOnlyWritesOf(batch)) {
       try {
-        Flushes.after(finish);
+        Flushes.afterWithoutInlining(finish);
       } catch (RuntimeException e) {
         LOG.error("Failed to complete the writes of {}", name, e);
       }

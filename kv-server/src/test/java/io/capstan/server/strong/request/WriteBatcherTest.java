@@ -315,11 +315,19 @@ class WriteBatcherTest {
     List<Thread> submitters = new CopyOnWriteArrayList<>();
     log.onSubmit = () -> submitters.add(Thread.currentThread());
 
-    var finisher = write("lone").thenApply(result -> Thread.currentThread());
+    List<Runnable> handedOff = new CopyOnWriteArrayList<>();
+    var finisher =
+        write("lone")
+            .thenApply(
+                result -> {
+                  Flushes.hereOr(handedOff::add).execute(() -> {});
+                  return Thread.currentThread();
+                });
     Thread applier = Threads.daemon("applier", () -> log.next().succeed(2));
     applier.start();
     Await.until("it is applied", () -> !applier.isAlive());
     assertEquals(applier, Await.result(finisher));
+    assertEquals(1, handedOff.size(), "follow-up work must leave the apply thread");
 
     write(ShardEntries.put("large", ByteString.copyFrom(new byte[1 << 20])));
     Await.until("it is submitted", () -> submitters.size() == 2);
