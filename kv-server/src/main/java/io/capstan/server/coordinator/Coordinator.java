@@ -21,7 +21,6 @@ import io.capstan.server.coordinator.request.PackedGetsResponse;
 import io.capstan.server.coordinator.request.PackedPutsResponse;
 import io.capstan.server.coordinator.request.PackedPutsResponse.Answered;
 import io.capstan.server.coordinator.request.PackedPutsResponse.Deferred;
-import io.capstan.server.coordinator.request.PackedPutsResponse.Logged;
 import io.capstan.server.coordinator.request.Placements;
 import io.capstan.server.coordinator.request.Routing;
 import io.capstan.server.coordinator.strong.HistoryWrites;
@@ -206,7 +205,7 @@ public final class Coordinator {
             () ->
                 strong
                     .putAll(state, keyspace, first, puts)
-                    .thenApply(done -> new Logged(done.header(), done.versions(), done.errors())))
+                    .thenApply(PackedPutsResponse.class::cast))
         .recovering(failure -> new Answered(OperationResponse.refused(errorOf(failure)), Set.of()));
   }
 

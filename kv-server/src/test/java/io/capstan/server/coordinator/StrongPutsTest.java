@@ -1,14 +1,13 @@
 package io.capstan.server.coordinator;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.capstan.error.Failure;
 import io.capstan.log.v1.WriteOutcome;
 import io.capstan.protocol.Feature;
 import io.capstan.server.coordinator.request.OperationRequest;
-import io.capstan.server.coordinator.strong.StrongPutsResponse;
+import io.capstan.server.coordinator.request.PackedPutsResponse.Logged;
 import io.capstan.server.core.Commands;
 import io.capstan.server.core.PutPacks;
 import io.capstan.server.core.SessionTable;
@@ -40,9 +39,9 @@ class StrongPutsTest {
   void aPackIsOneCommandWithAVersionForEachPut() {
     node.shard.answering(WRITTEN);
 
-    StrongPutsResponse response = putAll(puts(2));
+    Logged response = putAll(puts(2));
 
-    assertTrue(response.allWritten());
+    assertEquals(2, response.written());
     assertEquals(List.of(Commands.version(40, 7), Commands.version(40, 8)), response.versions());
     assertEquals(node.execute(header, Operations.put("k", "v")).header(), response.header());
     assertEquals(node.shard.written.get(1), PutPacks.singles(node.shard.written.get(0)).get(0));
@@ -54,9 +53,9 @@ class StrongPutsTest {
     node.shard.answering(
         WriteOutcome.newBuilder().addAllParts(List.of(Steps.CONFLICT, WRITTEN, fenced)).build());
 
-    StrongPutsResponse response = putAll(puts(3));
+    Logged response = putAll(puts(3));
 
-    assertFalse(response.allWritten());
+    assertEquals(1, response.written());
     assertTrue(response.isDeferred(0));
     assertEquals(WRITTEN.getVersion(), response.versions().get(1));
     assertEquals(Set.of(2), response.errors().keySet());
@@ -88,7 +87,7 @@ class StrongPutsTest {
     assertEquals(List.of(), node.shard.written);
   }
 
-  private StrongPutsResponse putAll(PackedPuts.Builder puts) {
+  private Logged putAll(PackedPuts.Builder puts) {
     var first =
         new OperationRequest(
             RequestContext.getDefaultInstance(),

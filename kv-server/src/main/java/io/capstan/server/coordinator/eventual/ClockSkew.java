@@ -105,6 +105,11 @@ public final class ClockSkew {
     return nowMillis() - row.expiryMillis() > 2 * limitMillis;
   }
 
+  /** Returns a cheap estimate of the cluster's time, which needs no trusted clock. */
+  long estimatedMillis() {
+    return peers.majorityMillis().orElseGet(() -> peers.compared().nowMillis());
+  }
+
   boolean isTooFarAhead(Stamp stamp, long nowMillis) {
     return stamp.time().millis() - nowMillis > limitMillis;
   }

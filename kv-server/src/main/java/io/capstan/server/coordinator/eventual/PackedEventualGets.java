@@ -89,6 +89,7 @@ public final class PackedEventualGets {
     private final List<SessionFloor> floors;
     private final ClockSkew.Judge expiry = skew.expiryCheck();
     private OptionalLong sampledMillis = checks.begin();
+    private final long nowMillis = skew.estimatedMillis();
     private @Nullable Stamp latest;
 
     Read(EventualContext context, Level level, SessionGroups.Group group, List<ReplicaKey> pack) {
@@ -142,6 +143,9 @@ public final class PackedEventualGets {
         return GetResult.getDefaultInstance();
       }
       Stamp stamp = LastWriteWins.stamp(row);
+      if (skew.isTooFarAhead(stamp, nowMillis)) {
+        return null; // in the shared token, it would make the writes of other sessions fail
+      }
       var result = GetResult.newBuilder().setVersion(EventualContext.bytes(stamp));
       try {
         if (expiry.isLive(row)) {

@@ -14,6 +14,7 @@ import io.capstan.server.coordinator.request.OperationRequest;
 import io.capstan.server.coordinator.request.OperationResponse;
 import io.capstan.server.coordinator.request.PackPart;
 import io.capstan.server.coordinator.request.PackedGetsResponse;
+import io.capstan.server.coordinator.request.PackedPutsResponse.Logged;
 import io.capstan.server.coordinator.request.RequestSpans;
 import io.capstan.server.core.SessionTable;
 import io.capstan.server.core.transaction.Plan;
@@ -91,7 +92,7 @@ public final class StrongOperations {
    * Executes validated puts of the shard that their header names, as one log command (writes.md
    * R32). An exception, thrown or in the stage, is the result of every put.
    */
-  public CompletionStage<StrongPutsResponse> putAll(
+  public CompletionStage<Logged> putAll(
       ClusterState state, Keyspace keyspace, OperationRequest first, PackedPuts puts) {
     ShardAddress address = ShardAddress.of(state, keyspace, first);
     if (address.isDirect() && fitsOneCommand(state, keyspace, first.header(), puts)) {
@@ -101,7 +102,7 @@ public final class StrongOperations {
         return writePack(state, replica, first, pack);
       }
     }
-    return CompletableFuture.completedFuture(StrongPutsResponse.deferred(puts.getKeysCount()));
+    return CompletableFuture.completedFuture(LoggedPuts.deferred(puts.getKeysCount()));
   }
 
   /** Checks the counts as well, because a malformed command would stop every replica. */
@@ -116,7 +117,7 @@ public final class StrongOperations {
         && (count == puts.getSequencesCount() || header.getRequestId().getSession() == 0);
   }
 
-  private CompletionStage<StrongPutsResponse> writePack(
+  private CompletionStage<Logged> writePack(
       ClusterState state, ShardReplica replica, OperationRequest first, Command pack) {
     LockQueue locks = replica.rows().transactions().locks();
     if (locks.count() > 0) {
@@ -130,8 +131,7 @@ public final class StrongOperations {
         .endWith(replica.log().write(pack, first.deadlineNanos()))
         .thenApply(
             written ->
-                StrongPutsResponse.of(
-                    receipts.logged(written, ByteString.EMPTY), pack, written.outcome()));
+                LoggedPuts.of(receipts.logged(written, ByteString.EMPTY), pack, written.outcome()));
   }
 
   private CompletionStage<OperationResponse> transact(

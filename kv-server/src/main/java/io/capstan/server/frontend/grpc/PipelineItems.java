@@ -2,7 +2,6 @@ package io.capstan.server.frontend.grpc;
 
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
-import io.capstan.runtime.Flushes;
 import io.capstan.runtime.Futures;
 import io.capstan.server.coordinator.Coordinator;
 import io.capstan.server.coordinator.admission.InboundQueue;
@@ -193,7 +192,9 @@ final class PipelineItems {
       }
     }
 
-    /** Starts operations singly, on a worker because they may read from disk. */
+    /**
+     * Starts operations singly on a worker. The caller may be an event loop or a storage thread.
+     */
     private void unpack(PackPositions positions, Consumer<RequestFrame.Item> start) {
       Runnable singles =
           () -> {
@@ -202,9 +203,7 @@ final class PipelineItems {
             }
           };
       abortOnFailure(
-          frame,
-          CompletableFuture.runAsync(
-              singles, Flushes.hereOr(task -> unpacked.add(positions.size(), task))));
+          frame, CompletableFuture.runAsync(singles, task -> unpacked.add(positions.size(), task)));
     }
 
     private void startAlone(RequestFrame.Item single) {

@@ -378,6 +378,19 @@ class PackedGetsTest {
   }
 
   @Test
+  void aStampFromTheFutureReachesNoOtherSession() {
+    Stamp future = new Stamp(HybridTime.ofMillis(node.nowMillis + 3_600_000), 1, 2, 3);
+    node.n1.with(key(KEYS.get(0)), Row.of(future, ByteString.EMPTY));
+    node.n1.with(key(KEYS.get(1)), Row.of(stamp(1), ByteString.EMPTY));
+
+    PackedGetsResponse packed = getAll(eventual(Quorum.QUORUM_ONE), KEYS);
+
+    assertNull(packed.result(0));
+    assertEquals(
+        stamp(1), node.state().session(packed.header().getSession()).latestStamp().orElseThrow());
+  }
+
+  @Test
   void aDroppedKeyspaceRefusesAllKeys() {
     node.dropped.add(1);
 

@@ -377,6 +377,7 @@ class DataServiceTest {
 
   @Test
   void aFullDiskRefusesEachPackedStrongPut() {
+    node.metadata = node.metadata.toBuilder().setFormat(Feature.LATEST_FORMAT).build();
     node.fillDisk();
 
     assertEquals(ids(2), failed(served(strongPuts(1, 2))));

@@ -8,6 +8,7 @@ import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.peer.v1.FreshnessRequest;
 import io.capstan.peer.v1.TermCheckResponse;
+import io.capstan.runtime.Threads;
 import io.capstan.server.strong.apply.ShardEntries;
 import io.capstan.server.strong.log.FakeRuntime;
 import io.capstan.server.strong.log.LogPosition;
@@ -18,6 +19,7 @@ import io.capstan.server.strong.raft.Disk;
 import io.capstan.server.strong.raft.RaftCluster;
 import io.capstan.server.strong.raft.SharedRaftCluster;
 import io.capstan.server.testing.Await;
+import io.capstan.server.testing.TestLoop;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -29,6 +31,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
@@ -176,6 +179,34 @@ class LeaderReadsTest {
         fake.advance(Duration.ofMillis(400));
       }
       assertEquals(List.of(2, 1, 1, 2, 1), requests);
+    }
+  }
+
+  @Test
+  void onlyAReadThatBeganOnAnEventLoopResumesOnOne() {
+    try (TestLoop loop = new TestLoop()) {
+      for (boolean beganOnLoop : List.of(true, false)) {
+        CompletableFuture<Boolean> answer = new CompletableFuture<>();
+        PeerTerms held =
+            (node, request) -> {
+              TermCheckResponse response = Await.result(cluster.peers().termCheck(node, request));
+              return answer.thenApply(due -> response);
+            };
+        WriteBatcher batcher = batcher(leader);
+        Await.until("the log is applied", leader.group()::hasAppliedItsLog);
+        LeaderReads reads = reads(leader, batcher, held, longTimeout());
+        CompletableFuture<Boolean> onLoop = new CompletableFuture<>();
+        Supplier<?> read =
+            () ->
+                reads
+                    .confirm(cluster.inSeconds(30))
+                    .thenRun(() -> onLoop.complete(!Threads.mayBlock()));
+        var unused = beganOnLoop ? loop.inTurn(read) : read.get();
+
+        loop.inTurn(() -> answer.complete(true));
+
+        assertEquals(beganOnLoop, Await.result(onLoop));
+      }
     }
   }
 

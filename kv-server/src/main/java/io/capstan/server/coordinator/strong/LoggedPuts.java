@@ -3,6 +3,7 @@ package io.capstan.server.coordinator.strong;
 import com.google.protobuf.ByteString;
 import io.capstan.log.v1.Command;
 import io.capstan.log.v1.WriteOutcome;
+import io.capstan.server.coordinator.request.PackedPutsResponse.Logged;
 import io.capstan.server.core.PutPacks;
 import io.capstan.v1.Error;
 import io.capstan.v1.OutcomeHeader;
@@ -12,25 +13,19 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 
-/**
- * The response to packed puts in a STRONG keyspace. A put with neither a version nor an error is
- * deferred: this attempt had no effect, and the caller must execute it singly.
- *
- * @param header the header of every put that is not deferred
- * @param versions one per put, which is empty unless the put was written
- * @param errors the errors by position
- */
-public record StrongPutsResponse(
-    OutcomeHeader header, List<ByteString> versions, Map<Integer, Error> errors) {
-  static StrongPutsResponse deferred(int puts) {
-    return new StrongPutsResponse(
+/** The conversion of a log command's outcome to the response to packed puts. */
+final class LoggedPuts {
+  private LoggedPuts() {}
+
+  static Logged deferred(int puts) {
+    return new Logged(
         OutcomeHeader.getDefaultInstance(), Collections.nCopies(puts, ByteString.EMPTY), Map.of());
   }
 
   /** Converts a pack's outcome. A put that met a lock is deferred, so that it waits alone. */
-  static StrongPutsResponse of(OutcomeHeader header, Command pack, WriteOutcome outcome) {
+  static Logged of(OutcomeHeader header, Command pack, WriteOutcome outcome) {
     if (outcome.getPartsCount() == 0) {
-      return new StrongPutsResponse(header, PutPacks.versions(pack, outcome), Map.of());
+      return new Logged(header, PutPacks.versions(pack, outcome), Map.of());
     }
     List<ByteString> versions = new ArrayList<>();
     Map<Integer, Error> errors = new HashMap<>();
@@ -40,14 +35,6 @@ public record StrongPutsResponse(
       }
       versions.add(part.getErrorValue() == 0 ? part.getVersion() : ByteString.EMPTY);
     }
-    return new StrongPutsResponse(header, versions, errors);
-  }
-
-  public boolean allWritten() {
-    return !versions.contains(ByteString.EMPTY);
-  }
-
-  public boolean isDeferred(int position) {
-    return versions.get(position).isEmpty() && !errors.containsKey(position);
+    return new Logged(header, versions, errors);
   }
 }
