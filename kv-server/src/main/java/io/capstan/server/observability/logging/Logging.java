@@ -78,8 +78,10 @@ public final class Logging {
     configureAudit(context, config, directory, sizeCheckInterval);
     var slow = context.getLogger(SLOW_REQUESTS);
     slow.setAdditive(false);
+    // Waiting for a line would delay other requests, which would then be logged too.
     slow.addAppender(
-        new StallTolerantAppender(files(context, config, directory, sizeCheckInterval, "slow")));
+        new StallTolerantAppender(
+            files(context, config, directory, sizeCheckInterval, "slow"), event -> false));
   }
 
   private static void configureAudit(
@@ -91,20 +93,33 @@ public final class Logging {
     if (config.audit() != LogConfig.AuditOutput.STDOUT) {
       // Event loops log refusals and must not hang with the disk. Actions wait for their copy.
       audit.addAppender(
-          new StallTolerantAppender(files(context, config, directory, sizeCheckInterval, "audit")));
+          new StallTolerantAppender(
+              files(context, config, directory, sizeCheckInterval, "audit"), event -> true));
       // A copy that rotates separately, so that no number of refusals can displace an action.
       var actions = files(context, config, directory, sizeCheckInterval, "audit-actions");
-      actions.addFilter(withoutRefusals());
+      actions.addFilter(without(Level.WARN));
       audit.addAppender(actions);
     }
     if (config.audit() != LogConfig.AuditOutput.FILE) {
-      audit.addAppender(console(context, "System.out", Encoders.of(config.format(), context)));
+      auditToStandardOutput(context, config);
     }
   }
 
-  private static LevelFilter withoutRefusals() {
+  /** Lets a full pipe block actions, but not the event loops that log refusals. */
+  private static void auditToStandardOutput(LoggerContext context, LogConfig config) {
+    var actions = console(context, "System.out", Encoders.of(config.format(), context));
+    actions.addFilter(without(Level.WARN));
+    var refusals =
+        new StallTolerantAppender(
+            console(context, "System.out", Encoders.of(config.format(), context)), event -> true);
+    refusals.addFilter(without(Level.INFO));
+    context.getLogger(Audit.LOGGER).addAppender(actions);
+    context.getLogger(Audit.LOGGER).addAppender(refusals);
+  }
+
+  private static LevelFilter without(Level level) {
     LevelFilter filter = new LevelFilter();
-    filter.setLevel(Level.WARN);
+    filter.setLevel(level);
     filter.setOnMatch(FilterReply.DENY);
     filter.start();
     return filter;

@@ -1,5 +1,6 @@
 package io.capstan.server.observability.logging;
 
+import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.Appender;
 import ch.qos.logback.core.UnsynchronizedAppenderBase;
@@ -13,6 +14,7 @@ import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.function.Predicate;
 
 /**
  * An appender that stops waiting for a stalled disk, so that the node can still step aside.
@@ -27,6 +29,7 @@ final class StallTolerantAppender extends UnsynchronizedAppenderBase<ILoggingEve
   private static final long IDLE_THREAD_SECONDS = 30;
 
   private final Appender<ILoggingEvent> target;
+  private final Predicate<ILoggingEvent> awaited;
   private final ExecutorService writer =
       new ThreadPoolExecutor(
           0,
@@ -39,7 +42,16 @@ final class StallTolerantAppender extends UnsynchronizedAppenderBase<ILoggingEve
   /** The last write that outlasted the wait. No caller waits until it has finished. */
   private volatile Future<?> overdue = CompletableFuture.completedFuture(null);
 
+  /**
+   * Creates an appender for which event loops wait only with an error, which may precede an exit.
+   */
   StallTolerantAppender(Appender<ILoggingEvent> target) {
+    this(target, event -> Threads.mayBlock() || event.getLevel().isGreaterOrEqual(Level.ERROR));
+  }
+
+  /** Creates an appender whose callers wait only for the {@code awaited} events. */
+  StallTolerantAppender(Appender<ILoggingEvent> target, Predicate<ILoggingEvent> awaited) {
+    this.awaited = awaited;
     this.target = target;
     setContext(target.getContext());
     setName(target.getName());
@@ -51,7 +63,7 @@ final class StallTolerantAppender extends UnsynchronizedAppenderBase<ILoggingEve
     event.prepareForDeferredProcessing();
     try {
       Future<?> write = writer.submit(() -> target.doAppend(event));
-      if (overdue.isDone()) {
+      if (overdue.isDone() && awaited.test(event)) {
         await(write);
       }
     } catch (RejectedExecutionException full) {
