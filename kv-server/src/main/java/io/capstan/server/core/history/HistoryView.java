@@ -8,12 +8,30 @@ import io.capstan.log.v1.HistoryHead;
 import io.capstan.log.v1.RowState;
 import io.capstan.log.v1.ValueRecord;
 import io.capstan.v1.RowRevision;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/** A read-only, point-in-time view of a history. */
-public record HistoryView(Records records, HistoryHead head) {
+/**
+ * A read-only, point-in-time view of a history.
+ *
+ * @param plainRows returns a key's current value, or null if it must be read from the records
+ */
+public record HistoryView(
+    Records records, HistoryHead head, Function<ByteString, @Nullable ByteString> plainRows) {
   /** The head of a keyspace that was never written to. */
   static final HistoryHead NEW = HistoryHead.newBuilder().setRevision(1).build();
+
+  public HistoryView(Records records, HistoryHead head) {
+    this(records, head, key -> null);
+  }
+
+  /**
+   * Returns a view that reads current values from the plain rows. Those stay in the row cache when
+   * they are overwritten, whereas each value record has a new key.
+   */
+  public HistoryView withPlainRows(Function<ByteString, @Nullable ByteString> values) {
+    return new HistoryView(records, head, values);
+  }
 
   /** Returns a view that uses the head stored in the records. */
   public static HistoryView of(Records records) {
@@ -53,14 +71,24 @@ public record HistoryView(Records records, HistoryHead head) {
   }
 
   RowRevision row(ByteString key, RowState row, boolean withValue) {
+    return row(key, row, withValue ? value(key, row) : ByteString.EMPTY);
+  }
+
+  private static RowRevision row(ByteString key, RowState row, ByteString value) {
     return RowRevision.newBuilder()
         .setKey(key)
-        .setValue(withValue ? value(key, row) : ByteString.EMPTY)
+        .setValue(value)
         .setCreated(row.getCreated())
         .setModified(row.getModified())
         .setWrites(row.getWrites())
         .setLease(row.getLease())
         .build();
+  }
+
+  /** Returns a row that no later change has replaced. */
+  RowRevision currentRow(ByteString key, RowState row, boolean withValue) {
+    ByteString value = withValue ? plainRows.apply(key) : null;
+    return value == null ? row(key, row, withValue) : row(key, row, value);
   }
 
   /** Throws REVISION_COMPACTED if the revision has been compacted. */

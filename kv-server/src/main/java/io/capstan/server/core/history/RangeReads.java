@@ -127,7 +127,9 @@ public final class RangeReads {
     if (row != null) {
       page.setCount(page.getCount() + 1);
       if (!range.getCountOnly()) {
-        RowRevision found = view.row(key, row, !range.getKeysOnly());
+        boolean withValue = !range.getKeysOnly();
+        RowRevision found =
+            isNow() ? view.currentRow(key, row, withValue) : view.row(key, row, withValue);
         page.addRows(found);
         bytes += found.getSerializedSize();
       }

@@ -224,7 +224,8 @@ public final class ShardRows implements RowReader, HistoryReader {
     try {
       T result =
           reading.apply(
-              HistoryView.of(new StoredRecords(new LiveView(store), keys, keyspaceIncarnation)));
+              HistoryView.of(new StoredRecords(new LiveView(store), keys, keyspaceIncarnation))
+                  .withPlainRows(key -> payload(keyspaceIncarnation, key)));
       if (Arrays.equals(before, store.get(appliedKey))) {
         requireReadable(keyspaceIncarnation);
         return result;
@@ -233,6 +234,11 @@ public final class ShardRows implements RowReader, HistoryReader {
       // A concurrent entry has removed a value. If it is really missing, the snapshot reports that.
     }
     return read(keyspaceIncarnation, reading);
+  }
+
+  private @Nullable ByteString payload(int keyspaceIncarnation, ByteString key) {
+    Row row = get(keyspaceIncarnation, key);
+    return row == null ? null : row.payload();
   }
 
   @Override

@@ -1,6 +1,7 @@
 package io.capstan.server.strong.apply;
 
 import static com.google.protobuf.ByteString.copyFromUtf8;
+import static io.capstan.server.strong.apply.Replica.KEYSPACE;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -11,10 +12,12 @@ import io.capstan.log.v1.Command;
 import io.capstan.log.v1.WriteOutcome;
 import io.capstan.ring.KeyRanges;
 import io.capstan.runtime.Randoms;
+import io.capstan.server.core.history.RangeReads;
 import io.capstan.server.core.history.TransactionResults;
 import io.capstan.v1.Comparison;
 import io.capstan.v1.HistoryWrite;
 import io.capstan.v1.KeyRange;
+import io.capstan.v1.Range;
 import io.capstan.v1.Retention;
 import io.capstan.v1.RowRevision;
 import io.capstan.v1.Transaction;
@@ -157,6 +160,15 @@ class HistoryModelTest {
               .toList(),
           KEYS.stream().map(real.replica::get).filter(Objects::nonNull).toList(),
           name + ": the plain rows");
+      KEYS.forEach(this::checkLookup);
+    }
+
+    private void checkLookup(String key) {
+      Range range = Range.newBuilder().setKeys(KeyRanges.one(copyFromUtf8(key))).build();
+      assertEquals(
+          model.rows(range.getKeys(), model.revision()),
+          real.replica.rows.lookUp(KEYSPACE, view -> RangeReads.page(view, range)).getRowsList(),
+          name);
     }
 
     private HistoryWrite.Builder write() {
