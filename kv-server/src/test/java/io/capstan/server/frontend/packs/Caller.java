@@ -18,6 +18,7 @@ import io.capstan.v1.Put;
 import io.capstan.v1.Quorum;
 import io.capstan.v1.RequestId;
 import io.capstan.v1.Shard;
+import io.capstan.v1.SliceRange;
 import io.capstan.version.Stamp;
 import io.capstan.version.Version;
 import java.util.ArrayList;
@@ -29,25 +30,31 @@ import java.util.function.ToLongFunction;
 
 /** A session with its own token, request ids and view of the shards. Not thread-safe. */
 final class Caller {
-  private final Map<Long, RequestId.Builder> lastIdByLineage = new HashMap<>();
+  private final Map<Scope, RequestId.Builder> lastIds = new HashMap<>();
   private final Map<ByteString, ByteString> seen = new HashMap<>();
   private final List<Write> retriable = new ArrayList<>();
   private SessionToken token = SessionToken.empty(SessionToken.fingerprint(TestNode.CLUSTER));
   private List<Shard> shards = List.of();
 
+  /** The rows of a deduplication session, which need not cover slices that a later merge adds. */
+  private record Scope(long lineage, SliceRange slices) {
+    Scope(Shard shard) {
+      this(shard.getLineage(), SliceRanges.of(shard));
+    }
+  }
+
   /** Routes new requests by the given shards. Retries keep their route. */
   void learn(List<Shard> current, ToLongFunction<Shard> openSession) {
     shards = current;
     for (Shard shard : shards) {
-      lastIdByLineage.computeIfAbsent(
-          shard.getLineage(),
-          lineage -> RequestId.newBuilder().setSession(openSession.applyAsLong(shard)));
+      lastIds.computeIfAbsent(
+          new Scope(shard),
+          unused -> RequestId.newBuilder().setSession(openSession.applyAsLong(shard)));
     }
   }
 
   Write strongPut(Keyspace keyspace, Put put) {
-    RequestId.Builder id =
-        requireNonNull(lastIdByLineage.get(shardOf(keyspace, put.getKey()).getLineage()));
+    RequestId.Builder id = requireNonNull(lastIds.get(new Scope(shardOf(keyspace, put.getKey()))));
     id.setSequence(id.getSequence() + 1);
     return begin(keyspace, route(keyspace, put.getKey()).setRequestId(id), put);
   }
