@@ -2,6 +2,7 @@ package io.capstan.client.transport;
 
 import io.capstan.error.CapstanException;
 import io.capstan.v1.Get;
+import io.capstan.v1.Level;
 import io.capstan.v1.Operation;
 import io.capstan.v1.OperationHeader;
 import io.capstan.v1.Put;
@@ -162,6 +163,13 @@ public final class Exchange {
         && !shared.getStampIsLater()
         && shared.getSeenVersion().isEmpty()
         && shared.getTraceparent().isEmpty();
+  }
+
+  /** Returns true for a get that asks a shard for a leadership confirmation. */
+  boolean isStrongGet() {
+    return operation.hasGet()
+        && header.shard() != AttemptHeader.NO_SHARD
+        && header.shared().getLevel() == Level.LEVEL_STRONG;
   }
 
   /** Returns an upper bound on the operation's size in a frame. */

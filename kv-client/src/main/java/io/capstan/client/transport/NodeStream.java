@@ -27,7 +27,8 @@ import org.jspecify.annotations.Nullable;
  * the responses share one frame.
  *
  * <p>Senders delegate draining to the channel's own thread, so that operations sent in quick
- * succession also share a frame. That thread first lets its {@link WokenCallers} run.
+ * succession also share a frame. That thread first lets its {@link WokenCallers} run, and consults
+ * the {@link ReadPacer}.
  *
  * <p>When a pipeline breaks, all sent and queued operations are lost. The next operation opens a
  * new pipeline.
@@ -47,6 +48,7 @@ public final class NodeStream {
   private final Executor writer;
   private final StreamEvents events;
   private final AtomicBoolean writeScheduled = new AtomicBoolean();
+  private final ReadPacer pacer = new ReadPacer();
 
   /** Consumed only by the drainer. Canceled exchanges stay queued until it reaches them. */
   private final Queue<Exchange> queue = new ConcurrentLinkedQueue<>();
@@ -79,10 +81,13 @@ public final class NodeStream {
     if (exchange.operation().hasGet()) {
       queuedGets.incrementAndGet();
     }
+    if (!exchange.isStrongGet()) {
+      pacer.expedite();
+    }
     if (closed) {
       drain();
     } else if (!writeScheduled.get() && writeScheduled.compareAndSet(false, true)) {
-      submit(this::writeAfterWokenCallers);
+      submit(this::writeOrDefer);
     }
   }
 
@@ -94,16 +99,20 @@ public final class NodeStream {
     }
   }
 
-  private void writeAfterWokenCallers() {
-    boolean deferred =
-        writer instanceof ScheduledExecutorService loop
-            && WokenCallers.ofThisThread().defer(() -> submit(this::write), Timers.on(loop));
-    if (!deferred) {
+  private void writeOrDefer() {
+    if (!(writer instanceof ScheduledExecutorService loop && defer(Timers.on(loop)))) {
       write();
     }
   }
 
+  private boolean defer(Timers timers) {
+    Runnable resume = () -> submit(this::write);
+    return WokenCallers.ofThisThread().defer(resume, timers)
+        || (hasOpenFrame() && pacer.defer(inFlight(), resume, timers));
+  }
+
   private void write() {
+    pacer.frameSent();
     writeScheduled.set(false);
     queuedGets.set(0);
     drain();
@@ -135,6 +144,7 @@ public final class NodeStream {
   void deliver(ResponseFrame frame, Pipeline from) {
     boolean elected = work.getAndIncrement() == 0;
     try {
+      pacer.frameReceived();
       events.frameArrived(frame);
       frame.getItemsList().forEach(from::answer);
     } finally {
