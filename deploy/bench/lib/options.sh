@@ -31,6 +31,8 @@ Only if named, with three shards and a blocking thread for each operation in fli
   http                the HTTP API, STRONG keyspace
   ycsb-strong         YCSB through its binding, with the cases ycsb-a:THREADS to ycsb-f:THREADS
   ycsb-eventual       the same in an EVENTUAL keyspace   beside ycsb-strong
+  gc-g1               one node with the G1 collector
+  gc-serial, gc-z     the same with another collector    beside gc-g1
 etcd needs etcd on the PATH, valkey needs valkey-server and valkey-cli, and cassandra needs Java 17
 (or CASSANDRA_JAVA=/path/to/java). Everything else is downloaded by Maven.
 
@@ -81,7 +83,7 @@ EOF
 }
 
 capstan_stores=(strong etcd-api session local eventual eventual-{majority,one,interval,quorums} failover
-  web-{strong,eventual,tls} http ycsb-{strong,eventual})
+  web-{strong,eventual,tls} http ycsb-{strong,eventual} gc-{g1,serial,z})
 other_stores=({rheakv,ignite,cassandra}{,-defaults} etcd valkey{,-interval} echo)
 
 is_capstan() {

@@ -55,6 +55,22 @@ run_sharded() {
   measure_capstan "strong-$1" put:256,get:256
 }
 
+# run_collector g1|serial|z: runs a single node, because the pauses of nodes that share CPUs prolong
+# each other. All collectors get the other options of kv up on a small machine.
+run_collector() {
+  local seed=127.0.0.1:$base_port options=("-XX:+Use${1^}GC") option
+  JAVA_TOOL_OPTIONS=-XX:ActiveProcessorCount=2 choose_jvm_options "$java" 2>/dev/null
+  for option in "${jvm_options[@]}"; do
+    [[ $1 != serial && $option =~ SerialGC|NewRatio|Tenuring ]] || options+=("$option")
+  done
+  KV_JAVA_OPTS="${options[*]} ${KV_JAVA_OPTS:-}" start_node 1 "$work/$side/kv" server --cluster-id=bench \
+    --node-id=n1 "--initial-nodes=n1=$seed" --replication=1 --directory=data "--port=$base_port" \
+    "--raft-port=$((base_port + 100))" "--admin-port=$((base_port + 200))"
+  await kv admin shard policy off --server "$seed"
+  use_client "$side" capstan
+  measure "gc-$1" 50:256,95:4096@20000 --prop "seeds=$seed" --prop level=session
+}
+
 # start_relay MILLISECONDS: relays the nodes' ports from 127.0.0.2, and adds the measured round trip
 # to the results.
 start_relay() {
