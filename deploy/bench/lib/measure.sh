@@ -66,7 +66,6 @@ limit_warm_up() {
 measure() {
   local list lines=$cluster/$1.jsonl first=1 outcome=0 loaded=$cluster/loaded-${data_set:-rows}
   local options=(--keys "${keys:-100000}" --measure "$seconds" ${tagged:+--tags})
-  [[ -z $running || ! -e $loaded ]] || limit_warm_up 20
   [ -e "$loaded" ] || options+=(--load "$value_bytes")
   list=$(expand_cases "${cases:-$2}")
   if [ -z "$harness" ]; then
