@@ -59,7 +59,7 @@ public final class LogTuning {
         RatisInternals.get(division, "writeIndexCache"), "cache", new NonRetainingCache());
   }
 
-  /** Gives each open segment a {@link SegmentChannel} and the JDK's checksum, at its first sync. */
+  /** Installs a {@link SegmentChannel} and the JDK's checksum at a segment's first sync. */
   public static void tuneSegments(RaftServer.Division division) {
     Supplier<Object> openSegment = RatisInternals.getter(worker(division), "out");
     var tuned = new AtomicReference<@Nullable Object>();
