@@ -134,6 +134,17 @@ final class AsyncTransactionsTest {
   }
 
   @Test
+  void aSnapshotWithAnUnknownSecondKeyspaceFailsAfterOneViewRefresh() throws Exception {
+    cluster.node(1).always(Behaviour.refuse(Failure.KEYSPACE_UNKNOWN));
+    var keyspaces = List.of(client.keyspaceAsync("bank"), client.keyspaceAsync("nowhere"));
+
+    var opened = Snapshot.openAsync(Duration.ofMinutes(1), keyspaces);
+
+    assertEquals(Failure.KEYSPACE_UNKNOWN, Outcomes.failed(opened).failure());
+    assertEquals(2, cluster.node(1).receivedCount());
+  }
+
+  @Test
   void aWriteToAnUnknownKeyspaceFailsTheTransaction() {
     var result =
         run(

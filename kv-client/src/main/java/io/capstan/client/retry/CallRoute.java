@@ -6,6 +6,7 @@ import io.capstan.client.routing.Target;
 import io.capstan.client.session.WriteId;
 import io.capstan.error.CapstanException;
 import io.capstan.protocol.RegionalQuorums;
+import io.capstan.protocol.TransactSteps;
 import io.capstan.v1.Node;
 import io.capstan.v1.Quorum;
 import io.capstan.v1.Shard;
@@ -232,10 +233,14 @@ final class CallRoute {
     destination = null;
   }
 
-  /** Returns whether the current cluster view contains the request's keyspace. */
-  boolean seesTheKeyspace() {
+  /** Returns whether the current cluster view contains every keyspace of the request. */
+  boolean seesAllKeyspaces() {
     ClusterView view = context.views.current();
-    return view != null && view.keyspace(request.header().getKeyspace()).isPresent();
+    return view != null
+        && view.keyspace(request.header().getKeyspace()).isPresent()
+        && request.operation().getTransact().getStepsList().stream()
+            .allMatch(
+                step -> view.keyspace(TransactSteps.keyspace(request.header(), step)).isPresent());
   }
 
   /** Returns the address of the last node tried, or an empty string if there is none. */

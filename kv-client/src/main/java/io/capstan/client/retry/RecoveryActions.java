@@ -78,7 +78,7 @@ final class RecoveryActions {
 
   /** Returns whether the node rejected a keyspace that is in the view, so the node lags. */
   private boolean isNodeBehindView(CapstanException refusal) {
-    return refusal.failure() == Failure.KEYSPACE_UNKNOWN && route.seesTheKeyspace();
+    return refusal.failure() == Failure.KEYSPACE_UNKNOWN && route.seesAllKeyspaces();
   }
 
   /** Switches to a new shard session. Only the first switch retries without backoff. */
