@@ -149,7 +149,9 @@ final class PipelineStream implements StreamObserver<RequestFrame> {
     boolean inline =
         items.stream().allMatch(PackedItems::isPacked)
             && LoopTasks.offer(LoopTasks.cost(operations, PackedItems.valueBytes(items)), start);
-    if (!inline) {
+    if (inline) {
+      LoopTasks.current().sampleLag(workers, received.arrivedNanos());
+    } else {
       inbound.add(operations, start);
     }
   }

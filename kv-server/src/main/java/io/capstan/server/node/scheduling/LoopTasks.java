@@ -29,6 +29,7 @@ public final class LoopTasks {
   private final Runnable turn = this::runTurn;
   private boolean scheduled;
   private long budget;
+  private long sampledNanos;
 
   private LoopTasks() {}
 
@@ -54,6 +55,17 @@ public final class LoopTasks {
     loop.spend(cost);
     loop.tasks.add(task);
     return true;
+  }
+
+  /**
+   * Sends the workers an empty task, at most once per sampling period. {@link WorkerLagProbe} thus
+   * notices a shortage of CPU even if the event loops serve all requests.
+   */
+  public void sampleLag(Executor workers, long nowNanos) {
+    if (Math.abs(nowNanos - sampledNanos) > WorkerLagProbe.SAMPLE_NANOS) {
+      sampledNanos = nowNanos;
+      workers.execute(() -> {});
+    }
   }
 
   /** Returns true if this thread is in a turn that may do more work. */

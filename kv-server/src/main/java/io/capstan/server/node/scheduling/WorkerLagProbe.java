@@ -24,7 +24,7 @@ public final class WorkerLagProbe implements Executor {
   private static final int PAUSE_RATIO_MAX = 20;
 
   /** The minimum time between samples. A sample is valid for twice as long. */
-  private static final long SAMPLE_NANOS = Duration.ofMillis(50).toNanos();
+  static final long SAMPLE_NANOS = Duration.ofMillis(50).toNanos();
 
   private static final Duration STEP = Duration.ofMillis(5);
   private static final long NOT_WAITING = Long.MIN_VALUE;

@@ -1,5 +1,6 @@
 package io.capstan.server.node.scheduling;
 
+import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.capstan.runtime.Ticker;
@@ -69,6 +70,17 @@ class WorkerLagProbeTest {
     assertTrue(workerLag.isHigh());
     now.addAndGet(5_000 * MILLI);
     assertTrue(workerLag.isCalm());
+  }
+
+  @Test
+  void requestsThatStayOnAnEventLoopAreSampled() {
+    now.addAndGet(1_000 * MILLI);
+    for (int frame = 0; frame < 20; frame++) {
+      LoopTasks.current().sampleLag(workerLag, ticker.nanos());
+    }
+
+    assertEquals(1, waiting.size());
+    assertTrue(workerLag.isHigh());
   }
 
   private long pausedMillis(long workedMillis) {
