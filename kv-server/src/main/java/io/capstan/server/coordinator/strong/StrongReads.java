@@ -5,10 +5,8 @@ import com.google.protobuf.UnsafeByteOperations;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.history.RecentChanges;
-import io.capstan.limits.Limits;
 import io.capstan.log.v1.OwnershipRecord;
 import io.capstan.protocol.Feature;
-import io.capstan.protocol.FollowerReads;
 import io.capstan.protocol.SnapshotRequests;
 import io.capstan.ring.KeyRanges;
 import io.capstan.ring.ShardLayout.Part;
@@ -22,20 +20,13 @@ import io.capstan.server.coordinator.admission.InboundQueue;
 import io.capstan.server.coordinator.request.OperationRequest;
 import io.capstan.server.coordinator.request.OperationResponse;
 import io.capstan.server.coordinator.request.PackedGetsResponse;
-import io.capstan.server.coordinator.request.RequestSpans;
 import io.capstan.server.coordinator.request.Routing;
 import io.capstan.server.coordinator.request.Scans;
 import io.capstan.server.core.Row;
-import io.capstan.server.core.transaction.Claim;
 import io.capstan.server.node.scheduling.KeyspaceScheduler;
-import io.capstan.server.storage.ScanOrder;
-import io.capstan.server.strong.apply.LockQueue;
-import io.capstan.server.strong.apply.RowReader;
 import io.capstan.server.strong.request.LockWaits;
 import io.capstan.server.strong.request.ReadPoint;
 import io.capstan.session.SessionToken;
-import io.capstan.v1.BatchGetResult;
-import io.capstan.v1.ChangesResult;
 import io.capstan.v1.CompareAndSet;
 import io.capstan.v1.CompareAndSetResult;
 import io.capstan.v1.GetResult;
@@ -44,19 +35,12 @@ import io.capstan.v1.Level;
 import io.capstan.v1.Operation;
 import io.capstan.v1.OperationHeader;
 import io.capstan.v1.Outcome;
-import io.capstan.v1.ReadChanges;
-import io.capstan.v1.Scan;
-import io.capstan.v1.ScanResult;
 import io.capstan.v1.Shard;
 import java.time.InstantSource;
 import java.util.List;
-import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
-import java.util.function.Function;
-import java.util.function.Supplier;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Reads in STRONG keyspaces. A read first obtains a log position (read point) that satisfies its
@@ -69,31 +53,26 @@ import org.jspecify.annotations.Nullable;
  * but not yet in the log, the leader appends a tick and the rows are read again.
  */
 public final class StrongReads {
-  private final String self;
-  private final Executor readers;
-
-  /** Passes the lookups that event loops cannot do to the readers, many in one task. */
-  private final InboundQueue uncached;
-
-  private final Executor rowReaders;
+  private final StrongLookup.Environment node;
   private final KeyspaceScheduler turns;
-  private final InstantSource clock;
-  private final Timers timers;
-  private final LockWaits waits;
-  private final RecentChanges<HistoryReads.Watched> recent = new RecentChanges<>();
-  private final CoalescedGets gets = new CoalescedGets();
 
   /** Creates the read path. Reads that wait for their read point resume on {@code readers}. */
   public StrongReads(
       String self, Executor readers, InstantSource clock, Timers timers, LockWaits waits) {
-    this.waits = waits;
-    this.self = self;
-    this.readers = readers;
-    this.uncached = new InboundQueue(readers);
-    this.rowReaders = Flushes.hereOr(task -> uncached.add(1, task));
+    InboundQueue uncached = new InboundQueue(readers);
+    Executor rowReaders = Flushes.hereOr(task -> uncached.add(1, task));
+    this.node =
+        new StrongLookup.Environment(
+            self,
+            readers,
+            uncached,
+            rowReaders,
+            clock,
+            timers,
+            waits,
+            new RecentChanges<>(),
+            new CoalescedGets());
     this.turns = new KeyspaceScheduler(readers);
-    this.clock = clock;
-    this.timers = timers;
   }
 
   CompletionStage<OperationResponse> read(
@@ -104,8 +83,9 @@ public final class StrongReads {
       OperationRequest request,
       SnapshotRunner snapshots,
       Ticker ticker) {
-    Lookup lookup =
-        new Lookup(
+    StrongLookup lookup =
+        new StrongLookup(
+            node,
             state,
             replica,
             part,
@@ -114,7 +94,7 @@ public final class StrongReads {
             sessionFloor(state, replica, keyspace, request));
     if (isBulk(request.operation())) {
       if (state.supports(Feature.SNAPSHOT_READS) && SnapshotRequests.supports(keyspace)) {
-        lookup.snapshot = () -> snapshots.read(state, part, request);
+        lookup.fallBackTo(() -> snapshots.read(state, part, request));
       }
       return lookup
           .begin()
@@ -139,8 +119,9 @@ public final class StrongReads {
       long floor,
       List<ByteString> keys) {
     Shard shard = state.shard(replica.shard().getId());
-    Lookup lookup =
-        new Lookup(state, replica, new Part(shard, SliceRanges.of(shard)), keyspace, first, floor);
+    StrongLookup lookup =
+        new StrongLookup(
+            node, state, replica, new Part(shard, SliceRanges.of(shard)), keyspace, first, floor);
     CompletionStage<ReadPoint> point = lookup.begin();
     return point.thenComposeAsync(
         at -> lookup.packed(at, keys),
@@ -150,7 +131,7 @@ public final class StrongReads {
   /** Stays on an event loop, which {@link PackedLookups} leaves if it must. */
   private void resumePacked(Runnable lookups) {
     if (Threads.mayBlock()) {
-      rowReaders.execute(lookups);
+      node.rowReaders().execute(lookups);
     } else {
       lookups.run();
     }
@@ -158,7 +139,7 @@ public final class StrongReads {
 
   /** Returns the number of gets that reused another get's lookup. */
   public long coalesced() {
-    return gets.coalesced();
+    return node.gets().coalesced();
   }
 
   /** Returns true if a read can copy megabytes, and so takes turns with other keyspaces. */
@@ -168,13 +149,12 @@ public final class StrongReads {
         || (read.getHistoryRead().hasRange() && !isSingleRow(read));
   }
 
-  private static boolean isSingleRow(Operation read) {
+  static boolean isSingleRow(Operation read) {
     return read.hasGet() || KeyRanges.isOne(read.getHistoryRead().getRange().getKeys());
   }
 
   HistoryReads history(ShardReplica replica, int incarnation) {
-    return new HistoryReads(
-        replica.rows().history(), replica.shard().getLineage(), incarnation, recent, readers);
+    return node.history(replica, incarnation);
   }
 
   /**
@@ -198,7 +178,7 @@ public final class StrongReads {
           OwnershipRecord before = replica.rows().ownership();
           Row row = replica.rows().get(served.keyspace().getIncarnation(), compareAndSet.getKey());
           if (row == null
-              || !row.isLiveAt(clock.millis())
+              || !row.isLiveAt(node.clock().millis())
               || replica.rows().transactions().pins().isPast(term)
               || !served.servedSince(before, operation)) {
             return response;
@@ -209,7 +189,7 @@ public final class StrongReads {
                   .setCompareAndSet(result.toBuilder().setPresent(found(row)))
                   .build());
         },
-        readers);
+        node.readers());
   }
 
   /** Returns the refusal of a read that has outlasted its leader's term. */
@@ -240,357 +220,5 @@ public final class StrongReads {
     return floorMatchesShard
         ? state.session(header.getSession()).strongFloor(replica.shard().getLineage())
         : SessionToken.READ_STRONG; // the client does not support hash tags
-  }
-
-  /** The row lookup of one request, which runs once the read point is known. */
-  private final class Lookup {
-    private final ShardReplica replica;
-    private final ServedSlices served;
-    private final int incarnation;
-    private final OperationRequest request;
-    private final long floor;
-    private final Level given;
-    private final Receipts receipts;
-    private final LockQueue locks;
-    private final ClusterState state;
-    private boolean sawExpiredRow;
-    private boolean mayHaveWaited;
-
-    /** Executes the request on a snapshot. Null if it must wait for intents instead. */
-    private @Nullable Supplier<CompletionStage<SnapshotRunner.Result>> snapshot;
-
-    /** The value of {@code next} beyond which a scan must not read, or empty. */
-    private ByteString pageEnd = ByteString.EMPTY;
-
-    Lookup(
-        ClusterState state,
-        ShardReplica replica,
-        Part part,
-        Keyspace keyspace,
-        OperationRequest request,
-        long floor) {
-      this.served = new ServedSlices(state.layout(), keyspace, part, replica.rows());
-      this.state = state;
-      this.replica = replica;
-      this.incarnation = keyspace.getIncarnation();
-      this.request = request;
-      this.locks = replica.rows().transactions().locks();
-      Level level = Routing.level(request.header(), keyspace);
-      this.floor = floor;
-      this.given = floor == SessionToken.READ_STRONG ? Level.LEVEL_STRONG : level;
-      this.receipts = new Receipts(state, self, request, replica);
-    }
-
-    /** Obtains the read point and then reads, on the calling worker if there was no wait. */
-    <T> CompletionStage<T> afterReadPoint(Function<ReadPoint, CompletionStage<T>> read) {
-      CompletionStage<ReadPoint> point = begin();
-      return point.toCompletableFuture().isDone() && Threads.mayBlock()
-          ? point.thenCompose(read)
-          : point.thenComposeAsync(read, isSingleRow(request.operation()) ? rowReaders : readers);
-    }
-
-    CompletionStage<ReadPoint> begin() {
-      RequestSpans.noteLevel(request.span(), given);
-      boolean reportsBound = request.header().getWantReceipt() && given != Level.LEVEL_STRONG;
-      return reportsBound ? readPointWithBound() : readPoint();
-    }
-
-    CompletionStage<OperationResponse> unlessLate(ReadPoint point, Ticker ticker) {
-      if (request.deadlineNanos() - ticker.nanos() <= 0) {
-        throw CapstanException.of(
-            Failure.OVERLOADED,
-            "the read waited until its deadline behind others of its keyspace; send fewer large reads at once");
-      }
-      return at(point);
-    }
-
-    private CompletionStage<ReadPoint> readPoint() {
-      if (given == Level.LEVEL_STRONG
-          && request.header().getFollowerRead()
-          && FollowerReads.allows(request.operation())
-          && state.supports(Feature.FOLLOWER_READS)) {
-        return replica.log().followerReadPoint(request.deadlineNanos());
-      }
-      long boundMillis = request.header().getMaxStalenessMillis();
-      return replica.log().readPoint(given, floor, boundMillis, request.deadlineNanos());
-    }
-
-    private CompletionStage<ReadPoint> readPointWithBound() {
-      if (receipts.regionsOf(served.routed().shard().getReplicasList()).size() > 1) {
-        // A bound that only the receipt needs is not worth a wide-area round trip.
-        replica.log().requestFreshness();
-        return readPoint();
-      }
-      return replica
-          .log()
-          .refreshStalenessBound(request.deadlineNanos())
-          .thenCompose(
-              micros ->
-                  readPoint().thenApply(at -> at.withWaitedMicros(micros + at.waitedMicros())));
-    }
-
-    CompletionStage<PackedGetsResponse> packed(ReadPoint point, List<ByteString> keys) {
-      OwnershipRecord before = replica.rows().ownership();
-      return new PackedLookups(replica.rows(), incarnation, clock, keys)
-          .read(readers, uncached)
-          .thenApply(
-              results ->
-                  served.servedAllSince(before) && !isDeposed(point)
-                      ? PackedGetsResponse.of(
-                          response(point, ByteString.EMPTY, Outcome.newBuilder()).header(), results)
-                      : PackedGetsResponse.ALL_DEFERRED);
-    }
-
-    CompletionStage<OperationResponse> at(ReadPoint point) {
-      OperationResponse response = readIfNoIntents(point);
-      if (given == Level.LEVEL_STRONG && !point.byLeader()) {
-        return CompletableFuture.completedFuture(atFollower(point, response));
-      }
-      return response != null
-          ? afterExpiry(response)
-          : readPastIntents(point).thenCompose(this::afterExpiry);
-    }
-
-    /** Leaves locked and due rows to the leader, which alone can queue a read fairly, or tick. */
-    private OperationResponse atFollower(ReadPoint point, @Nullable OperationResponse unlocked) {
-      OperationResponse response =
-          unlocked != null ? unlocked : readIfFree(point, pageClaim(point));
-      if (response == null) {
-        throw replica.log().redirect("a transaction has locked a row");
-      }
-      if (sawExpiredRow) {
-        throw replica.log().redirect("a row may have expired");
-      }
-      return response;
-    }
-
-    private CompletionStage<OperationResponse> afterExpiry(OperationResponse response) {
-      return sawExpiredRow
-          ? replica
-              .log()
-              .tick(request.deadlineNanos())
-              .thenComposeAsync(this::readPastIntents, readers)
-          : CompletableFuture.completedFuture(response);
-    }
-
-    /** Returns null if the shard has an intent that might affect the read. */
-    private @Nullable OperationResponse readIfNoIntents(ReadPoint point) {
-      if (request.operation().hasHistoryRead()) {
-        return read(point);
-      }
-      long stamp = locks.stamp();
-      OperationResponse response = locks.isFreeSince(stamp) ? read(point) : null;
-      return locks.isFreeSince(stamp) ? response : null;
-    }
-
-    /**
-     * Reads once the intents that the level must observe are resolved (protocols/transactions.md
-     * R23).
-     */
-    private CompletionStage<OperationResponse> readPastIntents(ReadPoint point) {
-      Claim claim = pageClaim(point);
-      long deadline = request.deadlineNanos();
-      if (awaitsWriters()) {
-        return waits
-            .awaitDecided(locks, claim, deadline)
-            .thenApply(
-                decided -> {
-                  if (!decided) {
-                    throw LockWaits.locked();
-                  }
-                  return read(point.withoutBound());
-                });
-      }
-      return switch (given) {
-        case LEVEL_STRONG ->
-            snapshot == null
-                ? waits.read(locks, claim, deadline, () -> read(point))
-                : readWithoutWaiting(point, claim, snapshot);
-        case LEVEL_BOUNDED ->
-            waits
-                .awaitResolved(locks, claim, Long.MAX_VALUE, deadline)
-                .thenApply(done -> read(point));
-        default ->
-            waits
-                .awaitResolved(locks, claim, floor, deadline)
-                .thenApply(done -> read(locks.blocks(claim) ? point.withoutBound() : point));
-      };
-    }
-
-    /** Reads the rows if no intent is in the way, and otherwise a snapshot (snapshots.md R25). */
-    private CompletionStage<OperationResponse> readWithoutWaiting(
-        ReadPoint point, Claim claim, Supplier<CompletionStage<SnapshotRunner.Result>> fallback) {
-      OperationResponse response = readIfFree(point, claim);
-      if (response != null) {
-        return CompletableFuture.completedFuture(response);
-      }
-      sawExpiredRow = false; // a snapshot ticks by itself
-      return fallback.get().thenApply(rows -> receipts.snapshot(point, rows));
-    }
-
-    /** Returns null if an intent conflicts with the claim at any time during the read. */
-    private @Nullable OperationResponse readIfFree(ReadPoint point, Claim claim) {
-      try (LockQueue.Turn turn = locks.enter(claim, false)) {
-        OperationResponse response = turn.obstacle() == null ? read(point) : null;
-        return turn.wasOvertaken() ? null : response;
-      }
-    }
-
-    /** Prepares a read among intents, and returns the rows that must be free of them. */
-    private Claim pageClaim(ReadPoint point) {
-      mayHaveWaited = true;
-      if (Scans.isScan(request.operation()) && locks.blocks(claim())) {
-        // A trial read finds the end of the page, so that locks beyond it do not matter.
-        Outcome page = read(point).outcome();
-        pageEnd = (page.hasScan() ? page.getScan() : page.getReverseScan()).getNext();
-      }
-      return claim();
-    }
-
-    private boolean awaitsWriters() {
-      return given == Level.LEVEL_SESSION && request.operation().getGet().getAwaitWriters();
-    }
-
-    private @Nullable Row rowAfterWait(ByteString key) {
-      return awaitsWriters()
-          ? locks.latest(replica.rows(), new Claim.Key(incarnation, key))
-          : replica.rows().get(incarnation, key);
-    }
-
-    private Scan range() {
-      Scan scan = Scans.of(request.operation());
-      if (pageEnd.isEmpty()) {
-        return scan;
-      }
-      return (request.operation().hasScan()
-              ? scan.toBuilder().setEnd(pageEnd)
-              : scan.toBuilder().setStart(pageEnd))
-          .build();
-    }
-
-    private Claim claim() {
-      Operation read = request.operation();
-      Scan scan = range();
-      return Scans.isScan(read)
-          ? Claim.range(incarnation, scan.getPrefix(), scan.getStart(), scan.getEnd(), false)
-          : Claim.reading(incarnation, Routing.keys(read));
-    }
-
-    CompletionStage<OperationResponse> changes(ReadPoint point, Ticker ticker) {
-      ReadChanges read = request.operation().getReadChanges();
-      CompletionStage<ChangesResult> changes =
-          read.hasFeed()
-              ? new FeedPoll(
-                      new FeedPoll.Environment(waits, ticker, timers, readers),
-                      replica,
-                      served,
-                      request,
-                      given)
-                  .run()
-              : history(replica, incarnation)
-                  .changes(read, request.deadlineNanos(), ticker, timers)
-                  .thenApply(page -> HistoryReads.withinMaxBytes(read, page));
-      return changes.thenApply(
-          page -> response(point, ByteString.EMPTY, Outcome.newBuilder().setReadChanges(page)));
-    }
-
-    private OperationResponse read(ReadPoint point) {
-      OperationResponse response = served.read(request.operation(), () -> readRows(point));
-      if (isDeposed(point)) {
-        throw leaderChanged(replica.shard().getId());
-      }
-      return response;
-    }
-
-    /** Returns true if a STRONG read may have seen a later leader's entry (snapshots.md R25). */
-    boolean isDeposed(ReadPoint point) {
-      return given == Level.LEVEL_STRONG
-          && replica.rows().transactions().pins().isPast(point.term());
-    }
-
-    private OperationResponse readRows(ReadPoint point) {
-      ByteString version = ByteString.EMPTY;
-      Outcome.Builder outcome = Outcome.newBuilder();
-      switch (request.operation().getKindCase()) {
-        case GET -> {
-          ByteString key = request.operation().getGet().getKey();
-          GetResult result =
-              result(
-                  mayHaveWaited
-                      ? rowAfterWait(key)
-                      : gets.get(replica.rows(), incarnation, key, point));
-          version = result.getVersion();
-          outcome.setGet(result);
-        }
-        case BATCH_GET ->
-            outcome.setBatchGet(batch(request.operation().getBatchGet().getKeysList()));
-        case SCAN -> outcome.setScan(scan(range(), ScanOrder.FORWARD));
-        case REVERSE_SCAN -> outcome.setReverseScan(scan(range(), ScanOrder.REVERSE));
-        case HISTORY_READ ->
-            outcome.setHistoryRead(
-                history(replica, incarnation)
-                    .read(request.operation().getHistoryRead(), clock.millis()));
-        default -> throw new AssertionError(request.operation().getKindCase());
-      }
-      return response(point, version, outcome);
-    }
-
-    private OperationResponse response(
-        ReadPoint point, ByteString version, Outcome.Builder outcome) {
-      long seen = Math.max(point.index(), replica.log().visibleIndex());
-      return receipts.read(point, given, seen, version, outcome.build());
-    }
-
-    private BatchGetResult batch(List<ByteString> keys) {
-      var results = BatchGetResult.newBuilder();
-      for (Optional<Row> row : replica.rows().getAll(incarnation, keys).rows()) {
-        results.addResults(result(row.orElse(null)));
-      }
-      return results.build();
-    }
-
-    private ScanResult scan(Scan scan, ScanOrder order) {
-      var range =
-          new RowReader.ScanRange(
-              incarnation,
-              scan.getPrefix(),
-              scan.getStart(),
-              scan.getEnd(),
-              order,
-              served.keyFilter());
-      int limit = scan.getLimit() == 0 ? Limits.SCAN_ROWS_MAX : scan.getLimit();
-      var bounds = new RowReader.ScanLimit(limit, Limits.SCAN_BYTES_MAX, scan.getKeysOnly());
-      RowReader.Page page = replica.rows().scan(range, bounds).rows();
-      var result = ScanResult.newBuilder().setNext(pageEnd);
-      for (RowReader.KeyedRow found : page.rows()) {
-        noteExpiry(found.row());
-        result.addRows(
-            ScanResult.Row.newBuilder()
-                .setKey(found.key())
-                .setValue(found.row().payload())
-                .setExpiresAtMillis(found.row().expiryMillis())
-                .setVersion(versionOf(found.row())));
-      }
-      if (page.next() != null) {
-        result.setNext(Scans.next(page.next(), order));
-      }
-      return result.build();
-    }
-
-    private GetResult result(@Nullable Row row) {
-      if (row == null) {
-        return GetResult.getDefaultInstance();
-      }
-      noteExpiry(row);
-      return found(row);
-    }
-
-    private void noteExpiry(Row row) {
-      sawExpiredRow |= row.expiryMillis() != 0 && !row.isLiveAt(clock.millis());
-    }
-
-    private static ByteString versionOf(Row row) {
-      return UnsafeByteOperations.unsafeWrap(row.version().toBytes());
-    }
   }
 }
