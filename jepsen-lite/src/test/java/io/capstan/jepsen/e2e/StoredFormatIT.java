@@ -89,6 +89,8 @@ class StoredFormatIT {
   }
 
   @Test
+  @Tag("slow")
+  @Tag("compatibility")
   void theClusterOfRelease2OpensAndItsBackupIsRestored() throws IOException {
     ProcessCluster cluster = StoredRelease2.CLUSTER.unpack(lab);
     Path directory = lab.directory(StoredRelease2.CLUSTER.id());

@@ -10,6 +10,7 @@ import io.capstan.jepsen.analyze.Shell;
 import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Order;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -17,6 +18,8 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 /** Tests {@code kv watch} on a keyspace with a change feed. */
 @Order(SharedCluster.CLASS_ORDER)
 @Timeout(300)
+@Tag("slow")
+@Tag("feed")
 class WatchCommandIT {
   @RegisterExtension final Lab lab = new Lab();
   private final Shell shell = new Shell();

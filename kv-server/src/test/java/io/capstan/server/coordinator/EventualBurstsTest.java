@@ -29,6 +29,7 @@ import java.util.function.IntFunction;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -99,6 +100,7 @@ class EventualBurstsTest {
   }
 
   @Test
+  @Tag("slow")
   void updatesThatShareAStateCannotAllClaimItsFreeSpace() {
     ByteString value = LARGE.substring(0, 256 << 10);
     // Slow workers: the replicas finish each update before the next is checked.

@@ -41,6 +41,7 @@ class CompactionTest {
   private final Random random = new Random(1);
 
   @Test
+  @Tag("slow")
   void deletedValuesAreReportedAndCompactedAwayInBothModes(@TempDir Path directory)
       throws IOException {
     try (TestNode node = new TestNode(directory)) {

@@ -74,6 +74,7 @@ class SimulationTest {
   }
 
   @Test
+  @Tag("slow")
   void aSessionThatTreatsALocalWriteAsGlobalIsDetected() {
     String violation =
         assertFound("local-write-as-global", () -> broken("local-write-as-global"), true);

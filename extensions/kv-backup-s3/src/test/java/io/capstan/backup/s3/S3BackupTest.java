@@ -94,6 +94,7 @@ class S3BackupTest {
   }
 
   @Test
+  @Tag("slow")
   void aDelayedProgressUpdateDoesNotReplaceTheFinalManifest() {
     backup(0, "create", BUCKET);
     String manifest = manifests().get(0);

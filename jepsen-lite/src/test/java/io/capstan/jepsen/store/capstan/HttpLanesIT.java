@@ -22,12 +22,15 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Every operation of the workloads, through the HTTP API of one node. */
+@Tag("slow")
+@Tag("consistency")
 class HttpLanesIT {
   private static final HttpClient HTTP = HttpClient.newHttpClient();
   private static ProcessCluster cluster;

@@ -42,6 +42,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -230,6 +231,7 @@ class CrdtOperationsTest {
   }
 
   @Test
+  @Tag("slow")
   void siblingsBeyondTheLimitAreRefusedUntilTheyAreReplaced() {
     Long[] ids = new Long[Limits.SIBLINGS_MAX];
     Arrays.setAll(ids, i -> nodes.add(CART, "", "v"));
