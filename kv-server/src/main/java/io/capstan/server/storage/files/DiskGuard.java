@@ -9,6 +9,7 @@ import java.time.Duration;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.ScheduledFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -35,6 +36,7 @@ public final class DiskGuard implements AutoCloseable {
   private final long intervalNanos;
   private final AtomicLong admissionCheckNanos;
 
+  private final AtomicBoolean measuring = new AtomicBoolean();
   private volatile boolean writesAllowed = true;
   private volatile long usableBytes;
   private volatile long totalBytes;
@@ -127,7 +129,11 @@ public final class DiskGuard implements AutoCloseable {
     checks.cancel(false);
   }
 
-  private synchronized void check() {
+  /** Skips the measurement if one is running, so that a hung disk blocks at most one thread. */
+  private void check() {
+    if (!measuring.compareAndSet(false, true)) {
+      return;
+    }
     try {
       long usable = files.usableBytes(path);
       long total = files.totalBytes(path);
@@ -136,6 +142,8 @@ public final class DiskGuard implements AutoCloseable {
       decide(isAllowed(usable, total));
     } catch (IOException e) {
       LOG.warn("The free space of {} cannot be measured", path, e);
+    } finally {
+      measuring.set(false);
     }
   }
 

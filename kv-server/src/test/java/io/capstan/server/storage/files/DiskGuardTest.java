@@ -4,8 +4,11 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.capstan.runtime.Threads;
+import io.capstan.server.testing.Await;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
@@ -58,6 +61,22 @@ class DiskGuardTest {
     assertFalse(guard.admitsWrite());
     nanos += Duration.ofSeconds(1).toNanos();
     assertTrue(guard.admitsWrite());
+  }
+
+  @Test
+  void aWriteDoesNotWaitForAHungMeasurement() {
+    DiskGuard guard = guard();
+    var admitted = new CompletableFuture<Boolean>();
+    nanos += Duration.ofSeconds(1).toNanos();
+    disk.duringMeasurement(
+        () -> {
+          Threads.start("writer", () -> admitted.complete(guard.admitsWrite()));
+          Await.result(admitted);
+        });
+
+    scheduler.tick();
+
+    assertTrue(admitted.getNow(false));
   }
 
   @Test

@@ -13,6 +13,7 @@ public final class FakeDisk implements FileOps {
   private final long totalBytes;
   private volatile long usableBytes;
   private volatile boolean broken;
+  private volatile Runnable duringMeasurement = () -> {};
 
   public FakeDisk(long totalBytes) {
     this.totalBytes = totalBytes;
@@ -23,12 +24,17 @@ public final class FakeDisk implements FileOps {
     usableBytes = bytes;
   }
 
+  void duringMeasurement(Runnable action) {
+    duringMeasurement = action;
+  }
+
   public void breakDown() {
     broken = true;
   }
 
   @Override
   public long usableBytes(Path path) throws IOException {
+    duringMeasurement.run();
     if (broken) {
       throw new IOException("broken disk");
     }
