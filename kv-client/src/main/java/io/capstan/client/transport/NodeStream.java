@@ -123,9 +123,12 @@ public final class NodeStream {
     return inFlight.get() + queuedGets.get();
   }
 
-  /** Returns true if a frame is about to be sent, and further operations should join it. */
+  /**
+   * Returns true if a frame is about to be sent, and further operations should join it. A paced
+   * frame does not count, because it would draw requests to the slowest node.
+   */
   public boolean hasOpenFrame() {
-    return writeScheduled.get() && queuedGets.get() < GETS_PER_FRAME;
+    return writeScheduled.get() && queuedGets.get() < GETS_PER_FRAME && !pacer.isDelaying();
   }
 
   /** Sends further operations on a new pipeline. Those in flight finish on the current one. */

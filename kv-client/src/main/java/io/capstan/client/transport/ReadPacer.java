@@ -49,11 +49,17 @@ final class ReadPacer {
     CompletableFuture<Boolean> ended = new CompletableFuture<>();
     delay = ended;
     if (!mayWait()) { // another thread may have ended the previous delay instead
+      ended.complete(true);
       return false;
     }
     Futures.reportFailure(timers.completeAfter(WAIT_MAX, ended, false));
     Futures.onCompletion(ended, (inTime, failure) -> resume.run());
     return true;
+  }
+
+  boolean isDelaying() {
+    CompletableFuture<Boolean> current = delay;
+    return current != null && !current.isDone();
   }
 
   private boolean mayWait() {

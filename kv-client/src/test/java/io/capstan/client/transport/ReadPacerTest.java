@@ -54,7 +54,9 @@ class ReadPacerTest {
   void aFrameForASilentNodeIsResumedOnceByTheTimeout() {
     pacer.frameSent();
     assertTrue(defer(BUSY));
+    assertTrue(pacer.isDelaying());
     timeouts.get(0).run();
+    assertFalse(pacer.isDelaying());
     assertEquals(1, resumed);
 
     pacer.frameReceived();
