@@ -126,6 +126,7 @@ final class Dataset {
     }
     acquire(permits, inFlight);
     requireFew(failures);
+    failures.last().ifPresent(last -> System.err.println("The last failed write: " + last));
     return failures.count();
   }
 
