@@ -187,7 +187,7 @@ class IdempotencyTableTest {
     return keyed.build();
   }
 
-  private static RowStore snapshot(RowStore source) {
+  static RowStore snapshot(RowStore source) {
     RowStore.Batch contents = new RowStore.Batch();
     try (RowStore.View view = source.snapshot()) {
       for (RowKey prefix : ShardContents.prefixes(view, KEYS)) {

@@ -56,6 +56,20 @@ class PutPacksTest {
   }
 
   @Test
+  void aPackThatIsRetriedAfterASnapshotTransferIsAppliedOnce() {
+    long session = replica.openSession();
+    Command pack = pack(session, 1, 1, 2, 3);
+    WriteOutcome first = replica.one(pack);
+    replica.one(put(session, 1, 4));
+    Replica restored = new Replica(IdempotencyTableTest.snapshot(store));
+
+    WriteOutcome retried = restored.one(pack);
+
+    assertEquals(PutPacks.outcomes(pack, first), PutPacks.outcomes(pack, retried));
+    assertEquals("4", restored.get("k"));
+  }
+
+  @Test
   void aRunIsKeptUntilItsLastPutIsComplete() {
     long session = replica.openSession();
     replica.one(pack(session, 1, 1, 2, 3));
