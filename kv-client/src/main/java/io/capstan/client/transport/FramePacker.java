@@ -17,7 +17,7 @@ import java.util.Map;
 
 /**
  * The builder of one request frame. It packs plain gets and puts into items that a node serves with
- * one set of checks. A shard's STRONG writes keep their order. Not thread-safe.
+ * one set of checks. A shard's STRONG writes keep their order in the frame. Not thread-safe.
  */
 final class FramePacker {
   /** The number of most recent packs of its group that an operation may join. */
