@@ -41,13 +41,16 @@ record StoredCluster(String resource, String id, int strongShards) {
     return cluster;
   }
 
+  static NodePlan purgingEarly(NodePlan plan) {
+    return plan.with("raft-log-flush-bytes", "64KiB");
+  }
+
   private NodePlan plan(int index, Path directory) {
     String node = "n" + (index + 1);
     NodePlan.Ports ports = new NodePlan.Ports(PORT + index, PORT + 100 + index, PORT + 200 + index);
-    return new NodePlan(node, ports, directory.resolve(node), Map.of())
+    return purgingEarly(new NodePlan(node, ports, directory.resolve(node), Map.of()))
         .with("cluster-id", id)
         .with("strong-shards", Integer.toString(strongShards))
-        .with("raft-log-flush-bytes", "64KiB")
         .with(NodePlan.ETCD_PORT, Integer.toString(index == 0 ? ETCD_PORT : 0));
   }
 }

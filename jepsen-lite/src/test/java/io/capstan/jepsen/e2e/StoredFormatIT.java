@@ -412,7 +412,7 @@ class StoredFormatIT {
   }
 
   private static void replaceFirstNodeAndCheckRows(ProcessCluster cluster, CapstanClient client) {
-    cluster.add(cluster.joining("n4")).start();
+    cluster.add(StoredCluster.purgingEarly(cluster.joining("n4"))).start();
     cluster.awaitReady("n4");
     Members members = new Members(client);
     members.swap("n1", "n4");
