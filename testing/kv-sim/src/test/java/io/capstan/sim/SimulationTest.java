@@ -19,8 +19,10 @@ import java.util.List;
 import java.util.Optional;
 import java.util.ServiceLoader;
 import java.util.Set;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.stream.LongStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -182,8 +184,7 @@ class SimulationTest {
   @ValueSource(
       strings = {"answer-before-quorum", "lost-hints", "stale-session-floor", "wall-clock-lww"})
   void aBrokenModeIsDetected(String fault) {
-    Substitutes broken = broken(fault);
-    assertFound(fault, () -> broken);
+    assertFound(fault, () -> broken(fault));
   }
 
   @Test
@@ -203,14 +204,21 @@ class SimulationTest {
   @Tag("slow")
   void aBugOfRelease2IsFound(PlantedCrdtBug bug) {
     long seed =
-        LongStream.rangeClosed(1, SEEDS_TO_FIND_A_RARE_BUG)
-            .mapToObj(Plan::of)
-            .filter(Plan::hasCrdts)
-            .map(plan -> new SimulatedCluster(plan, bug.plant(), bug.plantInClients()).run())
-            .filter(
-                outcome ->
-                    outcome.violation().filter(what -> what.contains(bug.violation)).isPresent())
-            .findFirst()
+        search(
+                SEEDS_TO_FIND_A_RARE_BUG,
+                seeds ->
+                    seeds
+                        .mapToObj(Plan::of)
+                        .filter(Plan::hasCrdts)
+                        .map(
+                            plan ->
+                                new SimulatedCluster(plan, bug.plant(), bug.plantInClients()).run())
+                        .filter(
+                            outcome ->
+                                outcome
+                                    .violation()
+                                    .filter(what -> what.contains(bug.violation))
+                                    .isPresent()))
             .orElseThrow(() -> new AssertionError(bug + " is not found"))
             .seed();
     assertEquals(Optional.empty(), run(Plan.of(seed), Substitutes.NONE).violation());
@@ -225,15 +233,29 @@ class SimulationTest {
       String name, Supplier<Substitutes> planted, boolean hasRegions) {
 
     Outcome first =
-        LongStream.rangeClosed(1, SEEDS_TO_FIND_A_BUG)
-            .mapToObj(seed -> run(Plan.of(seed, hasRegions), planted.get()))
-            .filter(outcome -> outcome.violation().isPresent())
-            .findFirst()
+        search(
+                SEEDS_TO_FIND_A_BUG,
+                seeds ->
+                    seeds
+                        .mapToObj(seed -> run(Plan.of(seed, hasRegions), planted.get()))
+                        .filter(outcome -> outcome.violation().isPresent()))
             .orElseThrow(() -> new AssertionError(name + " is not found"));
     assertEquals(
         Optional.empty(), run(Plan.of(first.seed(), hasRegions), Substitutes.NONE).violation());
     System.out.printf("[measured] %s is found by seed %d%n", name, first.seed());
     return first.violation().orElseThrow();
+  }
+
+  /** Returns the match of the lowest seed. Seeds run in parallel, in batches that grow. */
+  private static Optional<Outcome> search(
+      int seedsMax, Function<LongStream, Stream<Outcome>> matches) {
+    Optional<Outcome> found = Optional.empty();
+    for (long first = 1; found.isEmpty() && first <= seedsMax; ) {
+      long last = Math.min(seedsMax, first + first / 4);
+      found = matches.apply(LongStream.rangeClosed(first, last).parallel()).findFirst();
+      first = last + 1;
+    }
+    return found;
   }
 
   /** Violations are rare, because replicas consult each other before they refuse an old row. */
