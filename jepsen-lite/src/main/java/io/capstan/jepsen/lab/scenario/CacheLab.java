@@ -27,6 +27,7 @@ public final class CacheLab implements LivenessLab {
   private static final String STOPPED = "n3";
   private static final String ALL_UP = "all nodes up";
   private static final Duration SAMPLE_INTERVAL = Duration.ofSeconds(1);
+  private static final Duration WARM_UP = Duration.ofSeconds(20);
   private static final Duration ANSWERS_WITHIN = Duration.ofSeconds(30);
   private static final int LEFT_PERCENT_MAX = 10;
 
@@ -116,9 +117,13 @@ public final class CacheLab implements LivenessLab {
     }
 
     Outcome run(boolean brief) throws InterruptedException {
+      long firstRow = warmUp();
       context.liveness().phase(ALL_UP);
       SteadyLoad load =
-          new SteadyLoad(context.liveness().tracking(traffic::request), size.perSecond(), ticker);
+          new SteadyLoad(
+              context.liveness().tracking(row -> traffic.request(firstRow + row)),
+              size.perSecond(),
+              ticker);
       try (load) {
         var unused = leastBytes(ALL_UP, size.healthy());
         cluster.nodes().node(STOPPED).kill();
@@ -135,6 +140,19 @@ public final class CacheLab implements LivenessLab {
       require(traffic.missing() == 0, "missing");
       String verdict = violations.isEmpty() ? "reclaimed" : String.join("+", violations);
       return new Outcome(traffic.written(), verdict, violations.isEmpty(), results);
+    }
+
+    /** Sends a quarter of the load, which interpreted code can serve. Returns the rows sent. */
+    private long warmUp() throws InterruptedException {
+      context.liveness().phase("warm-up");
+      SteadyLoad load =
+          new SteadyLoad(
+              context.liveness().tracking(traffic::request), size.perSecond() / 4.0, ticker);
+      try (load) {
+        Await.sleep(WARM_UP);
+      }
+      load.currentWindow().awaitResponses(ANSWERS_WITHIN);
+      return load.currentWindow().due();
     }
 
     private void watchOutage(boolean brief) throws InterruptedException {
