@@ -475,18 +475,25 @@ class FileRestoreTest {
   }
 
   private void awaitAgreement() {
-    Await.untilPollingSlowly(
-        "the replicas agree",
-        () ->
-            Kv.run(
-                    Bank.terminal(OutputStream.nullOutputStream()),
+    var output = new ByteArrayOutputStream();
+    try {
+      Await.untilPollingSlowly(
+          "the replicas agree",
+          () -> {
+            output.reset();
+            return Kv.run(
+                    Bank.terminal(output),
                     "admin",
                     "digest",
                     "--server",
                     cluster.addresses.get(0),
                     "--timeout",
-                    "5s")
-                == 0);
+                    "30s")
+                == 0;
+          });
+    } catch (AssertionError timeout) {
+      throw new AssertionError(output.toString(UTF_8), timeout);
+    }
   }
 
   private void awaitNoFiles() {
