@@ -16,6 +16,7 @@ import io.capstan.server.strong.raft.storage.LogSegments;
 import io.capstan.server.strong.raft.transport.RaftPeerSpec;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Collection;
@@ -26,6 +27,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
+import org.apache.ratis.proto.RaftProtos.RaftConfigurationProto;
 import org.apache.ratis.proto.RaftProtos.RoleInfoProto;
 import org.apache.ratis.protocol.Message;
 import org.apache.ratis.protocol.RaftGroupId;
@@ -312,9 +314,34 @@ public final class RatisStateMachine extends BaseStateMachine {
    */
   @Override
   public void notifyLogFailed(Throwable cause, @Nullable LogEntryProto entry) {
+    writeFailed("its log" + (entry == null ? "" : " at index " + entry.getIndex()), cause);
+  }
+
+  /**
+   * Stops the replica if Ratis has failed to store the voters, which it only logs. The entry then
+   * stays in the log, and is applied again when the group reopens.
+   */
+  @Override
+  public void notifyConfigurationChanged(long term, long index, RaftConfigurationProto voters) {
+    Path file =
+        Objects.requireNonNull(storage)
+            .getStorageDir()
+            .getCurrentDir()
+            .toPath()
+            .resolve("raft-meta.conf");
+    try {
+      LogEntryProto stored = LogEntryProto.parseFrom(Files.readAllBytes(file));
+      if (!stored.hasConfigurationEntry() || stored.getIndex() < index) {
+        throw new IOException(file + " lacks entry " + index + "; check the disk");
+      }
+    } catch (IOException e) {
+      writeFailed("its voters", e);
+    }
+  }
+
+  void writeFailed(String subject, Throwable cause) {
     if (failure == null) {
-      failAndClose(
-          "writing its log" + (entry == null ? "" : " at index " + entry.getIndex()), cause);
+      failAndClose("writing " + subject, cause);
     }
   }
 

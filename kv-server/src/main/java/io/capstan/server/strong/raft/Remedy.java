@@ -18,8 +18,8 @@ public enum Remedy {
   /**
    * Returns the remedy for a failure.
    *
-   * @param cause the failure, or null if Ratis closed the group itself, because the disk was too
-   *     full to persist a vote or the process paused for too long
+   * @param cause the failure, or null if Ratis closed the group itself, because the process paused
+   *     for too long
    */
   static Remedy of(@Nullable Throwable cause) {
     if (cause instanceof StoreCorruptException) {

@@ -24,6 +24,8 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Recovery of failed replicas without a process restart. */
 @Timeout(90)
@@ -61,6 +63,16 @@ class ReopeningTest {
     assertNull(node.group().status().failure());
   }
 
+  private static void stepDown(RaftGroup leader) {
+    RatisInternals.call(
+        BrokenLog.division(leader),
+        "changeToFollowerAndPersistMetadata",
+        List.of(long.class, boolean.class, Object.class),
+        leader.term(),
+        false,
+        "test");
+  }
+
   private static void awaitClosed(RaftCluster.Node node) {
     Await.until("the replica has closed", () -> node.group().remedy().isPresent());
   }
@@ -80,6 +92,36 @@ class ReopeningTest {
     cluster.submit("fourth");
     awaitRejoined(node, "first", "second", "third", "fourth");
     assertEquals(0, rowsReopened.get());
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"raft-meta", "raft-meta.conf"})
+  void aLoneVoterLeadsAgainAfterItCouldNotWrite(String file) throws IOException {
+    RaftCluster.Node node = cluster.awaitFollower();
+    RaftHost host = node.host.orElseThrow();
+    long lineage = RaftCluster.LINEAGE + 1;
+    RaftGroup first = host.open(new GroupSpec(lineage, List.of(node.spec)));
+    Await.until("it leads", first::leads);
+
+    Path obstacle =
+        node.storage.resolve(
+            new UUID(RaftCluster.FINGERPRINT, lineage) + "/current/" + file + ".tmp");
+
+    Path content = Files.createDirectories(obstacle.resolve("undeletable"));
+
+    stepDown(first);
+    Await.until("its next election stops it", () -> first.remedy().isPresent());
+    String failure = String.valueOf(first.status().failure());
+    assertTrue(failure.startsWith("failed writing its"), failure);
+
+    Files.delete(content);
+    Files.delete(obstacle);
+    Await.until(
+        "it leads again",
+        () -> {
+          reopen(node);
+          return host.group(lineage).orElseThrow().leads();
+        });
   }
 
   @Test
