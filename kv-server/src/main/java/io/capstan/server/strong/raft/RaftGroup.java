@@ -282,6 +282,11 @@ public final class RaftGroup implements GroupReplica {
         && machine.failure() == null;
   }
 
+  /** Returns true once the replica has failed, even if Ratis has not closed it yet. */
+  public boolean hasFailed() {
+    return machine.failure() != null;
+  }
+
   /** Returns true if the replica is not yet a voter. Ratis reports it as STARTING until it is. */
   public boolean isJoining() {
     return division.getInfo().getLifeCycleState() == LifeCycle.State.STARTING

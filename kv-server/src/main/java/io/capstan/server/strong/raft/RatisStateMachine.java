@@ -16,7 +16,6 @@ import io.capstan.server.strong.raft.storage.LogSegments;
 import io.capstan.server.strong.raft.transport.RaftPeerSpec;
 import java.io.IOException;
 import java.nio.ByteBuffer;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Collection;
@@ -86,6 +85,7 @@ public final class RatisStateMachine extends BaseStateMachine {
   private volatile @Nullable String failure;
   private volatile @Nullable Throwable cause;
   private volatile @Nullable RaftStorage storage;
+  private volatile @Nullable VotersFile unsavedVoters;
   private volatile @Nullable Thread logWriter;
   private volatile LogDisk syncHook = LogDisk.SYSTEM;
 
@@ -317,10 +317,7 @@ public final class RatisStateMachine extends BaseStateMachine {
     writeFailed("its log" + (entry == null ? "" : " at index " + entry.getIndex()), cause);
   }
 
-  /**
-   * Stops the replica if Ratis has failed to store the voters, which it only logs. The entry then
-   * stays in the log, and is applied again when the group reopens.
-   */
+  /** Stops the replica if Ratis has failed to store the voters, which it only logs. */
   @Override
   public void notifyConfigurationChanged(long term, long index, RaftConfigurationProto voters) {
     Path file =
@@ -329,13 +326,26 @@ public final class RatisStateMachine extends BaseStateMachine {
             .getCurrentDir()
             .toPath()
             .resolve("raft-meta.conf");
-    try {
-      LogEntryProto stored = LogEntryProto.parseFrom(Files.readAllBytes(file));
-      if (!stored.hasConfigurationEntry() || stored.getIndex() < index) {
-        throw new IOException(file + " lacks entry " + index + "; check the disk");
-      }
-    } catch (IOException e) {
-      writeFailed("its voters", e);
+    var expected =
+        new VotersFile(
+            file,
+            LogEntryProto.newBuilder()
+                .setTerm(term)
+                .setIndex(index)
+                .setConfigurationEntry(voters)
+                .build());
+    if (!expected.isStored()) {
+      unsavedVoters = expected;
+      writeFailed(
+          "its voters", new IOException(file + " lacks entry " + index + "; check the disk"));
+    }
+  }
+
+  /** Stores the voters that this closed replica failed to store. Its log may not contain them. */
+  public void saveVoters() throws IOException {
+    VotersFile unsaved = unsavedVoters;
+    if (unsaved != null) {
+      unsaved.repair();
     }
   }
 

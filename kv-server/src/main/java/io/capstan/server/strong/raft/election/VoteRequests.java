@@ -39,6 +39,9 @@ public final class VoteRequests {
     RaftPeerId candidate = RaftPeerId.valueOf(request.getServerRequest().getRequestorId());
     TermIndex candidateLast = TermIndex.valueOf(request.getCandidateLastEntry());
     synchronized (replica) { // Ratis changes term, vote, role and configuration under this lock
+      if (group.hasFailed()) {
+        return Optional.of(reply(group, request, false));
+      }
       if (!(group.running() || group.isJoining()) || replica.getInfo().isLeader()) {
         return Optional.empty();
       }

@@ -163,6 +163,10 @@ final class GroupServer {
 
   /** Restores a group's state machine and validates its log. */
   private RatisStateMachine prepare(long lineage) throws IOException {
+    RatisStateMachine previous = machines.get(groupId(lineage));
+    if (previous != null) {
+      previous.saveVoters();
+    }
     var unused = SnapshotInstall.run(appliers, lineage, directory.log(lineage));
     Path log = directory.log(lineage);
     AppliedIndex applied = new AppliedIndex(runtime, settings.waitersMax());
@@ -173,6 +177,7 @@ final class GroupServer {
         && !appliers.keepsLogs()) { // only at startup: later, the restored rows may be unflushed
       LogPurge.beforeStart(log, machine.rows().position(), retention.keptAtStart());
     }
+    directory.create(lineage);
     machines.put(groupId(lineage), machine);
     return machine;
   }
@@ -237,7 +242,7 @@ final class GroupServer {
       directory.rejoin(lineage);
     }
     RatisStateMachine machine = prepare(lineage);
-    directory.create(lineage);
+
     try {
       // on rejoining, the leader supplies the peers
       management.add(running, id, rejoining ? List.of() : peers);

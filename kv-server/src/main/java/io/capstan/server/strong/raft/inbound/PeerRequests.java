@@ -134,6 +134,7 @@ public final class PeerRequests implements RaftHandler {
         .appendEntriesAsync(RequestGuard.withPreviousEntry(group, request))
         .thenApply(
             reply -> {
+              RequestGuard.requireNoFailure(group);
               releaseNotice(group);
               return DurableAckGuard.check(reply, group.durableIndex());
             });

@@ -42,6 +42,15 @@ final class RequestGuard {
                     .asRuntimeException());
   }
 
+  /** Withholds the reply of a failed replica, whose term may not be on disk. */
+  static void requireNoFailure(RaftGroup group) {
+    if (group.hasFailed()) {
+      throw Status.FAILED_PRECONDITION
+          .withDescription("the replica has failed")
+          .asRuntimeException();
+    }
+  }
+
   /**
    * Rejects a deposed leader's snapshot notification. Ratis rejects it too, but first replaces the
    * replica's configuration with the stale one that it carries.

@@ -1,7 +1,9 @@
 package io.capstan.server.strong.raft.storage;
 
 import static java.nio.charset.StandardCharsets.US_ASCII;
+import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.capstan.server.storage.files.FileOps;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
@@ -259,9 +261,14 @@ public record RaftDirectory(Path root, long clusterFingerprint) {
     return root.resolve(groupId(lineage) + LEFT);
   }
 
-  /** Creates a group's directory if it does not exist. Ratis populates it (see RatisProperties). */
+  /** Creates a group's directory and initial term, unless they exist (see RatisProperties). */
   public void create(long lineage) throws IOException {
-    Files.createDirectories(group(lineage));
+    FileOps files = FileOps.system();
+    files.createDirectories(log(lineage));
+    // On a full disk, Ratis would create an empty file that it can never read.
+    if (files.list(log(lineage)).stream().allMatch(name -> name.endsWith(".tmp"))) {
+      files.writeAtomically(group(lineage).resolve(VOTES), "term=0\nvotedFor=\n".getBytes(UTF_8));
+    }
   }
 
   /** Returns the lineages of the groups on disk. */
