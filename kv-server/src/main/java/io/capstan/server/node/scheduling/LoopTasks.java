@@ -64,7 +64,11 @@ public final class LoopTasks {
   public void sampleLag(Executor workers, long nowNanos) {
     if (Math.abs(nowNanos - sampledNanos) > WorkerLagProbe.SAMPLE_NANOS) {
       sampledNanos = nowNanos;
-      workers.execute(() -> {});
+      try {
+        workers.execute(() -> {});
+      } catch (RejectedExecutionException shutDown) {
+        // The request itself needs no worker.
+      }
     }
   }
 
