@@ -13,6 +13,7 @@ import java.util.function.Supplier;
 import org.apache.ratis.protocol.RaftPeerId;
 import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.leader.LeaderState;
+import org.apache.ratis.server.storage.RaftStorage;
 import org.apache.ratis.util.Timestamp;
 import org.jspecify.annotations.Nullable;
 
@@ -25,6 +26,14 @@ import org.jspecify.annotations.Nullable;
  */
 public final class RatisInternals {
   private RatisInternals() {}
+
+  /**
+   * Opens a starting replica's log, which is Ratis's next step after initializing the state
+   * machine. The log then keeps the term and vote in the given storage.
+   */
+  static void openLog(RaftServer.Division replica, RaftStorage storage) {
+    set(((Supplier<?>) get(state(replica), "log")).get(), "storage", storage);
+  }
 
   /** Starts an election, beginning with the pre-vote phase. */
   static void changeToCandidate(RaftServer.Division replica) {

@@ -13,6 +13,8 @@ import io.capstan.server.strong.log.ReplicaEvents;
 import io.capstan.server.strong.log.ReplicaRuntime;
 import io.capstan.server.strong.raft.appender.GroupAppenders;
 import io.capstan.server.strong.raft.storage.LogSegments;
+import io.capstan.server.strong.raft.storage.TermFile;
+import io.capstan.server.strong.raft.storage.VotersFile;
 import io.capstan.server.strong.raft.transport.RaftPeerSpec;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -214,6 +216,9 @@ public final class RatisStateMachine extends BaseStateMachine {
     this.storage = storage;
     getLifeCycle().transition(LifeCycle.State.STARTING);
     getLifeCycle().transition(LifeCycle.State.RUNNING);
+    RatisInternals.openLog(
+        server.getDivision(groupId),
+        TermFile.wrap(storage, failed -> writeFailed("its term and vote", failed)));
   }
 
   @Override
@@ -320,24 +325,13 @@ public final class RatisStateMachine extends BaseStateMachine {
   /** Stops the replica if Ratis has failed to store the voters, which it only logs. */
   @Override
   public void notifyConfigurationChanged(long term, long index, RaftConfigurationProto voters) {
-    Path file =
-        Objects.requireNonNull(storage)
-            .getStorageDir()
-            .getCurrentDir()
-            .toPath()
-            .resolve("raft-meta.conf");
-    var expected =
-        new VotersFile(
-            file,
-            LogEntryProto.newBuilder()
-                .setTerm(term)
-                .setIndex(index)
-                .setConfigurationEntry(voters)
-                .build());
+    Path log = Objects.requireNonNull(storage).getStorageDir().getCurrentDir().toPath();
+    var expected = VotersFile.in(log, new LogPosition(term, index), voters);
     if (!expected.isStored()) {
       unsavedVoters = expected;
       writeFailed(
-          "its voters", new IOException(file + " lacks entry " + index + "; check the disk"));
+          "its voters",
+          new IOException(expected.file() + " lacks entry " + index + "; check the disk"));
     }
   }
 
@@ -349,7 +343,7 @@ public final class RatisStateMachine extends BaseStateMachine {
     }
   }
 
-  void writeFailed(String subject, Throwable cause) {
+  private void writeFailed(String subject, Throwable cause) {
     if (failure == null) {
       failAndClose("writing " + subject, cause);
     }

@@ -18,7 +18,6 @@ import io.capstan.server.strong.raft.RaftGroup;
 import io.capstan.server.strong.raft.RatisStateMachine;
 import io.capstan.server.strong.raft.Readers;
 import io.capstan.server.strong.raft.RoundTuning;
-import io.capstan.server.strong.raft.TermFile;
 import io.capstan.server.strong.raft.election.EarlyElections;
 import io.capstan.server.strong.raft.election.ElectionTimer;
 import io.capstan.server.strong.raft.inbound.PeerRequests;
@@ -381,7 +380,6 @@ final class GroupServer {
     LogTuning.allowEviction(division, LogPurge.lastClosedIndex(directory.log(lineage)));
     LogTuning.disableClientCaches(division);
     LogTuning.tuneSegments(division);
-    TermFile.install(division);
     LogTuning.timeSyncs(division, runtime.events()::logSynced);
     RatisRpc peers = (RatisRpc) from.getServerRpc();
     Readers readers =

@@ -1,23 +1,16 @@
 package io.capstan.server.strong.raft.storage;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-
 import io.capstan.server.strong.log.LogApplier;
 import io.capstan.server.strong.log.LogAppliers;
 import io.capstan.server.strong.log.LogPosition;
 import io.capstan.server.strong.raft.transport.RaftPeerSpec;
 import java.io.IOException;
-import java.io.StringReader;
-import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardOpenOption;
 import java.util.List;
 import java.util.Map;
-import java.util.Properties;
 import java.util.TreeMap;
 import java.util.stream.Stream;
-import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.apache.ratis.proto.RaftProtos.RaftConfigurationProto;
 
 /**
@@ -34,9 +27,6 @@ public final class LoneVoter {
 
   /** The least difference between the term of a restart and that of the first leader after it. */
   public static final long TERM_GAP = 1L << 20;
-
-  private static final String VOTES = "raft-meta";
-  private static final String VOTERS = "raft-meta.conf";
 
   private final RaftDirectory directory;
   private final LogAppliers appliers;
@@ -134,35 +124,13 @@ public final class LoneVoter {
     Path log = directory.log(lineage);
     Files.createDirectories(log);
     LogSegments.in(log).resetTo(position);
-    LogEntryProto voters =
-        LogEntryProto.newBuilder()
-            .setTerm(position.term())
-            .setIndex(position.index())
-            .setConfigurationEntry(
-                RaftConfigurationProto.newBuilder().addPeers(self.toRatis().getRaftPeerProto()))
-            .build();
-    write(log.resolve(VOTERS), voters.toByteArray());
-    long term = Math.max(position.term(), term(log.resolve(VOTES)));
+    var voters = RaftConfigurationProto.newBuilder().addPeers(self.toRatis().getRaftPeerProto());
+    VotersFile.in(log, position, voters.build()).write();
+    long term = Math.max(position.term(), TermFile.term(log));
     // Skip the jump if it was already made, so that a retry does not raise the term again.
     long next = term >= position.term() + TERM_GAP ? term : term + TERM_GAP;
-    write(log.resolve(VOTES), "term=%d\nvotedFor=\n".formatted(next).getBytes(UTF_8));
+    TermFile.beginTerm(log, next);
     LogStart.force(log);
     directory.unseal(lineage);
-  }
-
-  private static long term(Path votes) throws IOException {
-    if (!Files.exists(votes)) {
-      return 0;
-    }
-    Properties properties = new Properties();
-    properties.load(new StringReader(Files.readString(votes)));
-    return Long.parseLong(properties.getProperty("term", "0"));
-  }
-
-  private static void write(Path file, byte[] content) throws IOException {
-    Files.write(file, content);
-    try (FileChannel written = FileChannel.open(file, StandardOpenOption.WRITE)) {
-      written.force(true);
-    }
   }
 }

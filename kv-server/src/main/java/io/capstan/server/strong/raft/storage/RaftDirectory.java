@@ -1,19 +1,14 @@
 package io.capstan.server.strong.raft.storage;
 
 import static java.nio.charset.StandardCharsets.US_ASCII;
-import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.capstan.server.storage.files.FileOps;
 import java.io.IOException;
 import java.io.UncheckedIOException;
-import java.nio.ByteBuffer;
-import java.nio.channels.FileChannel;
 import java.nio.file.FileVisitResult;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.SimpleFileVisitor;
-import java.nio.file.StandardCopyOption;
-import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.BasicFileAttributes;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -38,7 +33,7 @@ public record RaftDirectory(Path root, long clusterFingerprint) {
   private static final String ENDED = "ended";
 
   /** The file in which Ratis stores a group's term and vote. */
-  private static final Path VOTES = Path.of("current", "raft-meta");
+  private static final Path VOTES = Path.of("current", TermFile.NAME);
 
   public UUID groupId(long lineage) {
     return new UUID(clusterFingerprint, lineage);
@@ -100,17 +95,7 @@ public record RaftDirectory(Path root, long clusterFingerprint) {
 
   /** Atomically records the last index of a log. */
   private static void writeEnd(Path ended, long last) throws IOException {
-    Path written = ended.resolveSibling(ENDED + ".tmp");
-    try (FileChannel file =
-        FileChannel.open(
-            written,
-            StandardOpenOption.CREATE,
-            StandardOpenOption.TRUNCATE_EXISTING,
-            StandardOpenOption.WRITE)) {
-      file.write(ByteBuffer.wrap(Long.toString(last).getBytes(US_ASCII)));
-      file.force(true);
-    }
-    Files.move(written, ended, StandardCopyOption.ATOMIC_MOVE);
+    FileOps.system().writeAtomically(ended, Long.toString(last).getBytes(US_ASCII));
   }
 
   /** Returns the recorded index, -1 if there is none, or {@code Long.MAX_VALUE} if malformed. */
@@ -267,7 +252,7 @@ public record RaftDirectory(Path root, long clusterFingerprint) {
     files.createDirectories(log(lineage));
     // On a full disk, Ratis would create an empty file that it can never read.
     if (files.list(log(lineage)).stream().allMatch(name -> name.endsWith(".tmp"))) {
-      files.writeAtomically(group(lineage).resolve(VOTES), "term=0\nvotedFor=\n".getBytes(UTF_8));
+      TermFile.beginTerm(log(lineage), 0);
     }
   }
 

@@ -13,10 +13,12 @@ import io.capstan.server.strong.raft.PlayedVoter;
 import io.capstan.server.strong.raft.RaftCluster;
 import io.capstan.server.strong.raft.RaftGroup;
 import io.capstan.server.strong.raft.host.RaftHost;
+import io.capstan.server.strong.raft.storage.RaftDirectory;
 import io.capstan.server.strong.raft.transport.RaftPeerSpec;
 import io.capstan.server.testing.Await;
 import io.capstan.transport.UnusedPorts;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -65,6 +67,35 @@ class VoteRequestsTest {
     assertTrue(votesFor(n2, 3, 5));
     assertFalse(votesFor(added, 3, 5));
     assertFalse(votesFor(added, 2, 5));
+  }
+
+  @Test
+  void aVoteThatCannotBeStoredIsNotGrantedAndLeavesTheEarlierOne() throws IOException {
+    cluster.start("n1");
+    assertTrue(votesFor(n2, 2, 5));
+    Path log =
+        new RaftDirectory(cluster.node("n1").storage, RaftCluster.FINGERPRINT)
+            .log(RaftCluster.LINEAGE);
+    Path obstacle = Files.createDirectories(log.resolve("raft-meta.tmp/undeletable"));
+
+    try (PlayedVoter candidate = new PlayedVoter(n3, n1)) {
+      for (int attempt = 0; attempt < 2; attempt++) {
+        var vote = candidate.stand(3, new LogPosition(1, 5));
+        boolean granted =
+            Await.result(
+                vote.handle(
+                    (reply, refusal) -> refusal == null && reply.getServerReply().getSuccess()));
+        assertFalse(granted);
+      }
+    }
+    assertTrue(cluster.node("n1").group().hasFailed());
+
+    cluster.stop("n1");
+    Files.delete(obstacle);
+    Files.delete(log.resolve("raft-meta.tmp"));
+    cluster.start("n1");
+    assertFalse(votesFor(n3, 2, 5));
+    assertTrue(votesFor(n3, 3, 5));
   }
 
   @Test

@@ -1,13 +1,15 @@
-package io.capstan.server.strong.raft;
+package io.capstan.server.strong.raft.storage;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.capstan.server.storage.files.FileOps;
 import java.io.IOException;
+import java.io.StringReader;
 import java.io.StringWriter;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Properties;
-import org.apache.ratis.server.RaftServer;
+import java.util.function.Consumer;
 import org.apache.ratis.server.RaftServerConfigKeys.Log.CorruptionPolicy;
 import org.apache.ratis.server.storage.RaftStorage;
 import org.apache.ratis.server.storage.RaftStorageDirectory;
@@ -17,29 +19,50 @@ import org.apache.ratis.server.storage.RaftStorageMetadataFile;
 /**
  * The writer of a replica's term and vote, in Ratis's format. After a failed write, Ratis 3.3.0
  * replaces the file with an empty one, keeps the unsaved term in memory, and never resumes its
- * election. This class keeps the old file and stops the replica, which the host then reopens.
- * Thread-safe.
+ * election. This class keeps the old file and reports the failure. Thread-safe.
  */
 public final class TermFile implements RaftStorageMetadataFile {
-  private final Path file;
-  private final RatisStateMachine machine;
+  static final String NAME = "raft-meta";
+
+  private final Path log;
+  private final Consumer<IOException> onFailure;
 
   // Guarded by this.
   private RaftStorageMetadata stored;
 
-  private TermFile(RaftStorage storage, RatisStateMachine machine) throws IOException {
-    this.file = storage.getStorageDir().getCurrentDir().toPath().resolve("raft-meta");
-    this.machine = machine;
+  private TermFile(RaftStorage storage, Consumer<IOException> onFailure) throws IOException {
+    this.log = storage.getStorageDir().getCurrentDir().toPath();
+    this.onFailure = onFailure;
     this.stored = storage.getMetadataFile().getMetadata();
   }
 
-  /** Replaces the writer of a newly opened group. */
-  public static void install(RaftServer.Division division) throws IOException {
-    synchronized (division) {
-      RaftStorage storage = division.getRaftStorage();
-      var terms = new TermFile(storage, (RatisStateMachine) division.getStateMachine());
-      RatisInternals.set(division.getRaftLog(), "storage", new Storage(storage, terms));
+  /** Returns a view of a group's storage that uses this writer. */
+  public static RaftStorage wrap(RaftStorage storage, Consumer<IOException> onFailure)
+      throws IOException {
+    return new Storage(storage, new TermFile(storage, onFailure));
+  }
+
+  /** Returns the term stored in a log directory, or 0 if there is none. */
+  static long term(Path log) throws IOException {
+    Properties properties = new Properties();
+    if (Files.exists(log.resolve(NAME))) {
+      properties.load(new StringReader(Files.readString(log.resolve(NAME))));
     }
+    return Long.parseLong(properties.getProperty("term", "0"));
+  }
+
+  /** Stores a term without a vote. The group must be closed. */
+  static void beginTerm(Path log, long term) throws IOException {
+    write(log, term, "");
+  }
+
+  private static void write(Path log, long term, String votedFor) throws IOException {
+    Properties properties = new Properties();
+    properties.setProperty("term", Long.toString(term));
+    properties.setProperty("votedFor", votedFor);
+    StringWriter text = new StringWriter();
+    properties.store(text, "");
+    FileOps.system().writeAtomically(log.resolve(NAME), text.toString().getBytes(UTF_8));
   }
 
   @Override
@@ -52,15 +75,10 @@ public final class TermFile implements RaftStorageMetadataFile {
     if (next.equals(stored)) {
       return;
     }
-    Properties properties = new Properties();
-    properties.setProperty("term", Long.toString(next.getTerm()));
-    properties.setProperty("votedFor", next.getVotedFor().toString());
-    StringWriter text = new StringWriter();
-    properties.store(text, "");
     try {
-      FileOps.system().writeAtomically(file, text.toString().getBytes(UTF_8));
+      write(log, next.getTerm(), next.getVotedFor().toString());
     } catch (IOException e) {
-      machine.writeFailed("its term and vote", e);
+      onFailure.accept(e);
       throw e;
     }
     stored = next;
