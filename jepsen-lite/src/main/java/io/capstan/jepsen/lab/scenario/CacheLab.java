@@ -117,7 +117,8 @@ public final class CacheLab implements LivenessLab {
     }
 
     Outcome run(boolean brief) throws InterruptedException {
-      long firstRow = warmUp();
+      SteadyLoad warmUp = warmUp();
+      long firstRow = warmUp.currentWindow().due();
       context.liveness().phase(ALL_UP);
       SteadyLoad load =
           new SteadyLoad(
@@ -133,7 +134,7 @@ public final class CacheLab implements LivenessLab {
       cluster.nodes().node(STOPPED).start();
       watchRecovery(brief);
       cluster.nodes().awaitReady(STOPPED);
-      results.put("failed_requests", Long.toString(load.failures()));
+      results.put("failed_requests", Long.toString(warmUp.failures() + load.failures()));
       results.put("checked_gets", Long.toString(traffic.checked()));
       results.put("missing_values", Long.toString(traffic.missing()));
       require(traffic.checked() > 0, "unchecked");
@@ -142,8 +143,8 @@ public final class CacheLab implements LivenessLab {
       return new Outcome(traffic.written(), verdict, violations.isEmpty(), results);
     }
 
-    /** Sends a quarter of the load, which interpreted code can serve. Returns the rows sent. */
-    private long warmUp() throws InterruptedException {
+    /** Sends a quarter of the load, which interpreted code can serve. */
+    private SteadyLoad warmUp() throws InterruptedException {
       context.liveness().phase("warm-up");
       SteadyLoad load =
           new SteadyLoad(
@@ -152,7 +153,7 @@ public final class CacheLab implements LivenessLab {
         Await.sleep(WARM_UP);
       }
       load.currentWindow().awaitResponses(ANSWERS_WITHIN);
-      return load.currentWindow().due();
+      return load;
     }
 
     private void watchOutage(boolean brief) throws InterruptedException {
