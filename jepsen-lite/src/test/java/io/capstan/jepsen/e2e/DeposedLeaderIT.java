@@ -35,9 +35,10 @@ import org.junit.jupiter.api.extension.RegisterExtension;
  */
 @Order(SharedCluster.CLASS_ORDER)
 @Timeout(value = 20, unit = TimeUnit.MINUTES)
+@Tag("slow")
+@Tag("consistency")
 class DeposedLeaderIT {
-  private static final int FEW_ROUNDS = 5;
-  private static final int MANY_ROUNDS = Integer.getInteger("capstan.rounds", 30);
+  private static final int ROUNDS_MIN = Integer.getInteger("capstan.rounds", 30);
   private static final String KEYSPACE = "deposed-leader";
   private static final int READS = 40;
   private static final String KEY = "register";
@@ -47,27 +48,15 @@ class DeposedLeaderIT {
 
   @RegisterExtension final Lab lab = new Lab();
 
+  /** Runs extra rounds while the control, which depends on a race, has seen no stale value. */
   @Test
   void aDeposedLeaderNeverServesAStaleStrongRead() throws InterruptedException, ExecutionException {
-    deposeLeaders(FEW_ROUNDS);
-  }
-
-  @Test
-  @Tag("slow")
-  @Tag("consistency")
-  void aDeposedLeaderNeverServesAStaleStrongReadInManyRounds()
-      throws InterruptedException, ExecutionException {
-    deposeLeaders(MANY_ROUNDS);
-  }
-
-  /** Runs extra rounds while the control, which depends on a race, has seen no stale value. */
-  private void deposeLeaders(int roundsMin) throws InterruptedException, ExecutionException {
     ProcessCluster cluster = lab.sharedCluster();
     Lab.createKeyspace(cluster, KEYSPACE, Mode.MODE_STRONG);
     long began = System.nanoTime();
     Seen seen = new Seen();
     int rounds = 0;
-    while (rounds < roundsMin || (seen.eventual.stale == 0 && rounds < MANY_ROUNDS)) {
+    while (rounds < ROUNDS_MIN || (seen.eventual.stale == 0 && rounds < ROUNDS_MIN)) {
       round(cluster, ++rounds, seen);
     }
     measured(

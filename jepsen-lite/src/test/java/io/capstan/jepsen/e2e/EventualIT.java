@@ -40,6 +40,8 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 /** Tests EVENTUAL keyspaces on real processes that are killed, paused and restarted. */
 @Order(SharedCluster.CLASS_ORDER)
 @Timeout(value = 10, unit = TimeUnit.MINUTES)
+@Tag("slow")
+@Tag("consistency")
 class EventualIT {
   private static final int ROWS = 20_000;
   private static final int IN_FLIGHT = 128;
@@ -60,8 +62,6 @@ class EventualIT {
   }
 
   @Test
-  @Tag("slow")
-  @Tag("consistency")
   void aKilledNodeCatchesUpAndAllReplicasConverge() {
     String keyspace = keyspace("missed");
     CapstanClient client = lab.client(cluster.addresses());
@@ -120,8 +120,6 @@ class EventualIT {
 
   /** Uses more keys than a client keeps stamps for. */
   @Test
-  @Tag("slow")
-  @Tag("consistency")
   void aSessionAtQuorumOneIsServedWhileANodeIsDown() {
     String keyspace = keyspace("session-at-one");
     Keyspace rows =
@@ -168,8 +166,6 @@ class EventualIT {
   }
 
   @Test
-  @Tag("slow")
-  @Tag("consistency")
   void registersAreLinearizableThroughAnyNodeWhileAMajorityIsUp() {
     CapstanClient client = lab.client(cluster.addresses());
     KeyspaceOptions defaults = KeyspaceOptions.getDefaultInstance();

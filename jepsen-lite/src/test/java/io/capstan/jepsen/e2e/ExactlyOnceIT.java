@@ -21,11 +21,14 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Order;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 @Order(SharedCluster.CLASS_ORDER)
+@Tag("slow")
+@Tag("consistency")
 class ExactlyOnceIT {
   private static final String KEYSPACE = "exactly-once";
   private static final String COUNTER = "counter";

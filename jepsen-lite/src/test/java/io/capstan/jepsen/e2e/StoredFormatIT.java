@@ -50,6 +50,8 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** Starts this build's nodes on the files that each release stored, one cluster per release. */
 @Timeout(value = 15, unit = TimeUnit.MINUTES)
+@Tag("slow")
+@Tag("compatibility")
 class StoredFormatIT {
   /** The key that was written to {@code strong} and {@code eventual} while n3 was down. */
   private static final String MISSED = "while-n3-was-away";
@@ -73,8 +75,6 @@ class StoredFormatIT {
   }
 
   @Test
-  @Tag("slow")
-  @Tag("compatibility")
   void theDataOfRelease1SurvivesANodeSwapAndALogPurge() throws IOException {
     ProcessCluster cluster = StoredRelease1.CLUSTER.unpack(lab);
     cluster.start();
@@ -89,8 +89,6 @@ class StoredFormatIT {
   }
 
   @Test
-  @Tag("slow")
-  @Tag("compatibility")
   void theClusterOfRelease2OpensAndItsBackupIsRestored() throws IOException {
     ProcessCluster cluster = StoredRelease2.CLUSTER.unpack(lab);
     Path directory = lab.directory(StoredRelease2.CLUSTER.id());
@@ -119,8 +117,6 @@ class StoredFormatIT {
   }
 
   @Test
-  @Tag("slow")
-  @Tag("compatibility")
   void theClusterOfRelease3OpensAndItsBackupIsRestored() throws IOException {
     ProcessCluster cluster = StoredRelease3.CLUSTER.unpack(lab);
     Path directory = lab.directory(StoredRelease3.CLUSTER.id());
@@ -148,8 +144,6 @@ class StoredFormatIT {
   }
 
   @Test
-  @Tag("slow")
-  @Tag("compatibility")
   void theRowsOfRelease3AreIndexedAfterTheUpgradeDespiteAKill() throws IOException {
     ProcessCluster cluster = StoredRelease3.CLUSTER.unpack(lab);
     NodePlan unthrottled = cluster.node("n3").plan();
