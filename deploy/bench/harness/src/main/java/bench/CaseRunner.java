@@ -90,15 +90,18 @@ record CaseRunner(
 
   /**
    * Waits up to two minutes until the servers and this client use little CPU, and no server has a
-   * child process, in which Valkey rewrites its log.
+   * busy thread or a child process. A compaction that waits for the disk uses little CPU, and
+   * Valkey rewrites its log in a child.
    */
-  void awaitQuiet() throws InterruptedException {
+  void awaitQuiet() throws IOException, InterruptedException {
     List<Long> all =
         Stream.concat(pids.stream(), Stream.of(ProcessHandle.current().pid())).toList();
     for (int check = 0; check < QUIET_CHECKS_MAX; check++) {
       double before = Usage.cpuSeconds(all);
       sleep(QUIET_CHECK_SECONDS);
-      if (Usage.cpuSeconds(all) - before < QUIET_CORES * QUIET_CHECK_SECONDS && !hasForked()) {
+      if (Usage.cpuSeconds(all) - before < QUIET_CORES * QUIET_CHECK_SECONDS
+          && !hasForked()
+          && ThreadStatus.ofProcesses(pids).stream().noneMatch(ThreadStatus::isBusy)) {
         return;
       }
     }

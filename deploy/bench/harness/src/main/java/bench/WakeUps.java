@@ -1,11 +1,6 @@
 package bench;
 
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
-import java.nio.file.DirectoryStream;
-import java.nio.file.Files;
-import java.nio.file.NoSuchFileException;
-import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -15,32 +10,12 @@ import java.util.Map;
  * the difference of two sums would be wrong whenever a thread has exited.
  */
 record WakeUps(Map<String, Long> byThread) {
-  private static final String FIELD = "\nvoluntary_ctxt_switches:";
 
   static WakeUps now(List<Long> pids) throws IOException {
     Map<String, Long> counts = new HashMap<>();
-    for (long pid : pids) {
-      try (DirectoryStream<Path> threads =
-          Files.newDirectoryStream(Path.of("/proc/" + pid + "/task"))) {
-        threads.forEach(thread -> counts.put(thread.getFileName().toString(), count(thread)));
-      } catch (NoSuchFileException e) {
-        throw new IllegalStateException("server process " + pid + " has exited", e);
-      }
-    }
+    ThreadStatus.ofProcesses(pids)
+        .forEach(thread -> counts.put(thread.id(), thread.voluntarySwitches()));
     return new WakeUps(counts);
-  }
-
-  private static long count(Path thread) {
-    try {
-      String status = Files.readString(thread.resolve("status"), StandardCharsets.ISO_8859_1);
-      int start = status.indexOf(FIELD);
-      return start < 0
-          ? 0
-          : Long.parseLong(
-              status.substring(start + FIELD.length(), status.indexOf('\n', start + 1)).strip());
-    } catch (IOException exited) {
-      return 0;
-    }
   }
 
   /** Returns the increase for each thread that is still alive. */
