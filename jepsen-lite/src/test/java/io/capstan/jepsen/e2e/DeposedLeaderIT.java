@@ -38,7 +38,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 @Tag("slow")
 @Tag("consistency")
 class DeposedLeaderIT {
-  private static final int ROUNDS_MIN = Integer.getInteger("capstan.rounds", 30);
+  private static final int ROUNDS = Integer.getInteger("capstan.rounds", 30);
   private static final String KEYSPACE = "deposed-leader";
   private static final int READS = 40;
   private static final String KEY = "register";
@@ -48,7 +48,6 @@ class DeposedLeaderIT {
 
   @RegisterExtension final Lab lab = new Lab();
 
-  /** Runs extra rounds while the control, which depends on a race, has seen no stale value. */
   @Test
   void aDeposedLeaderNeverServesAStaleStrongRead() throws InterruptedException, ExecutionException {
     ProcessCluster cluster = lab.sharedCluster();
@@ -56,7 +55,7 @@ class DeposedLeaderIT {
     long began = System.nanoTime();
     Seen seen = new Seen();
     int rounds = 0;
-    while (rounds < ROUNDS_MIN || (seen.eventual.stale == 0 && rounds < ROUNDS_MIN)) {
+    while (rounds < ROUNDS) {
       round(cluster, ++rounds, seen);
     }
     measured(
