@@ -19,14 +19,14 @@ import java.util.Set;
  * or an alias.
  *
  * <p>Opening a connection requires the links in both directions. While either is cut, no connection
- * is forwarded: about {@value #BACKLOG} attempts appear to succeed and wait in a backlog, and the
- * rest get no response.
+ * is forwarded, and a tunnel gets no response. The kernel still accepts about {@value #BACKLOG}
+ * direct connections, which wait in its backlog.
  *
  * <p>Confined to the network's event loop, except for the constructor, {@link #address} and {@link
  * #addAlias}.
  */
 final class ProxiedPort {
-  static final int BACKLOG = 8;
+  private static final int BACKLOG = 8;
 
   private final EventLoopGroup eventLoop;
   private final InetSocketAddress target;
@@ -101,12 +101,9 @@ final class ProxiedPort {
     track(opener);
     if (isOpen()) {
       forward(opener, confirm);
-    } else if (waiting.size() < BACKLOG) {
-      confirm.run();
-      waiting.put(opener, () -> forward(opener, () -> {}));
     } else {
       waiting.put(opener, () -> forward(opener, confirm));
-      opener.read(); // Detects when the opener gives up, which bounds the queue.
+      opener.read(); // An opener that gives up must not reach the node after healing.
     }
   }
 

@@ -164,13 +164,14 @@ class ProxyNetworkTest {
       NodePlan.Ports others =
           new NodePlan.Ports(elsewhere.getLocalPort(), freePort(), called.ports().admin());
       called = network.move(called, others);
-      tunnel(near);
-      near.getOutputStream().write("late".getBytes(UTF_8));
+      request(near, caller, called.address());
       elsewhere.setSoTimeout(SILENCE_MILLIS);
       assertThrows(SocketTimeoutException.class, elsewhere::accept);
 
       network.heal();
 
+      assertReads(ESTABLISHED, near);
+      near.getOutputStream().write("late".getBytes(UTF_8));
       elsewhere.setSoTimeout((int) TIMEOUT.toMillis());
       try (Socket far = elsewhere.accept()) {
         assertReads("late", far);
@@ -332,17 +333,18 @@ class ProxyNetworkTest {
   }
 
   @Test
-  void aConnectionBeyondTheBacklogOfACutLinkIsConfirmedAfterHealing() throws IOException {
+  void aConnectionAbandonedDuringACutNeverReachesTheNode() throws IOException {
     cut(FORWARD);
-    for (int i = 0; i < ProxiedPort.BACKLOG; i++) {
-      tunnel(new Socket()).close();
-    }
     try (Socket near = new Socket()) {
       request(near, caller, called.address());
       assertSilent(near);
-      network.heal();
-      assertReads(ESTABLISHED, near);
+      near.shutdownOutput();
+      near.setSoTimeout((int) TIMEOUT.toMillis());
+      assertEquals(-1, near.getInputStream().read());
     }
+    network.heal();
+    server.setSoTimeout(SILENCE_MILLIS);
+    assertThrows(SocketTimeoutException.class, server::accept);
   }
 
   @Test
@@ -419,11 +421,12 @@ class ProxyNetworkTest {
     for (Link link : Set.of(FORWARD, REVERSE)) {
       cut(link);
       try (Socket near = new Socket()) {
-        tunnel(near);
-        near.getOutputStream().write("patient".getBytes(UTF_8));
+        request(near, caller, called.address());
         server.setSoTimeout(SILENCE_MILLIS);
         assertThrows(SocketTimeoutException.class, server::accept, () -> "in spite of " + link);
         network.heal();
+        assertReads(ESTABLISHED, near);
+        near.getOutputStream().write("patient".getBytes(UTF_8));
         server.setSoTimeout((int) TIMEOUT.toMillis());
         try (Socket far = server.accept()) {
           assertReads("patient", far);
