@@ -71,7 +71,8 @@ final class BankLoad implements AutoCloseable {
   /** Splits the cluster into several shards, and opens the accounts. */
   BankLoad(CapstanClient client) {
     this.client = client;
-    this.reader = new PrefixReader(client, () -> RequestOptions.DEFAULT, KEYSPACE, PREFIX);
+    this.reader =
+        new PrefixReader(client, client.session(), () -> RequestOptions.DEFAULT, KEYSPACE, PREFIX);
     Resharder resharder = new Resharder(client);
     resharder.rebalance(SHARDS);
     resharder.await(SHARDS, WAIT_MAX);

@@ -28,7 +28,6 @@ import io.capstan.limits.Limits;
 import io.capstan.runtime.Ticker;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -47,52 +46,57 @@ final class CapstanStoreClient implements StoreClient {
   private final CapstanLanes.Row row;
   private final Duration timeout;
   private final Ticker ticker;
-  private final Clients clients;
+  private final ClientPool clients;
+  private final boolean ownsClients;
   private final TransactionProbe transactions;
-  private final Map<String, CapstanClient> byNode = new HashMap<>();
   private final CrdtRequests merging = new CrdtRequests();
-  private @Nullable CapstanClient last;
+  private @Nullable Session session;
+  private String lastNode = "";
   private @Nullable CoordinationRequests coordination;
   private long endNanos;
 
-  /** A factory for clients colocated with a node. */
-  @FunctionalInterface
-  interface Clients {
-    CapstanClient beside(String node, CapstanClient.Builder builder);
-  }
-
-  /** Creates a client. {@code timeout} covers a whole request, including all its store calls. */
+  /**
+   * Creates a client.
+   *
+   * @param timeout the timeout of a whole request, including all its store calls
+   * @param ownsClients whether to close {@code clients} with this instance
+   */
   CapstanStoreClient(
       CapstanLanes.Row row,
       Duration timeout,
       Ticker ticker,
-      Clients clients,
+      ClientPool clients,
+      boolean ownsClients,
       TransactionProbe transactions) {
     this.row = row;
     this.timeout = timeout;
     this.ticker = ticker;
     this.clients = clients;
+    this.ownsClients = ownsClients;
     this.transactions = transactions;
   }
 
   @Override
   public Reply call(Request request) {
-    boolean transactional = TransactionCall.handles(request);
-    if (transactional) {
+    if (TransactionCall.handles(request)) {
       transactions.beforeRequest();
     }
     endNanos = ticker.nanos() + timeout.toNanos();
-    CapstanClient client = client(request.node());
     try {
-      return transactional
-          ? new TransactionCall(client, request, this::options, transactions).perform()
-          : perform(client.keyspace(row.keyspace()).with(options()), request);
+      return clients.withClient(request.node(), client -> send(client, request));
     } catch (CapstanException e) {
       String error = e.failure() + ": " + e.getMessage();
       return CoordinationRequests.failsDefinitely(request) || e.failure().definite()
           ? Reply.fail(error)
           : Reply.info(error);
     }
+  }
+
+  private Reply send(CapstanClient client, Request request) {
+    Session current = sessionAt(request.node(), client);
+    return TransactionCall.handles(request)
+        ? new TransactionCall(client, current, request, this::options, transactions).perform()
+        : perform(client.keyspace(row.keyspace()).in(current).with(options()), request);
   }
 
   /** Returns the coordination client, which stays bound to the first node that it is used with. */
@@ -229,15 +233,15 @@ final class CapstanStoreClient implements StoreClient {
     return row.map(value -> Expected.version(value.version())).orElseGet(Expected::absent);
   }
 
-  private CapstanClient client(String node) {
-    CapstanClient client =
-        byNode.computeIfAbsent(node, added -> clients.beside(added, CapstanClient.builder()));
-    CapstanClient before = last;
-    if (before != null && before != client) {
-      client.session().merge(Session.parse(before.session().text()).token());
+  /** Returns the process's session, which moves between nodes as text, like a cookie. */
+  private Session sessionAt(String node, CapstanClient client) {
+    if (session == null) {
+      session = client.newSession();
+    } else if (!node.equals(lastNode)) {
+      session = Session.parse(session.text());
     }
-    last = client;
-    return client;
+    lastNode = node;
+    return session;
   }
 
   /** Returns the options for one store call, with the request's remaining time as deadline. */
@@ -326,6 +330,8 @@ final class CapstanStoreClient implements StoreClient {
   @Override
   public void close() {
     Optional.ofNullable(coordination).ifPresent(CoordinationRequests::close);
-    byNode.values().forEach(CapstanClient::close);
+    if (ownsClients) {
+      clients.close();
+    }
   }
 }

@@ -113,6 +113,12 @@ public final class CapstanTarget implements Target {
   private final TransactionProbe transactions;
 
   /**
+   * The clients that each lane's processes share in a run with regions. Clients of their own would
+   * need about a thousand connections, whose probes and reconnects saturate the proxies.
+   */
+  private final Map<String, ClientPool> sharedClients = new ConcurrentHashMap<>();
+
+  /**
    * Takes ownership of a cluster that is configured on the given network but not yet started.
    *
    * @param timeout the timeout of each client request
@@ -285,12 +291,20 @@ public final class CapstanTarget implements Target {
       return new HttpStoreClient(
           session, row, nodes().stream().map(Node::id).toList(), Randoms.system());
     }
+    // A shared client's running total would restore another process's lost increment.
+    boolean shared = layout.isPresent() && !lane.merges();
+    ClientPool clients =
+        shared ? sharedClients.computeIfAbsent(lane.name(), this::newPool) : newPool(lane.name());
     return new CapstanStoreClient(
-        row,
-        timeout,
-        Ticker.system(),
-        CapstanLanes.usesOneSeed(lane.name()) ? this::confinedClient : this::colocatedClient,
-        transactions);
+        row, timeout, Ticker.system(), clients, /* ownsClients= */ !shared, transactions);
+  }
+
+  private ClientPool newPool(String lane) {
+    return new ClientPool(
+        node ->
+            CapstanLanes.usesOneSeed(lane)
+                ? confinedClient(node, CapstanClient.builder())
+                : colocatedClient(node, CapstanClient.builder()));
   }
 
   /** Creates a keyspace on first use, unless servers have it by default. */
@@ -466,6 +480,7 @@ public final class CapstanTarget implements Target {
       etcdApi.close();
     }
     adminClient.close();
+    sharedClients.values().forEach(ClientPool::close);
     channelsBeside.values().forEach(ChannelFactory::close);
     cluster.close();
   }

@@ -16,9 +16,7 @@ import io.capstan.jepsen.workload.Reply;
 import io.capstan.jepsen.workload.Request;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.CompletionException;
@@ -31,9 +29,6 @@ import java.util.concurrent.CompletionStage;
 final class CrdtRequests {
   /** The name prefix of the lanes that store a set as one value. */
   private static final String OF_SIBLINGS = "eventual-siblings";
-
-  /** Counter clients by node. Each client writes its own rows for every counter. */
-  private final Map<String, AsyncCounters> counters = new HashMap<>();
 
   Reply perform(AsyncKeyspace rows, String lane, Request request) {
     byte[] key = request.key().getBytes(UTF_8);
@@ -48,10 +43,7 @@ final class CrdtRequests {
         yield Reply.ok(null, "", "");
       }
       case "increment" -> {
-        await(
-            counters
-                .computeIfAbsent(request.node(), node -> new AsyncCounters(rows))
-                .add(key, Long.parseLong(CapstanStoreClient.value(request))));
+        await(new AsyncCounters(rows).add(key, Long.parseLong(CapstanStoreClient.value(request))));
         yield Reply.ok(null, "", "");
       }
       case "read" -> read(rows, lane, key);

@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.capstan.client.CapstanClient;
 import io.capstan.client.RequestOptions;
 import io.capstan.client.Row;
+import io.capstan.client.Session;
 import io.capstan.client.TransactionContext;
 import io.capstan.error.CapstanException;
 import io.capstan.jepsen.checker.transaction.Orders;
@@ -24,6 +25,7 @@ import java.util.function.Supplier;
 record OrderCall(Request request, PrefixReader customer, TransactionProbe probe) {
   static OrderCall of(
       CapstanClient client,
+      Session session,
       Request request,
       Supplier<RequestOptions> options,
       TransactionProbe probe) {
@@ -31,7 +33,9 @@ record OrderCall(Request request, PrefixReader customer, TransactionProbe probe)
     String keyspace =
         RangeRequests.isTagged(request.key()) ? TransactionProbe.TAGGED_KEYSPACE : "strong";
     return new OrderCall(
-        request, new PrefixReader(client, options, keyspace, "{" + request.key() + "}/"), probe);
+        request,
+        new PrefixReader(client, session, options, keyspace, "{" + request.key() + "}/"),
+        probe);
   }
 
   Reply perform() {
@@ -68,7 +72,7 @@ record OrderCall(Request request, PrefixReader customer, TransactionProbe probe)
   }
 
   private Reply transact(Function<TransactionContext, List<Row>> body) {
-    return ok(customer.client().transactions().with(customer.options().get()).call(body));
+    return ok(customer.transactions().call(body));
   }
 
   private Reply ok(List<Row> open) {

@@ -9,8 +9,10 @@ import io.capstan.client.RequestOptions;
 import io.capstan.client.Row;
 import io.capstan.client.ScanPage;
 import io.capstan.client.ScanRange;
+import io.capstan.client.Session;
 import io.capstan.client.Snapshot;
 import io.capstan.client.TransactionContext;
+import io.capstan.client.Transactions;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.jepsen.workload.ScanMethod;
@@ -25,7 +27,11 @@ import java.util.function.Supplier;
  * @param options supplies the options of each store call
  */
 public record PrefixReader(
-    CapstanClient client, Supplier<RequestOptions> options, String keyspace, String prefix) {
+    CapstanClient client,
+    Session session,
+    Supplier<RequestOptions> options,
+    String keyspace,
+    String prefix) {
   private static final Duration SNAPSHOT_LIFETIME = Duration.ofSeconds(30);
   private static final int SNAPSHOT_PAGE_ROWS = 2;
 
@@ -34,7 +40,7 @@ public record PrefixReader(
     return switch (method) {
       case PAGE -> readPage();
       case SNAPSHOT -> readSnapshot();
-      case TRANSACTION -> client.transactions().with(options.get()).call(this::readIn);
+      case TRANSACTION -> transactions().call(this::readIn);
     };
   }
 
@@ -47,7 +53,11 @@ public record PrefixReader(
   }
 
   Keyspace rows() {
-    return client.keyspace(keyspace).with(options.get().withLevel(Level.STRONG));
+    return client.keyspace(keyspace).in(session).with(options.get().withLevel(Level.STRONG));
+  }
+
+  Transactions transactions() {
+    return client.transactions().in(session).with(options.get());
   }
 
   /** Returns a row's key without the prefix, or the whole key of a row outside the range. */

@@ -13,6 +13,7 @@ import io.capstan.client.OutOfBoundsException;
 import io.capstan.client.Receipt;
 import io.capstan.client.RequestOptions;
 import io.capstan.client.Row;
+import io.capstan.client.Session;
 import io.capstan.client.TransactionContext;
 import io.capstan.client.Value;
 import io.capstan.jepsen.checker.transaction.MicroOp;
@@ -45,6 +46,7 @@ import java.util.stream.Stream;
  */
 record TransactionCall(
     CapstanClient client,
+    Session session,
     Request request,
     Supplier<RequestOptions> options,
     TransactionProbe probe) {
@@ -82,7 +84,7 @@ record TransactionCall(
 
   Reply perform() {
     if (Orders.isVerb(request.operation())) {
-      return OrderCall.of(client, request, options, probe).perform();
+      return OrderCall.of(client, session, request, options, probe).perform();
     }
     String value = CapstanStoreClient.value(request);
     return switch (request.operation()) {
@@ -113,7 +115,7 @@ record TransactionCall(
   }
 
   private PrefixReader group() {
-    return new PrefixReader(client, options, "strong", request.key() + "/");
+    return new PrefixReader(client, session, options, "strong", request.key() + "/");
   }
 
   private Optional<byte[]> find(String row, List<Row> scanned) {
@@ -258,11 +260,11 @@ record TransactionCall(
   }
 
   private <T> T transact(Function<TransactionContext, T> body) {
-    return client.transactions().with(options.get()).call(body);
+    return client.transactions().in(session).with(options.get()).call(body);
   }
 
   private Keyspace plain(String row, Level level) {
-    return client.keyspace(keyspace(row)).with(options.get().withLevel(level));
+    return client.keyspace(keyspace(row)).in(session).with(options.get().withLevel(level));
   }
 
   private Reply ok(List<MicroOp> results) {
