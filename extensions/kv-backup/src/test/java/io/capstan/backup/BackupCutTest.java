@@ -20,6 +20,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Random;
+import java.util.function.Consumer;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -34,7 +35,12 @@ class BackupCutTest {
 
   @Test
   void writesBetweenTheCheckpointsOfTwoNodesKeepTheirOrder() throws IOException {
-    assertEquals(List.of(2L, 2L), backUpAlternatingWrites());
+    List<Long> balances =
+        backUpAlternatingWrites(
+            writes ->
+                // The first two checkpoints are trials.
+                tool.before("BeginCheckpoint", 4, writes).before("AdvanceCheckpoint", 1, writes));
+    assertEquals(List.of(2L, 2L), balances);
     assertEquals(0, tool.calls("PauseTransactions"));
     assertFalse(tool.output().contains("not of one instant"), tool.output());
   }
@@ -43,19 +49,21 @@ class BackupCutTest {
   @Tag("slow")
   void anUnfinishedUpgradeCausesAWarningBecauseTheyDoNot() throws IOException {
     tool.withUnfinishedUpgrade();
-    assertEquals(List.of(0L, 2L), backUpAlternatingWrites().stream().sorted().toList());
+
+    // The backup repeats its checkpoints if the writes outlast its pause.
+    List<Long> balances =
+        backUpAlternatingWrites(writes -> tool.beforeEach("BeginCheckpoint", writes));
+    assertEquals(2, Math.abs(balances.get(0) - balances.get(1)), tool.output());
     assertTrue(tool.output().contains("not of one instant"), tool.output());
   }
 
-  private List<Long> backUpAlternatingWrites() throws IOException {
+  private List<Long> backUpAlternatingWrites(Consumer<Runnable> schedule) throws IOException {
     try (Bank bank = bank(2, "--replication=1")) {
       bank.run(0, "admin", "shard", "rebalance", "--shards", "2");
       int a = bank.accountIn(0);
       int b = bank.accountIn(1);
       bank.transfer(a, b, 0);
-      Runnable alternate = () -> List.of(a, b, a, b).forEach(each -> bank.add("strong", each, 1));
-      // The first two checkpoints are trials.
-      tool.before("BeginCheckpoint", 4, alternate).before("AdvanceCheckpoint", 1, alternate);
+      schedule.accept(() -> List.of(a, b, a, b).forEach(each -> bank.add("strong", each, 1)));
       backUpAndRestore(bank);
       return List.of(bank.balance("copy", a), bank.balance("copy", b));
     }

@@ -55,6 +55,11 @@ final class SteppedBackup implements ChannelFactory, ClientInterceptor {
     return this;
   }
 
+  /** Like {@link #before}, for every call of a method. */
+  void beforeEach(String method, Runnable action) {
+    actions.put(method, action);
+  }
+
   BackupManifest run(Bank bank, Path directory) {
     try (var channels = this;
         var client =
@@ -102,7 +107,7 @@ final class SteppedBackup implements ChannelFactory, ClientInterceptor {
       MethodDescriptor<Q, R> method, CallOptions options, Channel next) {
     String name = String.valueOf(method.getBareMethodName());
     int call = sent.merge(name, 1, Integer::sum);
-    Runnable action = actions.get(name + call);
+    Runnable action = actions.getOrDefault(name + call, actions.get(name));
     if (action != null) {
       assertTrue(
           Poll.system().until(Bank.TIMEOUT, () -> answered.getOrDefault(name, 0) == call - 1));
