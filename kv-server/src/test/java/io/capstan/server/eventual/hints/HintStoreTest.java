@@ -37,6 +37,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.BooleanSupplier;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -113,6 +114,16 @@ class HintStoreTest {
     Await.until("the hint is stored", () -> hints.total() == before + 1);
   }
 
+  /** Repeats delivery rounds, because a round skips a target whose last one has not finished. */
+  private void tickUntil(String what, BooleanSupplier condition) {
+    Await.until(
+        what,
+        () -> {
+          timers.tick();
+          return condition.getAsBoolean();
+        });
+  }
+
   @Test
   void oneRoundDeliversAllPagesOfLargeValues() {
     int oneRowPerPage = (1 << 20) - 40;
@@ -139,12 +150,7 @@ class HintStoreTest {
                     return row.payload().size() == 1;
                   }
                 })) {
-      Await.until(
-          "the second is delivered",
-          () -> {
-            timers.tick();
-            return hints.total() == 1;
-          });
+      tickUntil("the second is delivered", () -> hints.total() == 1);
       assertTrue(region.held(key("second")).isPresent(), delivery::toString);
     }
   }
@@ -213,8 +219,7 @@ class HintStoreTest {
       Await.until("the hints are discarded", () -> hints.pending().equals(Map.of("n3", 1L)));
       assertEquals(Optional.empty(), n2.held(key("b")), delivery::toString);
       keep("n2", "c");
-      timers.tick();
-      Await.until("a later one is delivered", () -> n2.held(key("c")).isPresent());
+      tickUntil("a later one is delivered", () -> n2.held(key("c")).isPresent());
     }
   }
 
@@ -235,12 +240,7 @@ class HintStoreTest {
       Await.until("the hints are discarded", () -> hints.total() == 0);
       assertEquals(0, hints.totalBytes(), delivery::toString);
       keep("n2", "later");
-      Await.until(
-          "a later one is delivered",
-          () -> {
-            timers.tick();
-            return n2.held(key("later")).isPresent();
-          });
+      tickUntil("a later one is delivered", () -> n2.held(key("later")).isPresent());
     }
   }
 
@@ -256,8 +256,7 @@ class HintStoreTest {
       assertEquals(Optional.empty(), n2.held(key("a")), delivery::toString);
       store.failFlushes(false);
       Await.until("the disk has recovered", () -> writer.failure().isEmpty());
-      timers.tick();
-      Await.until("the hint is delivered", () -> n2.held(key("a")).isPresent());
+      tickUntil("the hint is delivered", () -> n2.held(key("a")).isPresent());
     }
   }
 
