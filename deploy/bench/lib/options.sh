@@ -146,7 +146,10 @@ parse_options() {
   intervals='' tagged='' reuse='' share='' rows=''
   while [ $# -gt 0 ]; do
     case $1 in
-      -h | --help) usage && exit 0 ;;
+      -h | --help)
+        usage
+        exit
+        ;;
       --quick) quick=1 ;;
       --keep) keep=1 ;;
       --reuse) reuse=1 ;;
