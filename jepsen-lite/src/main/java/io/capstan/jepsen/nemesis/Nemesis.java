@@ -82,13 +82,21 @@ public final class Nemesis {
    */
   public Outcome run(
       int number, String fault, List<String> on, long untilNanos, BooleanSupplier enough) {
-    return run(number, fault, faults.action(fault, on), untilNanos, enough);
+    Watch watch = new Watch(number, fault, faults.action(fault, on));
+    if (on.isEmpty() && watch.missesLeader()) {
+      // Leader balancing can transfer leadership while the targets are chosen.
+      watch = new Watch(number, fault, faults.action(fault, on));
+    }
+    return run(watch, untilNanos, enough);
   }
 
   /** Runs a fault whose targets are already chosen. */
   Outcome run(int number, String fault, Action action, long untilNanos, BooleanSupplier enough) {
-    Watch watch = new Watch(number, fault, action);
-    progress.accept(fault + ": " + action.what());
+    return run(new Watch(number, fault, action), untilNanos, enough);
+  }
+
+  private Outcome run(Watch watch, long untilNanos, BooleanSupplier enough) {
+    progress.accept(watch.fault + ": " + watch.action.what());
     long length = untilNanos - ticker.nanos();
     watch.inject();
     long end = Math.max(untilNanos, ticker.nanos() + length / 2);
@@ -118,11 +126,19 @@ public final class Nemesis {
 
     /** Returns the node that this fault targets as leader, in case no node claims leadership. */
     private Optional<String> chosenLeader() {
-      List<Set<String>> sides = action.sides();
-      Set<String> hit = sides.isEmpty() ? action.nodes() : sides.get(sides.size() - 1);
+      Set<String> hit = targets();
       return Faults.hitsLeader(fault) && hit.size() == 1
           ? Optional.of(hit.iterator().next())
           : Optional.empty();
+    }
+
+    private Set<String> targets() {
+      List<Set<String>> sides = action.sides();
+      return sides.isEmpty() ? action.nodes() : sides.get(sides.size() - 1);
+    }
+
+    boolean missesLeader() {
+      return Faults.hitsLeader(fault) && !leaderBefore.map(targets()::contains).orElse(true);
     }
 
     private boolean hasSuccessor() {

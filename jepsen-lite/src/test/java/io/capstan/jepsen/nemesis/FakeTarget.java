@@ -5,11 +5,13 @@ import io.capstan.jepsen.store.StoreClient;
 import io.capstan.jepsen.store.Target;
 import io.capstan.jepsen.workload.Lane;
 import java.util.ArrayDeque;
+import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.Stream;
 
-/** A target without nodes that reports a scripted sequence of leaders. */
+/** A target with three nodes that reports a scripted sequence of leaders. */
 final class FakeTarget implements Target {
   /** The script entry for a probe that finds no leader. */
   static final String NOBODY = "";
@@ -39,7 +41,7 @@ final class FakeTarget implements Target {
 
   @Override
   public List<? extends Node> nodes() {
-    return List.of();
+    return Stream.of("n1", "n2", "n3").map(id -> new RecordingNode(id, new ArrayList<>())).toList();
   }
 
   @Override

@@ -170,6 +170,15 @@ class NemesisTest {
     assertEquals(Optional.of("n1"), cutOffN1(END, FakeTarget.NOBODY, "n2").leaderBefore());
   }
 
+  @Test
+  void aLeaderFaultFollowsATransferWhileItsTargetIsChosen() {
+    FakeTarget target = new FakeTarget("n3", "n2");
+    Faults faults = new Faults(network, target, () -> nanos, Randoms.seeded(1));
+    Nemesis nemesis = new Nemesis(faults, target, () -> nanos += END, messages::add);
+    Injection cut = nemesis.run(0, "partition-leader", List.of(), END, () -> true).injection();
+    assertEquals(List.of(Set.of("n1", "n3"), Set.of("n2")), cut.sides());
+  }
+
   private Injection cutOffN1(long untilNanos, String... leaders) {
     nanos = 0;
     Timed cut =
