@@ -49,6 +49,7 @@ class ReplicaWriterTest {
   private final Set<Integer> dropped = ConcurrentHashMap.newKeySet();
   private final CountDownLatch blocked = new CountDownLatch(1);
   private final CountDownLatch resume = new CountDownLatch(1);
+  private volatile Runnable onMerge = () -> {};
   private final AtomicLong clockReads = new AtomicLong();
   private final MemoryRowStore disk = new MemoryRowStore();
   private final FaultyRowStore store = new FaultyRowStore(disk);
@@ -84,6 +85,7 @@ class ReplicaWriterTest {
       blocked.countDown();
       Await.until("the writer is released", () -> resume.getCount() == 0);
     }
+    onMerge.run();
     return dropped.contains(incarnation);
   }
 
@@ -340,6 +342,13 @@ class ReplicaWriterTest {
             .store(new ReplicaKey(4, 7, ByteString.copyFromUtf8("small")), row(1, "v"))
             .thenApply(stored -> !deletes.get(39).toCompletableFuture().isDone());
     int before = store.written().size();
+    // Batches are acknowledged concurrently, so later ones are held until the small write is done.
+    onMerge =
+        () -> {
+          if (store.written().size() - before > 2) {
+            var unused = Await.result(overtook);
+          }
+        };
     resume.countDown();
 
     for (int i = 0; i < 80; i++) {
