@@ -14,6 +14,7 @@ import io.grpc.ManagedChannel;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
+import java.net.Socket;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
@@ -31,23 +32,37 @@ class PeerConnectionTest {
           new Greeting("demo", Node.newBuilder().setId("n1").build(), FormatRanges.OURS);
       try (var connection =
           new PeerConnection(address, channel, greeting, nanos::get, false, () -> {})) {
-        timeOutWhileConnecting(connection, channel);
-        Await.until(
-            "the connection is dropped", () -> channel.getState(false) == ConnectivityState.IDLE);
-        nanos.addAndGet(TimeUnit.SECONDS.toNanos(2));
-        timeOutWhileConnecting(connection, channel);
-        assertEquals(ConnectivityState.CONNECTING, channel.getState(false));
-        nanos.addAndGet(TimeUnit.SECONDS.toNanos(2));
-        timeOutWhileConnecting(connection, channel);
-        Await.until(
-            "the connection is dropped", () -> channel.getState(false) == ConnectivityState.IDLE);
+        try (var unused = beginConnecting(channel, silent)) {
+          timeOut(connection);
+          awaitDrop(channel);
+        }
+        try (var unused = beginConnecting(channel, silent)) {
+          nanos.addAndGet(TimeUnit.SECONDS.toNanos(2));
+          timeOut(connection);
+          assertEquals(ConnectivityState.CONNECTING, channel.getState(false));
+          nanos.addAndGet(TimeUnit.SECONDS.toNanos(2));
+          timeOut(connection);
+          awaitDrop(channel);
+        }
       }
     }
   }
 
-  private static void timeOutWhileConnecting(PeerConnection connection, ManagedChannel channel) {
+  /** Waits until the name is resolved, because a queued call would reopen a dropped channel. */
+  private static Socket beginConnecting(ManagedChannel channel, ServerSocket peer)
+      throws IOException {
     Await.until(
         "the channel connects", () -> channel.getState(true) == ConnectivityState.CONNECTING);
+    peer.setSoTimeout((int) Await.LONGEST.toMillis());
+    return peer.accept();
+  }
+
+  private static void awaitDrop(ManagedChannel channel) {
+    Await.until(
+        "the connection is dropped", () -> channel.getState(false) == ConnectivityState.IDLE);
+  }
+
+  private static void timeOut(PeerConnection connection) {
     assertEquals(
         Failure.DEADLINE_EXCEEDED,
         Await.code(
