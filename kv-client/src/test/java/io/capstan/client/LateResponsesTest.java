@@ -118,6 +118,19 @@ final class LateResponsesTest {
   }
 
   @Test
+  void onlyTheFirstStrongReadWaitsForASilentFormerLeader() throws Exception {
+    var strong = client.keyspaceAsync("k").with(RequestOptions.DEFAULT.withLevel(Level.STRONG));
+    var first = strong.get(bytes("a")).toCompletableFuture();
+    cluster.node(1).received();
+    cluster.leaderIs("n2");
+    time.runUntil(first::isDone);
+    done(first);
+
+    done(strong.get(bytes("a")));
+    assertEquals(1, cluster.node(1).receivedCount());
+  }
+
+  @Test
   void aSessionThatOpensSlowlyIsUsed() throws Exception {
     cluster.node(1).scriptSessions();
     cluster.node(2).scriptSessions();

@@ -256,8 +256,8 @@ final class CallRoute {
   }
 
   /**
-   * Records a success. For a write to a STRONG shard, this proves that the node is the leader,
-   * unless the node has relayed it.
+   * Records a success. If followers would refuse the request, the node is the leader, unless the
+   * node has relayed it.
    */
   void served() {
     Node servedBy = node;
@@ -270,7 +270,15 @@ final class CallRoute {
                 }
                 context.envelope.wrote(request, shard);
               });
+    } else if (servedBy != null && needsLeader()) {
+      strongShard().ifPresent(shard -> context.leaders.learn(shard, servedBy.getId()));
     }
+  }
+
+  private boolean needsLeader() {
+    return affinity == Affinity.LOCAL_VOTER
+        ? !isFollowerRead()
+        : affinity == Affinity.LEADER && !request.leaderFirst();
   }
 
   /** Records that the current node redirected the request to {@code hint}, which may be empty. */
