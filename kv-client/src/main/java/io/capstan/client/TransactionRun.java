@@ -8,6 +8,7 @@ import io.capstan.client.contention.ConflictBackoff;
 import io.capstan.client.contention.HotKeys;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
+import io.capstan.protocol.Feature;
 import io.capstan.runtime.Futures;
 import io.capstan.runtime.Timers;
 import java.time.Duration;
@@ -254,12 +255,14 @@ final class TransactionRun<T> {
     turns.release();
     TransactionAttempt previous = attempt;
     long spare = spareNanos();
-    if (spare <= 0) {
+    // A reader retries from a snapshot, so it needs neither a pause nor time for a commit.
+    boolean fromSnapshot = conflicts == 1 && !previous.hasWrites();
+    boolean mayRetryLate = fromSnapshot && calls.isEnabled(Feature.SNAPSHOT_READS);
+    if (spare <= 0 && !(mayRetryLate && hasTimeForBody())) {
       throw outOfTime(conflict);
     }
-    // A reader retries from a snapshot, and gains nothing by waiting.
     CompletableFuture<?> pause =
-        conflicts == 1 && !previous.hasWrites()
+        fromSnapshot
             ? CompletableFuture.allOf()
             : environment.timers.delay(
                 Duration.ofNanos(

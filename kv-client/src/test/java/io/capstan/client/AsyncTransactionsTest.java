@@ -194,6 +194,27 @@ final class AsyncTransactionsTest {
   }
 
   @Test
+  void aReaderRetriesAlthoughItsFirstAttemptTookHalfOfTheDeadline() throws Exception {
+    var validation = new CompletableFuture<Runnable>();
+    cluster
+        .node(1)
+        .next(
+            Behaviour.honest(),
+            (item, link) -> validation.complete(() -> failedAt(0).handle(item, link)));
+    var slowBody = new CompletableFuture<Boolean>();
+    var read = run(tx -> slowBody.thenCompose(due -> tx.get("bank", KEY)));
+    time.advance(Duration.ofMillis(1500));
+    slowBody.complete(true);
+    Runnable conflict = Outcomes.done(validation);
+    cluster.node(1).always(applied());
+    time.advance(Duration.ofSeconds(1));
+    conflict.run();
+
+    assertTrue(Outcomes.done(read).isEmpty());
+    assertEquals(2, runs.get());
+  }
+
+  @Test
   void aReaderThatLosesItsSnapshotIsValidated() {
     cluster
         .node(1)
