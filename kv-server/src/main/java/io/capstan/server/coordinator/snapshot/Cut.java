@@ -6,7 +6,6 @@ import io.capstan.log.v1.SnapshotCommand;
 import io.capstan.log.v1.SnapshotReply;
 import io.capstan.server.strong.apply.Pins;
 import java.time.Duration;
-import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -37,9 +36,7 @@ final class Cut implements AutoCloseable {
   private final AtomicLong backoffNanos = new AtomicLong();
   private final AtomicInteger users;
 
-  /**
-   * A node that has confirmed a read in a term, and has thus applied all entries of earlier terms.
-   */
+  /** The node that took a pin, and the term in which it led. */
   record Leader(String node, long term) {}
 
   Cut(PinCalls calls, int users) {
@@ -47,15 +44,17 @@ final class Cut implements AutoCloseable {
     this.users = new AtomicInteger(users);
   }
 
-  /** Takes the cut without delaying any writer. The instant is that of the pivot's read. */
-  CompletionStage<?> takeAround(int pivot, Set<Integer> shards, long deadlineNanos) {
+  /**
+   * Pins the shards without delaying any writer. The instant is that of the pivot's pin. The caller
+   * must {@link #confirm} the pins before it reads them.
+   */
+  CompletionStage<?> pinAround(int pivot, Set<Integer> shards, long deadlineNanos) {
     List<Integer> others = shards.stream().filter(shard -> shard != pivot).toList();
     return PinCalls.each(
             others, shard -> open(shard, "", SnapshotCommand.Open.newBuilder(), deadlineNanos))
         .thenCompose(
             done ->
-                open(pivot, "", SnapshotCommand.Open.newBuilder().setPivot(true), deadlineNanos))
-        .thenCompose(done -> confirm(others, deadlineNanos));
+                open(pivot, "", SnapshotCommand.Open.newBuilder().setPivot(true), deadlineNanos));
   }
 
   /** Takes the cut while the leaders apply no entries, for one round trip or at most the limit. */
@@ -65,13 +64,10 @@ final class Cut implements AutoCloseable {
             leaders.keySet(),
             shard -> {
               Leader leader = Objects.requireNonNull(leaders.get(shard));
-              var pause =
-                  SnapshotCommand.Open.newBuilder()
-                      .setPauseMillis((int) limit.toMillis())
-                      .setTerm(leader.term);
+              var pause = SnapshotCommand.Open.newBuilder().setPauseMillis((int) limit.toMillis());
               return open(shard, leader.node, pause, endNanos + CONFIRM_TIMEOUT.toNanos() / 2);
             })
-        .thenCompose(done -> confirm(leaders.keySet(), endNanos + CONFIRM_TIMEOUT.toNanos()));
+        .thenCompose(done -> confirm(endNanos + CONFIRM_TIMEOUT.toNanos()));
   }
 
   private CompletionStage<?> open(
@@ -85,9 +81,10 @@ final class Cut implements AutoCloseable {
             });
   }
 
-  private CompletionStage<?> confirm(Collection<Integer> shards, long deadlineNanos) {
+  /** Ends the windows, and fails unless each pin's node still leads in the same term. */
+  CompletionStage<?> confirm(long deadlineNanos) {
     return PinCalls.each(
-        shards,
+        pins.keySet(),
         shard ->
             calls
                 .send(shard, toPin(shard, CONFIRM.toBuilder()), deadlineNanos)

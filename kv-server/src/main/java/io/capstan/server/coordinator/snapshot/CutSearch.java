@@ -33,6 +33,8 @@ final class CutSearch<T> {
   private final long deadlineNanos;
   private int pivot;
   private boolean hasMovedPivot;
+  private boolean lostLeader;
+  private boolean hasFailedOver;
   private int pauses;
 
   // The findings of the current attempt.
@@ -63,8 +65,21 @@ final class CutSearch<T> {
     Cut cut = new Cut(calls, 1);
     return attempt(
         cut,
-        cut.takeAround(pivot, shards, deadlineNanos),
+        cut.pinAround(pivot, shards, deadlineNanos).thenCompose(pinned -> confirm(cut)),
         () -> retry(cut, calls.ticker().nanos() - startNanos));
+  }
+
+  private CompletionStage<?> confirm(Cut cut) {
+    return cut.confirm(deadlineNanos).whenComplete((done, failure) -> lostLeader = failure != null);
+  }
+
+  /** Takes one more cut after a failed confirmation, because new pins find a leader's successor. */
+  private CompletionStage<T> failOver(Throwable failure) {
+    if (!lostLeader || hasFailedOver || deadlineNanos - calls.ticker().nanos() <= 0) {
+      return CompletableFuture.failedFuture(retryableIfExpired(failure));
+    }
+    hasFailedOver = true;
+    return run();
   }
 
   private CompletionStage<T> attempt(
@@ -82,9 +97,7 @@ final class CutSearch<T> {
         .whenComplete((result, failure) -> cut.close())
         .exceptionallyCompose(
             failure ->
-                changed.isEmpty() && unknownPrimaries.isEmpty()
-                    ? CompletableFuture.failedFuture(retryableIfExpired(failure))
-                    : retry.get());
+                changed.isEmpty() && unknownPrimaries.isEmpty() ? failOver(failure) : retry.get());
   }
 
   private SnapshotReply validated(int shard, SnapshotReply reply) {

@@ -44,12 +44,11 @@ final class PinTable {
   record Entry(
       ShardReplica replica,
       Pin pin,
-      Pin.Mode mode,
       long term,
       long sinceNanos,
       SnapshotCommand.@Nullable Decisions held) {
     Entry heldWith(SnapshotCommand.Decisions decisions) {
-      return new Entry(replica, pin, mode, term, sinceNanos, decisions);
+      return new Entry(replica, pin, term, sinceNanos, decisions);
     }
   }
 

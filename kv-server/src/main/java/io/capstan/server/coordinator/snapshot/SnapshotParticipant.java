@@ -19,6 +19,7 @@ import io.capstan.server.node.scheduling.KeyspaceScheduler;
 import io.capstan.server.storage.StoreClosedException;
 import io.capstan.server.strong.apply.Pin;
 import io.capstan.server.strong.apply.PinWindow;
+import io.capstan.server.strong.apply.Pins;
 import io.capstan.server.strong.request.ReadPoint;
 import io.capstan.server.strong.shard.ShardCalls;
 import io.capstan.v1.Level;
@@ -138,14 +139,31 @@ public final class SnapshotParticipant implements ShardCalls {
     ShardReplica replica = led(id.shard());
     return replica
         .log()
-        .readPoint(open.getPivot() ? Level.LEVEL_STRONG : Level.LEVEL_EVENTUAL, 0, 0, deadlineNanos)
+        .readPoint(Level.LEVEL_EVENTUAL, 0, 0, deadlineNanos)
+        .thenCompose(local -> awaitReady(replica, local, deadlineNanos))
         .thenComposeAsync(point -> pin(id, open, replica, point), Flushes.hereOr(workers));
+  }
+
+  /** Confirms a read before a term's first pin, which must include all earlier terms' entries. */
+  private static CompletionStage<ReadPoint> awaitReady(
+      ShardReplica replica, ReadPoint local, long deadlineNanos) {
+    Pins own = replica.rows().transactions().pins();
+    if (local.byLeader() && own.isReadyIn(local.term())) {
+      return CompletableFuture.completedFuture(local);
+    }
+    return replica
+        .log()
+        .readPoint(Level.LEVEL_STRONG, 0, 0, deadlineNanos)
+        .thenApply(
+            confirmed -> {
+              own.markReadyIn(confirmed.term());
+              return confirmed;
+            });
   }
 
   private CompletionStage<SnapshotReply> pin(
       PinTable.Id id, SnapshotCommand.Open open, ShardReplica replica, ReadPoint point) {
     Pin.Mode mode = modeOf(open);
-    requireSameLeader(id, point, mode == Pin.Mode.PAUSING ? open.getTerm() : point.term());
     return replica
         .rows()
         .pin(mode)
@@ -158,8 +176,7 @@ public final class SnapshotParticipant implements ShardCalls {
               if (mode == Pin.Mode.PAUSING) {
                 pin.window().resumeAfter(Duration.ofMillis(open.getPauseMillis()), timers);
               }
-              var entry =
-                  new PinTable.Entry(replica, pin, mode, point.term(), ticker.nanos(), null);
+              var entry = new PinTable.Entry(replica, pin, point.term(), ticker.nanos(), null);
               pins.add(id, entry, PIN_LIFETIME);
               return describe(id, entry);
             },
@@ -189,15 +206,17 @@ public final class SnapshotParticipant implements ShardCalls {
   private CompletionStage<SnapshotReply> confirm(PinTable.Id id, long deadlineNanos) {
     PinTable.Entry entry = pins.get(id);
     PinWindow window = entry.pin().window();
-    long backoffNanos = entry.mode() == Pin.Mode.PAUSING ? endPause(id, entry) : 0;
+    window.end();
+    long backoffNanos = window.hasDelayed() ? chargePause(id, entry) : 0;
     return entry
         .replica()
         .log()
         .readPoint(Level.LEVEL_STRONG, 0, 0, deadlineNanos)
         .thenApply(
             point -> {
-              window.end();
-              requireSameLeader(id, point, entry.term());
+              if (!point.byLeader() || point.term() != entry.term()) {
+                throw StrongReads.leaderChanged(id.shard());
+              }
               return SnapshotReply.newBuilder()
                   .addAllDecided(window.decided())
                   .setBackoffNanos(backoffNanos)
@@ -205,21 +224,10 @@ public final class SnapshotParticipant implements ShardCalls {
             });
   }
 
-  private long endPause(PinTable.Id id, PinTable.Entry entry) {
-    PinWindow window = entry.pin().window();
-    window.end();
-    if (!window.hasDelayed()) {
-      return 0;
-    }
+  private long chargePause(PinTable.Id id, PinTable.Entry entry) {
     pauses.increment();
     long now = ticker.nanos();
     return budget.charge(id.shard(), now - entry.sinceNanos(), now);
-  }
-
-  private static void requireSameLeader(PinTable.Id id, ReadPoint point, long term) {
-    if (!point.byLeader() || point.term() != term) {
-      throw StrongReads.leaderChanged(id.shard());
-    }
   }
 
   private SnapshotReply read(

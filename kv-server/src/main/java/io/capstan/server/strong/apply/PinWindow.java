@@ -15,8 +15,8 @@ import java.util.Set;
 import java.util.function.Predicate;
 
 /**
- * The changes that a replica applied between a {@link Pin} and its confirmation. The queries may be
- * used, by any thread, once the window has {@linkplain #end ended}.
+ * The changes that a replica applied between a {@link Pin} and the request to confirm it. The
+ * queries may be used, by any thread, once the window has {@linkplain #end ended}.
  */
 public final class PinWindow {
   /** Beyond this many keys, all rows count as changed. */

@@ -34,6 +34,16 @@ public final class Pins {
   private boolean writing;
 
   private volatile long latestTerm;
+  private volatile long readyTerm;
+
+  /** Records the term of a confirmed read, which waited for all entries of earlier terms. */
+  public void markReadyIn(long term) {
+    readyTerm = term;
+  }
+
+  public boolean isReadyIn(long term) {
+    return readyTerm == term;
+  }
 
   /** Records an entry's term before any of its effects is visible. */
   void applying(long term) {

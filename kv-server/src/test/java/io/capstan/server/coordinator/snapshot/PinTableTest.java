@@ -39,8 +39,7 @@ class PinTableTest {
     var replica = new ShardReplica(Shard.getDefaultInstance(), new FakeShard(), rows);
     table.add(
         ID,
-        new PinTable.Entry(
-            replica, pin, Pin.Mode.PIVOT, 1, 0, SnapshotCommand.Decisions.getDefaultInstance()),
+        new PinTable.Entry(replica, pin, 1, 0, SnapshotCommand.Decisions.getDefaultInstance()),
         Duration.ofMinutes(1));
     time.advance(Duration.ofSeconds(5));
   }

@@ -60,6 +60,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ForkJoinPool;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.function.Executable;
@@ -74,6 +75,9 @@ final class FaultyNode implements Substitutes, AutoCloseable {
 
   /** Delays prepares on their way to a log until it completes. */
   volatile CompletableFuture<Boolean> preparesMayPass = CompletableFuture.completedFuture(true);
+
+  /** Delays each leadership confirmation until the returned stage completes. */
+  volatile Supplier<CompletableFuture<?>> beforeConfirmation = CompletableFuture::allOf;
 
   /** Alters the replicas' read points. */
   volatile UnaryOperator<ReadPoint> readPoints = own -> own;
@@ -104,7 +108,10 @@ final class FaultyNode implements Substitutes, AutoCloseable {
           @Override
           public CompletionStage<ReadPoint> readPoint(
               Level level, long floorIndex, long boundMillis, long deadlineNanos) {
-            return super.readPoint(level, floorIndex, boundMillis, deadlineNanos)
+            CompletableFuture<?> delay =
+                level == Level.LEVEL_STRONG ? beforeConfirmation.get() : CompletableFuture.allOf();
+            return delay
+                .thenCompose(due -> super.readPoint(level, floorIndex, boundMillis, deadlineNanos))
                 .thenApply(readPoints);
           }
 

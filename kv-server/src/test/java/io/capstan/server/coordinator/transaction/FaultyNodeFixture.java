@@ -2,6 +2,7 @@ package io.capstan.server.coordinator.transaction;
 
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
@@ -27,6 +28,7 @@ abstract class FaultyNodeFixture {
   void heal() {
     node.dropped = command -> false;
     node.calls = own -> own;
+    node.beforeConfirmation = CompletableFuture::allOf;
     node.readPoints = own -> own;
   }
 }

@@ -93,6 +93,38 @@ class SnapshotReadsTest extends FaultyNodeFixture {
     assertEquals(0, pauses.get());
   }
 
+  /** A confirmation takes a wide-area round trip, in which busy rows always change. */
+  @Test
+  void writesDuringLeadershipConfirmationsNeedNoSecondCut() {
+    assertEquals(List.of("", "", ""), values(get(a), get(b), get(c)));
+    Runnable writes = () -> List.of(a, b, c).forEach(key -> node.transact(put(key, "later")));
+
+    assertEquals(List.of("", "", ""), readDuring(writes, get(a), get(b), get(c)));
+  }
+
+  /** The write stands for a predecessor's entry, which the first confirmation waits for. */
+  @Test
+  void aNewLeaderIsPinnedOnlyAfterAConfirmationInItsTerm() {
+    assertEquals(List.of(""), values(get(a)));
+    node.readPoints = at -> inTerm(at, at.term() + 1);
+
+    var read = readDuring(() -> node.transact(put(a, "inherited")), get(a));
+
+    assertEquals(List.of("inherited"), read);
+  }
+
+  @Test
+  void aPivotThatLosesItsTermIsPinnedAgain() {
+    afterEachPin(
+        () -> {
+          node.transact(put(a, "of the next term"));
+          node.readPoints = at -> inTerm(at, at.term() + 1);
+        });
+
+    TransactResult read = node.transact(header().setNoForwarding(true), get(a)).getResult();
+    assertEquals("of the next term", read.getResults(0).getRow().getValue().toStringUtf8());
+  }
+
   @Test
   void aRowThatKeepsMovingIsFoundOnce() {
     List<ByteString> places = new ArrayList<>(List.of(a, b));
@@ -187,16 +219,7 @@ class SnapshotReadsTest extends FaultyNodeFixture {
   @Test
   void aFormerLeaderRevealsNoEntryOfItsSuccessor() {
     node.transact(put(a, "of the later term"));
-    node.readPoints =
-        at ->
-            new ReadPoint(
-                at.index(),
-                at.term() - 1,
-                true,
-                at.replicas(),
-                at.path(),
-                at.stalenessBoundMillis(),
-                0);
+    node.readPoints = at -> inTerm(at, at.term() - 1);
 
     var once = header().setLevel(Level.LEVEL_STRONG).setNoForwarding(true);
     assertRefused(Failure.UNAVAILABLE, "has changed", () -> node.read(once, a));
@@ -348,6 +371,27 @@ class SnapshotReadsTest extends FaultyNodeFixture {
                           return pin;
                         },
                         network);
+  }
+
+  /** Reads one key per shard, and writes while each shard and the receipt await a confirmation. */
+  private List<String> readDuring(Runnable writes, Step... gets) {
+    AtomicInteger waiting = new AtomicInteger();
+    CompletableFuture<Boolean> written = new CompletableFuture<>();
+    node.beforeConfirmation =
+        () -> {
+          waiting.incrementAndGet();
+          return written;
+        };
+    var read = CompletableFuture.supplyAsync(() -> values(gets), network);
+    Await.until("all confirmations have begun", () -> read.isDone() || waiting.get() > gets.length);
+    writes.run();
+    written.complete(true);
+    return Await.result(read);
+  }
+
+  private static ReadPoint inTerm(ReadPoint at, long term) {
+    return new ReadPoint(
+        at.index(), term, true, at.replicas(), at.path(), at.stalenessBoundMillis(), 0);
   }
 
   private ByteString hold(int millis) {
