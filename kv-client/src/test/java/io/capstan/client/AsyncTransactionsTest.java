@@ -23,6 +23,7 @@ import io.capstan.v1.TransactResult;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
@@ -195,23 +196,17 @@ final class AsyncTransactionsTest {
 
   @Test
   void aReaderRetriesAlthoughItsFirstAttemptTookHalfOfTheDeadline() throws Exception {
-    var validation = new CompletableFuture<Runnable>();
-    cluster
-        .node(1)
-        .next(
-            Behaviour.honest(),
-            (item, link) -> validation.complete(() -> failedAt(0).handle(item, link)));
-    var slowBody = new CompletableFuture<Boolean>();
-    var read = run(tx -> slowBody.thenCompose(due -> tx.get("bank", KEY)));
-    time.advance(Duration.ofMillis(1500));
-    slowBody.complete(true);
-    Runnable conflict = Outcomes.done(validation);
-    cluster.node(1).always(applied());
-    time.advance(Duration.ofSeconds(1));
-    conflict.run();
-
-    assertTrue(Outcomes.done(read).isEmpty());
+    assertTrue(Outcomes.done(readWithLateConflict()).isEmpty());
     assertEquals(2, runs.get());
+  }
+
+  @Test
+  void aReaderReportsALateConflictUntilTheUpgradeIsFinished() throws Exception {
+    client.close();
+    cluster.formatIs(9);
+    client = time.open(cluster.client().deadline(Duration.ofSeconds(5)));
+    assertEquals(Failure.TRANSACTION_CONFLICT, Outcomes.failed(readWithLateConflict()).failure());
+    assertEquals(1, runs.get());
   }
 
   @Test
@@ -246,6 +241,24 @@ final class AsyncTransactionsTest {
         Failure.VERSION_UNSUPPORTED,
         codeOf(run(tx -> write(tx).thenRun(() -> tx.increment("bank", KEY, 1)))));
     assertEquals(0, cluster.node(1).receivedCount());
+  }
+
+  private CompletableFuture<Optional<byte[]>> readWithLateConflict() throws Exception {
+    var validation = new CompletableFuture<Runnable>();
+    cluster
+        .node(1)
+        .next(
+            Behaviour.honest(),
+            (item, link) -> validation.complete(() -> failedAt(0).handle(item, link)));
+    var slowBody = new CompletableFuture<Boolean>();
+    var read = run(tx -> slowBody.thenCompose(due -> tx.get("bank", KEY)));
+    time.advance(Duration.ofMillis(1500));
+    slowBody.complete(true);
+    Runnable conflict = Outcomes.done(validation);
+    cluster.node(1).always(applied());
+    time.advance(Duration.ofSeconds(1));
+    conflict.run();
+    return read;
   }
 
   private CompletionStage<List<Row>> readMoreOnRetry(AsyncTransactionContext tx) {
