@@ -44,8 +44,6 @@ run_intervals() {
   mapfile -t all < <(awk '!seen[$0]++' "$work"/generators/*/cases)
   for item in "${all[@]}"; do
     for ((interval = 0; interval <= intervals; interval++)); do
-      # A search for the highest rate takes many intervals itself.
-      [[ $item != *@max || $interval = [123] ]] || continue
       for i in "${!generators[@]}"; do
         run_interval "${generators[interval % 2 ? i : -1 - i]}" "$item" "$interval"
       done

@@ -52,8 +52,7 @@ Options:
   --kills N           leader kills in each round of failover (20; with --quick, 3)
   --rounds N          repetitions of the list of stores (1; with --baseline, 3)
   --intervals N       instead of rounds, keep all clusters running and alternate N short intervals
-                      of each case; from 6 on, ratios have a confidence interval. @max runs at
-                      most three times
+                      of each case; from 6 on, ratios have a confidence interval
   --share             with --intervals, use one cluster for Capstan's stores with equal settings
   --warm-up SECONDS   load before a store is measured (WARM_UP or 60; with --quick, 15)
   --seconds SECONDS   measured time of each case (SECONDS_EACH or 8; --quick: 4; --intervals: 2)
