@@ -28,6 +28,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -38,7 +39,9 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BooleanSupplier;
+import java.util.function.Function;
 import java.util.function.IntFunction;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.random.RandomGenerator;
 import org.slf4j.Logger;
@@ -177,20 +180,19 @@ public final class StoreCheckpoints implements AutoCloseable {
    * reopened meanwhile.
    */
   private BeginCheckpointResponse strongShards(List<Integer> wanted) {
-    long start = ticker.nanos();
     Map<Integer, StrongShard> replicas = new TreeMap<>();
     for (int shard : wanted) {
       shards.apply(shard).ifPresent(replica -> replicas.put(shard, replica));
     }
-    Poll poll = new Poll(ticker, STEP);
-    boolean unused =
-        poll.until(
-            FRESH_WITHIN,
-            () -> {
-              replicas.values().forEach(StrongShard::requestFreshness);
-              return replicas.values().stream().allMatch(replica -> isAsFreshAs(replica, start));
+    List<StrongShard> lagging =
+        awaitCatchUp(
+            ticker,
+            replicas.values(),
+            replica -> {
+              replica.requestFreshness();
+              return replica.stalenessBoundMillis();
             });
-    replicas.values().removeIf(replica -> !isAsFreshAs(replica, start));
+    replicas.values().removeAll(lagging);
     BeginCheckpointResponse.Builder response = create(strong.get());
     replicas.forEach(
         (shard, replica) -> {
@@ -203,11 +205,29 @@ public final class StoreCheckpoints implements AutoCloseable {
     return response.build();
   }
 
-  private boolean isAsFreshAs(StrongShard replica, long startNanos) {
-    // Read the elapsed time first: it only grows, so the comparison is conservative.
-    long elapsedMillis = (ticker.nanos() - startNanos) / NANOS_PER_MILLI;
-    OptionalLong staleness = replica.stalenessBoundMillis();
-    return staleness.isPresent() && staleness.getAsLong() <= elapsedMillis;
+  /**
+   * Returns the replicas that did not catch up in time. One that did is not checked again, because
+   * rounding or a pause between the two clock readings could fail a later check.
+   */
+  static <R> List<R> awaitCatchUp(
+      Ticker ticker, Collection<R> replicas, Function<R, OptionalLong> stalenessMillis) {
+    long start = ticker.nanos();
+    Predicate<R> hasCaughtUp =
+        replica -> {
+          // Read the elapsed time first: it only grows, so the comparison is conservative.
+          long elapsedMillis = (ticker.nanos() - start) / NANOS_PER_MILLI;
+          return stalenessMillis.apply(replica).orElse(Long.MAX_VALUE) <= elapsedMillis;
+        };
+    List<R> lagging = new ArrayList<>(replicas);
+    Poll poll = new Poll(ticker, STEP);
+    boolean unused =
+        poll.until(
+            FRESH_WITHIN,
+            () -> {
+              lagging.removeIf(hasCaughtUp);
+              return lagging.isEmpty();
+            });
+    return lagging;
   }
 
   /**
