@@ -8,7 +8,6 @@ import io.grpc.ManagedChannel;
 import java.io.Closeable;
 import java.io.IOException;
 import java.io.InputStream;
-import java.io.OutputStream;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
@@ -91,23 +90,32 @@ final class Proxy implements ChannelFactory {
       int number = connections.incrementAndGet();
       open.add(client);
       open.add(node);
-      start(() -> copy(client.getInputStream(), node.getOutputStream(), false, number));
-      start(() -> copy(node.getInputStream(), client.getOutputStream(), true, number));
+      start(() -> copy(client, node, false, number));
+      start(() -> copy(node, client, true, number));
     }
   }
 
-  private void copy(InputStream from, OutputStream to, boolean answers, int number)
-      throws IOException {
+  private void copy(Socket from, Socket to, boolean answers, int number) throws IOException {
+    InputStream input = from.getInputStream();
     byte[] bytes = new byte[8192];
-    for (int read = from.read(bytes); read >= 0; read = from.read(bytes)) {
-      if (throttled && !answers) {
-        var unused = new Poll(Ticker.system(), Duration.ofMillis(100)).pause();
+    try {
+      for (int read = input.read(bytes); read >= 0; read = input.read(bytes)) {
+        if (throttled && !answers) {
+          var unused = new Poll(Ticker.system(), Duration.ofMillis(100)).pause();
+        }
+        if (forwards(answers, number)) {
+          to.getOutputStream().write(bytes, 0, read);
+        }
       }
-      if (number > lastDropped && (answers ? !mute : !drop)) {
-        to.write(bytes, 0, read);
-        to.flush();
+    } finally {
+      if (forwards(answers, number)) {
+        to.shutdownOutput();
       }
     }
+  }
+
+  private boolean forwards(boolean answers, int number) {
+    return number > lastDropped && (answers ? !mute : !drop);
   }
 
   private interface Work {
