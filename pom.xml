@@ -499,6 +499,10 @@
     <profile>
       <!-- Checks formatting, and compiles with Error Prone and NullAway. .ci/run enables it. -->
       <id>lint</id>
+      <properties>
+        <!-- Error Prone and NullAway skip a file if this regular expression matches its whole path. -->
+        <lint.excluded>none</lint.excluded>
+      </properties>
       <modules>
         <module>examples/lint.xml</module>
       </modules>
@@ -538,7 +542,7 @@
                 <arg>-XDcompilePolicy=simple</arg>
                 <arg>--should-stop=ifError=FLOW</arg>
                 <arg>-XDaddTypeAnnotationsToSymbol=true</arg>
-                <arg>-Xplugin:ErrorProne -Xep:NullAway:ERROR -XepOpt:NullAway:AnnotatedPackages=io.capstan -XepOpt:NullAway:UnannotatedSubPackages=io.capstan.(v1|peer.v1|log.v1) -XepOpt:NullAway:HandleTestAssertionLibraries=true -XepOpt:NullAway:ExcludedFieldAnnotations=picocli.CommandLine.Option,picocli.CommandLine.Parameters,picocli.CommandLine.Mixin,picocli.CommandLine.ParentCommand,picocli.CommandLine.Spec,org.junit.jupiter.api.io.TempDir</arg>
+                <arg>-Xplugin:ErrorProne -XepExcludedPaths:${lint.excluded} -Xep:NullAway:ERROR -XepOpt:NullAway:AnnotatedPackages=io.capstan -XepOpt:NullAway:UnannotatedSubPackages=io.capstan.(v1|peer.v1|log.v1) -XepOpt:NullAway:HandleTestAssertionLibraries=true -XepOpt:NullAway:ExcludedFieldAnnotations=picocli.CommandLine.Option,picocli.CommandLine.Parameters,picocli.CommandLine.Mixin,picocli.CommandLine.ParentCommand,picocli.CommandLine.Spec,org.junit.jupiter.api.io.TempDir</arg>
               </compilerArgs>
               <annotationProcessorPaths>
                 <path>

@@ -18,6 +18,8 @@ jobs:
     timeout-minutes: 30
     steps:
       - uses: actions/checkout@v7
+        with:
+          fetch-depth: 0 # The gate lints the tests that changed since an earlier commit.
       - uses: actions/setup-java@v6
         with:
           distribution: temurin
