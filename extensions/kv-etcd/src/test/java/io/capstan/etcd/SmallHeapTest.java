@@ -44,6 +44,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Large requests against a node process that has a 256 MB heap and exits if it runs out. */
 @Tag("slow")
+@Tag("extreme")
 @Timeout(300)
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class SmallHeapTest {
