@@ -116,7 +116,8 @@ public final class JournalLab implements Lab {
       throws IOException, InterruptedException {
     Plan plan = Plan.of(seed, brief);
     Set<Write> acknowledged = ConcurrentHashMap.newKeySet();
-    try (ProxyNetwork network = new ProxyNetwork(Randoms.system(), Ticker.system(), false);
+    try (ProxyNetwork network =
+            new ProxyNetwork(Randoms.system(), Ticker.system(), false).withoutCanaries();
         LabCluster cluster =
             new LabCluster(
                 context.directory(), name(), Sides.NODES.size(), plan.settings(), network)) {

@@ -93,7 +93,8 @@ public final class PartitionLab implements Lab {
     Sides nodes = Sides.random(Randoms.seeded(seed));
     int rows = brief ? 1_000 : 5_000;
     Map<String, String> results = new TreeMap<>(Map.of("repair", word(repair)));
-    try (ProxyNetwork network = new ProxyNetwork(Randoms.system(), Ticker.system(), false);
+    try (ProxyNetwork network =
+            new ProxyNetwork(Randoms.system(), Ticker.system(), false).withoutCanaries();
         LabCluster cluster = start(context, repair, brief, network, results)) {
       fill(cluster, rows);
       context.progress().accept("%,d rows written".formatted(rows));

@@ -44,7 +44,8 @@ public final class RegionsLab implements Lab {
     List<String> steps =
         report.choices("KV_REGIONS_STEPS", STEPS, brief ? List.of("outage") : STEPS);
     Findings findings = new Findings(report::put);
-    try (ProxyNetwork network = new ProxyNetwork(Randoms.system(), Ticker.system(), false);
+    try (ProxyNetwork network =
+            new ProxyNetwork(Randoms.system(), Ticker.system(), false).withoutCanaries();
         RegionalCluster cluster =
             new RegionalCluster(context.directory(), network, layout, !steps.contains("gain"))) {
       for (String step : STEPS.stream().filter(steps::contains).toList()) {

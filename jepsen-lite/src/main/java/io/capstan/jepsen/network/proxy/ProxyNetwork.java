@@ -47,6 +47,7 @@ public final class ProxyNetwork implements FaultyNetwork {
   private final Canaries canaries;
   private final Mode mode;
   private final NodeRouting routing;
+  private volatile boolean sendsCanaries = true;
   private volatile Optional<RegionLayout> layout = Optional.empty();
   private volatile Map<String, NodePlan> plans = Map.of();
 
@@ -109,6 +110,21 @@ public final class ProxyNetwork implements FaultyNetwork {
     return this;
   }
 
+  /**
+   * Sends no canaries, for a caller that verifies its faults in another way. Canaries accumulate on
+   * every cut link, and the one thread that delivers them after healing also carries all other
+   * links.
+   *
+   * @return this network
+   */
+  public ProxyNetwork withoutCanaries() {
+    if (!plans.isEmpty()) {
+      throw new IllegalStateException("canaries must be turned off before nodes are attached");
+    }
+    sendsCanaries = false;
+    return this;
+  }
+
   /** Returns the links into and out of a region. Cutting them isolates its nodes and clients. */
   public Set<Link> linksAround(String region) {
     Predicate<String> inside = node -> layout.orElseThrow().regionOf(node).equals(region);
@@ -165,8 +181,10 @@ public final class ProxyNetwork implements FaultyNetwork {
 
   private void startLink(Link link) {
     links.setLatency(link, latency(link));
-    canaries.start(
-        link, links.proxy(link.from(), link.to(), canaries.address().getPort()).address());
+    if (sendsCanaries) {
+      canaries.start(
+          link, links.proxy(link.from(), link.to(), canaries.address().getPort()).address());
+    }
   }
 
   private static Path hostsFile(NodePlan plan) {

@@ -275,6 +275,22 @@ class ProxyNetworkTest {
   }
 
   @Test
+  void canariesCanBeTurnedOffBeforeNodesAreAttached() throws IOException {
+    assertThrows(IllegalStateException.class, network::withoutCanaries);
+    try (ProxyNetwork quiet =
+        new ProxyNetwork(Randoms.system(), Ticker.system(), false).withoutCanaries()) {
+      caller = quiet.attach(plan("n1", freePort()));
+      called = quiet.attach(plan("n2", server.getLocalPort()));
+      try (Connection connection = connect()) {
+        connection.send("data");
+        assertReads("data", connection.far());
+      }
+      awaitCanaries(FORWARD, 5); // on the other network
+      assertEquals(Map.of(), quiet.canaries());
+    }
+  }
+
+  @Test
   void onlyTheClientAndRaftPortsOfNodesAreRouted() throws IOException {
     assertRefused(NodePlan.HOST + ":" + called.ports().admin());
   }
