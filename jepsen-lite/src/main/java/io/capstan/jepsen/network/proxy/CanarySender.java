@@ -15,13 +15,14 @@ import org.jspecify.annotations.Nullable;
  * failure. Each canary contains the sender's number, a sequence number and the send time.
  *
  * <p>Once {@value #IN_FLIGHT_MAX} canaries are in flight, sending stops until one arrives or the
- * links heal. This bounds the number that a cut link buffers.
+ * links heal. The limit is low because one thread carries all links: while it delivers what the cut
+ * links have buffered, the healthy ones are silent, and leaders can lose their majority.
  *
  * <p>Confined to the network's event loop, except for the constructor, {@link #link} and {@link
  * #close}.
  */
 final class CanarySender extends ClientCall.Listener<byte[]> {
-  private static final int IN_FLIGHT_MAX = 256;
+  private static final int IN_FLIGHT_MAX = 16;
 
   private final int number;
   private final Link link;

@@ -111,9 +111,8 @@ public final class ProxyNetwork implements FaultyNetwork {
   }
 
   /**
-   * Sends no canaries, for a caller that verifies its faults in another way. Canaries accumulate on
-   * every cut link, and the one thread that delivers them after healing also carries all other
-   * links.
+   * Sends no canaries, for a caller that verifies its faults in another way. Their processor time
+   * grows with the square of the number of nodes.
    *
    * @return this network
    */

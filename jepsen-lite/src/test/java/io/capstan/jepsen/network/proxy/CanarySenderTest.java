@@ -12,7 +12,7 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 
 class CanarySenderTest {
-  private static final int BOUND = 256;
+  private static final int BOUND = 16;
 
   private final CountedCalls calls = new CountedCalls();
   private final CanarySender sender = new CanarySender(0, new Link("n1", "n2"), calls, () -> 0);
@@ -32,9 +32,9 @@ class CanarySenderTest {
   @Test
   void anArrivalAlsoFreesTheSlotsOfEarlierLostCanaries() {
     send(BOUND);
-    sender.arrived(100);
+    sender.arrived(10);
     send(BOUND);
-    assertEquals(BOUND + 100, calls.sent);
+    assertEquals(BOUND + 10, calls.sent);
   }
 
   @Test
