@@ -59,8 +59,7 @@ public final class DeletesLab implements Lab {
       throws IOException, InterruptedException {
     RandomGenerator random = Randoms.seeded(seed);
     EventLog log = new EventLog(new ArrayList<>(), context);
-    try (ProxyNetwork network =
-            new ProxyNetwork(Randoms.system(), Ticker.system(), false).withoutCanaries();
+    try (ProxyNetwork network = new ProxyNetwork(Randoms.system(), Ticker.system(), false);
         LabCluster cluster =
             new LabCluster(context.directory(), name(), 3, Tombstones.PURGED_SOON, network)) {
       DeletingClients clients = new DeletingClients(cluster.client(), seed);

@@ -5,6 +5,7 @@ import io.capstan.jepsen.cluster.Directories;
 import io.capstan.jepsen.cluster.Node;
 import io.capstan.jepsen.cluster.ServerProcess;
 import io.capstan.jepsen.lab.LabCluster;
+import io.capstan.jepsen.nemesis.LinkAction;
 import io.capstan.jepsen.network.Disturbance;
 import io.capstan.jepsen.network.FaultyNetwork;
 import io.capstan.jepsen.network.Link;
@@ -14,6 +15,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.Set;
 import java.util.stream.Stream;
 
 /** Faults that could resurrect a deleted row. Each makes a node miss deletes for a while. */
@@ -68,8 +70,23 @@ enum MissedDeleteFault {
     }
   };
 
+  private static final Duration CUT_WITHIN = Duration.ofSeconds(10);
+
   /** Injects the fault and returns when it has ended. */
   abstract void inject(Place place) throws IOException;
+
+  /**
+   * Cuts a node's links, and waits until their canaries have stopped.
+   *
+   * @throws IllegalStateException if the cut does not take effect
+   */
+  static void isolate(String node, List<String> all, FaultyNetwork network, Await await) {
+    Set<Link> links = Link.around(node, all.stream().filter(id -> !id.equals(node)).toList());
+    LinkAction cut = new LinkAction(network, await.ticker(), all, links, new Disturbance.Cut());
+    cut.inject();
+    var unused =
+        await.until(() -> node + " is cut off", CUT_WITHIN, () -> cut.activeSince().isPresent());
+  }
 
   /** The target of a fault. {@code length} is the duration of each of the fault's phases. */
   record Place(LabCluster cluster, FaultyNetwork network, String node, Duration length) {
@@ -84,8 +101,8 @@ enum MissedDeleteFault {
     }
 
     private void cutOff() {
-      List<String> others = others().stream().map(Node::id).toList();
-      network.disturb(Link.around(node, others), new Disturbance.Cut());
+      List<String> all = cluster.nodes().nodes().stream().map(Node::id).toList();
+      isolate(node, all, network, Await.system());
     }
 
     private void pause() {
