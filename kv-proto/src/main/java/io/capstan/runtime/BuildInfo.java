@@ -16,7 +16,7 @@ import java.util.Properties;
  */
 public record BuildInfo(String release, String version, String commit) {
   /** The release that these sources are, or will become. deploy/release/build reads this line. */
-  static final int RELEASE = 4;
+  static final int RELEASE = 5;
 
   /** Only kv.jar has this resource, so that a new commit changes no jar that others depend on. */
   private static final String REVISION = "/META-INF/capstan/revision.properties";

@@ -48,7 +48,7 @@ final class SchemaTest {
   private static final Path GOLDEN = Path.of("src", "test", "resources", "wire", "schema.txt");
 
   /** The schema of the latest release, which is a superset of the earlier ones. */
-  private static final Path RELEASED = GOLDEN.resolveSibling("schema-e3133d3.txt");
+  private static final Path RELEASED = GOLDEN.resolveSibling("schema-a5e6105.txt");
 
   private static final List<FileDescriptor> FILES =
       List.of(
