@@ -24,12 +24,14 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The backups of a cluster, in a directory or under a prefix of a bucket. The layout is:
  *
  * <pre>
  *   ID.backup         the manifest of the backup ID ({@link Manifests})
+ *   bases/ID          an empty file if the backup ID is a follower's base
  *   files/SHA256      a content-addressed file, shared by all backups
  *   archive/          the archived change feeds ({@link Archive})
  *   lock, locks/      the lock of a directory, and the locks of a bucket
@@ -40,6 +42,7 @@ import java.util.stream.Collectors;
 final class BackupRepository {
   private static final Duration LOCK_WAIT = Duration.ofMinutes(1);
   private static final String SUFFIX = ".backup";
+  private static final String BASES = "bases/";
   private static final Pattern MANIFEST = Pattern.compile("\\d{8}T\\d{6}Z\\.backup");
 
   /** The names in {@code files/} that may be deleted. Any others belong to someone else. */
@@ -47,6 +50,9 @@ final class BackupRepository {
       Pattern.compile("\\p{XDigit}{64}(\\.damaged)?|incoming(-\\d+)?\\.tmp");
 
   private final BackupStorage storage;
+
+  /** The IDs of the bases, listed after the latest {@link #ids}, or null. */
+  private @Nullable Set<String> baseIds;
 
   private BackupRepository(BackupStorage storage) {
     this.storage = storage;
@@ -151,6 +157,7 @@ final class BackupRepository {
 
   /** Returns the ids of all backups, including interrupted ones, oldest first. */
   List<String> ids() {
+    baseIds = null;
     try {
       return storage.list(BackupStorage.ROOT).keySet().stream()
           .filter(name -> name.endsWith(SUFFIX))
@@ -160,6 +167,27 @@ final class BackupRepository {
     } catch (IOException e) {
       throw storage.failure(e);
     }
+  }
+
+  /**
+   * Returns true if a follower took the backup to start a window. Such a base is often taken just
+   * after an accident, so it must never stand in for a scheduled backup.
+   */
+  boolean isBase(BackupManifest backup) {
+    try {
+      if (baseIds == null) {
+        baseIds = storage.list(BASES).keySet();
+      }
+      return baseIds.contains(backup.getId());
+    } catch (IOException e) {
+      throw storage.failure(e);
+    }
+  }
+
+  /** Marks a backup as a base. This must precede the first version of its manifest. */
+  void markAsBase(String id) throws IOException {
+    storage.publish(BASES + id, new byte[0]);
+    baseIds = null;
   }
 
   /** Reads the manifest of a backup, and throws if it is corrupt or missing. */
