@@ -10,6 +10,8 @@ import io.capstan.server.node.config.Fault;
 import io.capstan.server.storage.RowStore;
 import io.capstan.server.storage.rocksdb.RocksOptions;
 import io.capstan.server.strong.log.LogDisk;
+import java.io.IOException;
+import java.nio.channels.FileChannel;
 import java.nio.file.Path;
 import java.util.Optional;
 import java.util.concurrent.CountDownLatch;
@@ -82,9 +84,17 @@ public final class DiskFault implements FaultProvider {
 
     @Override
     public LogDisk logDisk(LogDisk own) {
-      return () -> {
-        disk.sync();
-        own.beforeSync();
+      return new LogDisk() {
+        @Override
+        public void beforeSync() throws IOException {
+          disk.sync();
+          own.beforeSync();
+        }
+
+        @Override
+        public void sync(FileChannel segment, boolean metadata) throws IOException {
+          own.sync(segment, metadata);
+        }
       };
     }
   }

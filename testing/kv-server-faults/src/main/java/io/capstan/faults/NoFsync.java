@@ -33,7 +33,7 @@ public final class NoFsync implements BrokenMode {
   }
 
   /** A store whose flush does nothing. */
-  private record Unsynced(RowStore own) implements RowStore {
+  record Unsynced(RowStore own) implements RowStore {
     @Override
     public byte @Nullable [] get(byte[] key) {
       return own.get(key);

@@ -63,17 +63,18 @@ public final class LogTuning {
   public static void tuneSegments(RaftServer.Division division) {
     Supplier<Object> openSegment = RatisInternals.getter(worker(division), "out");
     var tuned = new AtomicReference<@Nullable Object>();
-    ((RatisStateMachine) division.getStateMachine())
-        .beforeEachSync(
-            () -> {
-              Object segment = openSegment.get();
-              if (!segment.equals(tuned.getAndSet(segment))) {
-                Object buffered = RatisInternals.get(segment, "out");
-                var file = (FileChannel) RatisInternals.get(buffered, "fileChannel");
-                RatisInternals.set(buffered, "fileChannel", new SegmentChannel(file));
-                RatisInternals.set(segment, "checksum", new IntrinsicChecksum());
-              }
-            });
+    var machine = (RatisStateMachine) division.getStateMachine();
+    machine.beforeEachSync(
+        () -> {
+          Object segment = openSegment.get();
+          if (!segment.equals(tuned.getAndSet(segment))) {
+            Object buffered = RatisInternals.get(segment, "out");
+            var file = (FileChannel) RatisInternals.get(buffered, "fileChannel");
+            RatisInternals.set(
+                buffered, "fileChannel", new SegmentChannel(file, machine.logDisk()));
+            RatisInternals.set(segment, "checksum", new IntrinsicChecksum());
+          }
+        });
   }
 
   private static Object worker(RaftServer.Division division) {

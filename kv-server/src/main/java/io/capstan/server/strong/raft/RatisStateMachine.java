@@ -298,6 +298,10 @@ public final class RatisStateMachine extends BaseStateMachine {
     }
   }
 
+  LogDisk logDisk() {
+    return logDisk;
+  }
+
   void beforeEachSync(LogDisk hook) {
     syncHook = hook;
   }

@@ -1,5 +1,6 @@
 package io.capstan.server.strong.raft;
 
+import io.capstan.server.strong.log.LogDisk;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.MappedByteBuffer;
@@ -18,10 +19,12 @@ import java.nio.channels.WritableByteChannel;
  */
 final class SegmentChannel extends FileChannel {
   private final FileChannel file;
+  private final LogDisk disk;
   private long size;
   private volatile long position;
 
-  SegmentChannel(FileChannel file) throws IOException {
+  SegmentChannel(FileChannel file, LogDisk disk) throws IOException {
+    this.disk = disk;
     this.file = file;
     this.size = file.size();
     this.position = file.position();
@@ -64,7 +67,7 @@ final class SegmentChannel extends FileChannel {
 
   @Override
   public void force(boolean metadata) throws IOException {
-    file.force(metadata);
+    disk.sync(file, metadata);
   }
 
   @Override

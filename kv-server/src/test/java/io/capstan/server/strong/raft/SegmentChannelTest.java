@@ -4,6 +4,7 @@ import static java.nio.file.StandardOpenOption.WRITE;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import io.capstan.server.strong.log.LogDisk;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
@@ -17,7 +18,7 @@ class SegmentChannelTest {
   void appendsPreallocationAndTruncationMatchTheFile(@TempDir Path directory) throws IOException {
     Path path = Files.write(directory.resolve("segment"), new byte[] {1, 0});
     try (FileChannel file = FileChannel.open(path, WRITE);
-        FileChannel segment = new SegmentChannel(file.position(1))) {
+        FileChannel segment = new SegmentChannel(file.position(1), LogDisk.SYSTEM)) {
       segment.write(ByteBuffer.allocate(6), segment.size());
       segment.write(ByteBuffer.wrap(new byte[] {2, 3}));
       segment.write(ByteBuffer.wrap(new byte[] {4}));
