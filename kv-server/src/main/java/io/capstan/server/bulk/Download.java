@@ -4,6 +4,7 @@ import io.capstan.peer.v1.ExportManifest.Part;
 import io.capstan.runtime.Threads;
 import io.capstan.server.observability.progress.Progress;
 import io.capstan.server.storage.rocksdb.SstFile;
+import io.capstan.util.DurableFiles;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.nio.file.Files;
@@ -51,7 +52,7 @@ final class Download {
       throw new IOException(
           cause == null ? "a download thread has failed" : cause.getMessage(), cause);
     }
-    RecordFile.syncDirectoryOf(file(directory, 0));
+    DurableFiles.syncDirectoryOf(file(directory, 0));
   }
 
   private void findMissing(Path directory) {

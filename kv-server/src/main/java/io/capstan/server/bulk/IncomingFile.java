@@ -2,6 +2,7 @@ package io.capstan.server.bulk;
 
 import io.capstan.server.storage.StoreException;
 import io.capstan.server.storage.rocksdb.CheckpointFiles;
+import io.capstan.util.DurableFiles;
 import io.capstan.v1.Chunk;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -63,7 +64,7 @@ public record IncomingFile(Path path) {
       }
       Files.move(partial(), path, StandardCopyOption.ATOMIC_MOVE);
     }
-    RecordFile.syncDirectoryOf(path);
+    DurableFiles.syncDirectoryOf(path);
   }
 
   private Path partial() {

@@ -3,9 +3,9 @@ package io.capstan.server.bulk;
 import com.google.protobuf.MessageLite;
 import com.google.protobuf.Parser;
 import io.capstan.server.storage.files.FileOps;
+import io.capstan.util.DurableFiles;
 import io.capstan.v1.Chunk;
 import java.io.IOException;
-import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Optional;
@@ -34,14 +34,7 @@ public record RecordFile(FileOps files, Path path) {
   public void delete() throws IOException {
     if (Files.exists(path)) {
       files.delete(path);
-      syncDirectoryOf(path);
-    }
-  }
-
-  /** Makes the creation, renaming or deletion of a file durable. */
-  public static void syncDirectoryOf(Path file) throws IOException {
-    try (FileChannel directory = FileChannel.open(file.resolveSibling("."))) {
-      directory.force(true);
+      DurableFiles.syncDirectoryOf(path);
     }
   }
 }

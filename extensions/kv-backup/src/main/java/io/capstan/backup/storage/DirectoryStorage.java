@@ -4,9 +4,9 @@ import io.capstan.client.shell.CommandFailed;
 import io.capstan.client.shell.output.FileErrors;
 import io.capstan.runtime.Randoms;
 import io.capstan.server.storage.files.PrivateFiles;
+import io.capstan.util.DurableFiles;
 import java.io.IOException;
 import java.io.InputStream;
-import java.nio.channels.Channels;
 import java.nio.channels.FileChannel;
 import java.nio.channels.OverlappingFileLockException;
 import java.nio.file.AccessDeniedException;
@@ -15,7 +15,6 @@ import java.nio.file.DirectoryStream;
 import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
-import java.nio.file.OpenOption;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
@@ -32,11 +31,6 @@ public final class DirectoryStorage implements BackupStorage {
   static final Set<String> HOUSEKEEPING = Set.of("lock", BucketLock.FOLDER, "lost+found/");
 
   private static final String TEMPORARY = ".tmp";
-  private static final Set<OpenOption> NEW_FILE =
-      Set.of(
-          StandardOpenOption.CREATE,
-          StandardOpenOption.TRUNCATE_EXISTING,
-          StandardOpenOption.WRITE);
 
   private final Path root;
   private final AtomicLong incomingFiles = new AtomicLong();
@@ -62,14 +56,7 @@ public final class DirectoryStorage implements BackupStorage {
 
   @Override
   public void createFolder(String folder) throws IOException {
-    Path directory = root.resolve(folder);
-    Path parent = directory.toAbsolutePath().getParent();
-    if (parent != null && !Files.isDirectory(parent)) {
-      Files.createDirectories(parent);
-    }
-    if (!Files.isDirectory(directory)) {
-      Files.createDirectories(directory, PrivateFiles.directory(root));
-    }
+    DurableFiles.createDirectories(root.resolve(folder), PrivateFiles.directory(root));
   }
 
   @Override
@@ -108,14 +95,10 @@ public final class DirectoryStorage implements BackupStorage {
   @Override
   public void write(String name, byte[] content) throws IOException {
     Path temporary = root.resolve(name.replaceFirst("\\.\\w+$", "") + TEMPORARY);
-    try {
-      writeDurably(temporary, content);
-      force(root.resolve(FILES)); // the files must be durable before the manifest
-      Files.move(temporary, root.resolve(name), StandardCopyOption.ATOMIC_MOVE);
-      force(root); // before retention removes an older backup
-    } finally {
-      Files.deleteIfExists(temporary);
+    if (Files.isDirectory(root.resolve(FILES))) {
+      DurableFiles.syncDirectory(root.resolve(FILES)); // the files must precede their manifest
     }
+    DurableFiles.replace(root.resolve(name), temporary, content, PrivateFiles.file(root));
   }
 
   @Override
@@ -123,21 +106,13 @@ public final class DirectoryStorage implements BackupStorage {
     // The root is not created, because a missing one may be an unmounted volume.
     Path folder = root;
     for (Path part : Objects.requireNonNull(Path.of(name).getParent())) {
-      if (!Files.isDirectory(folder.resolve(part))) {
-        Files.createDirectories(folder.toRealPath().resolve(part), PrivateFiles.directory(root));
-        force(folder);
-      }
+      DurableFiles.createDirectories(
+          folder.toRealPath().resolve(part), PrivateFiles.directory(root));
       folder = folder.resolve(part);
     }
     Path temporary =
         root.resolve(name + "." + Long.toHexString(Randoms.system().nextLong()) + TEMPORARY);
-    try {
-      writeDurably(temporary, content);
-      Files.move(temporary, root.resolve(name), StandardCopyOption.ATOMIC_MOVE);
-      force(folder);
-    } finally {
-      Files.deleteIfExists(temporary);
-    }
+    DurableFiles.replace(root.resolve(name), temporary, content, PrivateFiles.file(root));
   }
 
   @Override
@@ -154,21 +129,6 @@ public final class DirectoryStorage implements BackupStorage {
     }
   }
 
-  private static void writeDurably(Path path, byte[] content) throws IOException {
-    try (FileChannel file = PrivateFiles.open(path, NEW_FILE)) {
-      Channels.newOutputStream(file).write(content);
-      file.force(true);
-    }
-  }
-
-  private static void force(Path directory) {
-    try (FileChannel channel = FileChannel.open(directory, StandardOpenOption.READ)) {
-      channel.force(true);
-    } catch (IOException unsupported) {
-      // Some network file systems cannot sync a directory.
-    }
-  }
-
   @Override
   public Path incoming() {
     return root.resolve(FILES + "incoming-" + incomingFiles.incrementAndGet() + TEMPORARY);
@@ -181,7 +141,11 @@ public final class DirectoryStorage implements BackupStorage {
 
   @Override
   public void delete(String name) throws IOException {
-    Files.deleteIfExists(root.resolve(name));
+    if (name.startsWith(FILES)) {
+      Files.deleteIfExists(root.resolve(name));
+    } else { // A manifest that came back after a power failure would list files that are gone.
+      DurableFiles.delete(root.resolve(name));
+    }
   }
 
   @Override

@@ -5,13 +5,13 @@ import io.capstan.client.shell.Terminal;
 import io.capstan.client.shell.output.FileErrors;
 import io.capstan.error.CapstanException;
 import io.capstan.session.SessionToken;
+import io.capstan.util.DurableFiles;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
 import java.nio.channels.FileLock;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
 import java.util.Arrays;
 import java.util.Locale;
@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
  * A file that carries the session token from one run of {@code kv} to the next.
  *
  * <p>Concurrent runs do not lose updates: each takes a lock, merges its token with the stored one,
- * and replaces the file atomically.
+ * and replaces the file atomically and durably.
  */
 public final class SessionFile implements SessionStore {
   private final Path path;
@@ -103,7 +103,7 @@ public final class SessionFile implements SessionStore {
     if (seen.isEmpty()) {
       return;
     }
-    Files.createDirectories(path.getParent());
+    DurableFiles.createDirectories(path.resolveSibling(""));
     Path lockFile = path.resolveSibling(path.getFileName() + ".lock");
     try (var channel =
             FileChannel.open(lockFile, StandardOpenOption.CREATE, StandardOpenOption.WRITE);
@@ -126,9 +126,6 @@ public final class SessionFile implements SessionStore {
   }
 
   private void replace(byte[] bytes) throws IOException {
-    Path temporary = path.resolveSibling(path.getFileName() + ".new");
-    Files.write(temporary, bytes);
-    Files.move(
-        temporary, path, StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
+    DurableFiles.replace(path, path.resolveSibling(path.getFileName() + ".new"), bytes);
   }
 }

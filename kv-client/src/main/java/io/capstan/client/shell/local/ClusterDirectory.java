@@ -11,15 +11,16 @@ import io.capstan.transport.HttpProxy;
 import io.capstan.transport.PlaintextChannels;
 import io.capstan.transport.TlsChannels;
 import io.capstan.transport.TlsFiles;
+import io.capstan.util.DurableFiles;
 import io.capstan.util.SettingsFile;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.channels.FileChannel;
 import java.nio.channels.FileLock;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
 import java.util.Comparator;
 import java.util.List;
@@ -206,7 +207,7 @@ public record ClusterDirectory(Path root) {
   FileLock lock() {
     Path file = root.resolve("lock");
     try {
-      Files.createDirectories(root);
+      DurableFiles.createDirectories(root);
       var channel = FileChannel.open(file, StandardOpenOption.CREATE, StandardOpenOption.WRITE);
       FileLock lock = channel.tryLock();
       if (lock == null) {
@@ -225,14 +226,11 @@ public record ClusterDirectory(Path root) {
     }
   }
 
-  /** Replaces a file's contents atomically. */
+  /** Replaces a file's contents atomically and durably. */
   static void replace(Path file, String text) {
     try {
-      Files.createDirectories(file.toAbsolutePath().getParent());
-      Path temporary = file.resolveSibling(file.getFileName() + ".new");
-      Files.writeString(temporary, text);
-      Files.move(
-          temporary, file, StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
+      DurableFiles.createDirectories(file.toAbsolutePath().resolveSibling(""));
+      DurableFiles.replace(file, text.getBytes(StandardCharsets.UTF_8));
     } catch (IOException e) {
       throw new UncheckedIOException("cannot write " + file, e);
     }

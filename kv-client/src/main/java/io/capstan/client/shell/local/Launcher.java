@@ -4,9 +4,9 @@ import static java.util.stream.Collectors.joining;
 
 import io.capstan.client.shell.CommandFailed;
 import io.capstan.client.shell.output.FileErrors;
+import io.capstan.util.DurableFiles;
 import java.io.IOException;
 import java.lang.ProcessBuilder.Redirect;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Locale;
@@ -50,7 +50,7 @@ final class Launcher {
       ClusterDirectory directory, LocalNode node, List<String> line, Set<String> unset) {
     Path log = directory.consoleLog(node);
     try {
-      Files.createDirectories(log.getParent());
+      DurableFiles.createDirectories(log.resolveSibling(""));
       ProcessBuilder builder =
           new ProcessBuilder(line)
               .directory(directory.nodeDirectory(node).toFile())

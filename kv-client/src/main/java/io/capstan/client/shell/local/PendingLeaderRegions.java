@@ -1,6 +1,7 @@
 package io.capstan.client.shell.local;
 
 import io.capstan.client.CapstanClient;
+import io.capstan.util.DurableFiles;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -34,7 +35,7 @@ record PendingLeaderRegions(ClusterDirectory directory) {
         client.admin().setLeaderRegions(regions).toCompletableFuture().join();
       }
     }
-    Files.delete(file());
+    DurableFiles.delete(file());
   }
 
   private Path file() {

@@ -1,5 +1,6 @@
 package io.capstan.client.shell.local;
 
+import io.capstan.util.DurableFiles;
 import io.capstan.v1.GetClusterResponse;
 import io.capstan.v1.Node;
 import java.io.IOException;
@@ -49,9 +50,9 @@ final class RemovedNodes {
   private void setRemoved(LocalNode node, boolean removed) {
     try {
       if (!removed) {
-        Files.deleteIfExists(markerFile(node));
+        DurableFiles.delete(markerFile(node));
       } else if (!Files.exists(markerFile(node))) {
-        Files.createFile(markerFile(node));
+        DurableFiles.replace(markerFile(node), new byte[0]);
       }
     } catch (IOException e) {
       // A user without write access here cannot start nodes either.

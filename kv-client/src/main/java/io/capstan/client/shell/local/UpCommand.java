@@ -208,9 +208,10 @@ public final class UpCommand implements Callable<Integer> {
           "stop it first: kv down");
     }
     DevCertificates certificates = directory.certificates();
-    if (certificates.makeAuthority()) {
-      certificates.makeNode(host == null ? List.of() : List.of(host));
+    // The node's certificate comes last, so that the next start finishes an interrupted one.
+    if (certificates.makeAuthority() || certificates.of(Certificates.NODE).isEmpty()) {
       certificates.makeUser(DevCertificates.ADMIN);
+      certificates.makeNode(host == null ? List.of() : List.of(host));
     }
     TlsFiles node = certificates.of(Certificates.NODE).orElseThrow();
     TlsFiles.Identity identity = node.identity().orElseThrow();

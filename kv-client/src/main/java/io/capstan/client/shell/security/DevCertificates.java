@@ -3,6 +3,7 @@ package io.capstan.client.shell.security;
 import io.capstan.client.shell.CommandFailed;
 import io.capstan.transport.Certificates;
 import io.capstan.transport.TlsFiles;
+import io.capstan.util.DurableFiles;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
@@ -10,6 +11,7 @@ import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.FileAttribute;
 import java.nio.file.attribute.PosixFilePermission;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.security.GeneralSecurityException;
@@ -68,10 +70,13 @@ public record DevCertificates(Path directory) {
   /** Creates the CA and returns true, or returns false if it already exists. */
   public boolean makeAuthority() {
     if (Files.exists(store())) {
+      if (!Files.exists(certificate(AUTHORITY))) {
+        write(AUTHORITY, false); // an earlier run was interrupted
+      }
       return false;
     }
     try {
-      Files.createDirectories(directory);
+      DurableFiles.createDirectories(directory);
       if (directory.getFileSystem().supportedFileAttributeViews().contains("posix")) {
         Files.setPosixFilePermissions(directory, PosixFilePermissions.fromString("rwx------"));
       }
@@ -110,26 +115,42 @@ public record DevCertificates(Path directory) {
   }
 
   private void make(String name, String... extensions) {
-    deleteAlias(name);
     List<String> arguments = new ArrayList<>(List.of("-signer", AUTHORITY));
     arguments.addAll(List.of(extensions));
     keytool(name, name, arguments.toArray(String[]::new));
     write(name, true);
   }
 
-  /** Deletes the alias from the key store, because keytool refuses to overwrite a key pair. */
-  private void deleteAlias(String name) {
+  /**
+   * Copies the key store, if it exists, to the draft that keytool then rewrites in place. The copy
+   * lacks the alias, because keytool refuses to overwrite a key pair.
+   */
+  private void prepareDraft(String alias) {
     try {
-      KeyStore store = load();
-      if (store.containsAlias(name)) {
-        store.deleteEntry(name);
-        try (OutputStream out = Files.newOutputStream(store())) {
+      Files.deleteIfExists(draft());
+      if (Files.exists(store())) {
+        KeyStore store = load();
+        store.deleteEntry(alias);
+        try (OutputStream out = Files.newOutputStream(Files.createFile(draft(), ownerOnly()))) {
           store.store(out, PASSWORD.toCharArray());
         }
       }
     } catch (IOException | GeneralSecurityException e) {
       throw new IllegalStateException("cannot read the CA key store", e);
     }
+  }
+
+  private void commitDraft() {
+    try {
+      DurableFiles.replace(store(), Files.readAllBytes(draft()), ownerOnly());
+      Files.delete(draft());
+    } catch (IOException e) {
+      throw new UncheckedIOException("cannot write " + store(), e);
+    }
+  }
+
+  private Path draft() {
+    return directory.resolve(AUTHORITY + ".p12.draft");
   }
 
   private KeyStore load() throws IOException, GeneralSecurityException {
@@ -167,10 +188,16 @@ public record DevCertificates(Path directory) {
                 "-storetype",
                 "PKCS12",
                 "-keystore",
-                store().toString(),
+                draft().toString(),
                 "-storepass",
                 PASSWORD));
     command.addAll(List.of(more));
+    prepareDraft(alias);
+    run(command);
+    commitDraft();
+  }
+
+  private static void run(List<String> command) {
     try {
       Process process = new ProcessBuilder(command).redirectErrorStream(true).start();
       String keytoolOutput;
@@ -197,14 +224,14 @@ public record DevCertificates(Path directory) {
       for (Certificate each : withKey ? store.getCertificateChain(name) : own(store, name)) {
         text.append(pem("CERTIFICATE", each.getEncoded()));
       }
-      Files.writeString(certificate(name), text);
-      restrict(store());
       if (withKey) {
+        // The certificate marks the pair as complete, so it must never accompany another key.
+        DurableFiles.delete(certificate(name));
         Key key = store.getKey(name, PASSWORD.toCharArray());
-        Files.writeString(key(name), "");
-        restrict(key(name)); // before writing the key
-        Files.writeString(key(name), pem("PRIVATE KEY", key.getEncoded()));
+        byte[] encoded = pem("PRIVATE KEY", key.getEncoded()).getBytes(StandardCharsets.UTF_8);
+        DurableFiles.replace(key(name), encoded, ownerOnly());
       }
+      DurableFiles.replace(certificate(name), text.toString().getBytes(StandardCharsets.UTF_8));
     } catch (IOException | GeneralSecurityException e) {
       throw new IllegalStateException("cannot export the certificate from the key store", e);
     }
@@ -214,10 +241,10 @@ public record DevCertificates(Path directory) {
     return new Certificate[] {store.getCertificate(name)};
   }
 
-  private static void restrict(Path file) throws IOException {
-    if (file.getFileSystem().supportedFileAttributeViews().contains("posix")) {
-      Files.setPosixFilePermissions(file, OWNER_ONLY);
-    }
+  private FileAttribute<?>[] ownerOnly() {
+    return directory.getFileSystem().supportedFileAttributeViews().contains("posix")
+        ? new FileAttribute<?>[] {PosixFilePermissions.asFileAttribute(OWNER_ONLY)}
+        : new FileAttribute<?>[0];
   }
 
   private static String pem(String kind, byte[] bytes) {

@@ -4,8 +4,8 @@ import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.server.storage.files.PrivateFiles;
 import io.capstan.server.storage.rocksdb.StagedRows;
+import io.capstan.util.DurableFiles;
 import java.io.IOException;
-import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
@@ -40,21 +40,15 @@ final class ClaimedEpoch {
       throw CapstanException.of(Failure.EPOCH_STALE, "epoch " + highest + " is already claimed");
     }
     try {
-      Files.createDirectories(directory, PrivateFiles.directory(directory));
+      DurableFiles.createDirectories(directory, PrivateFiles.directory(directory));
       var options = Set.of(StandardOpenOption.CREATE, StandardOpenOption.WRITE);
       PrivateFiles.open(directory.resolve(PREFIX + epoch), options).close();
-      sync(directory);
-      sync(directory.resolve(".."));
+      DurableFiles.syncDirectory(directory);
+      DurableFiles.syncDirectoryOf(directory);
       Files.deleteIfExists(directory.resolve(PREFIX + highest));
       highest = epoch;
     } catch (IOException e) {
       throw CapstanException.of(Failure.UNAVAILABLE, "cannot store the epoch of a backup: " + e);
-    }
-  }
-
-  private static void sync(Path directory) throws IOException {
-    try (FileChannel channel = FileChannel.open(directory)) {
-      channel.force(true);
     }
   }
 }

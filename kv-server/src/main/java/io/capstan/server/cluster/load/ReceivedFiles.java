@@ -14,6 +14,7 @@ import io.capstan.server.storage.files.DiskGuard;
 import io.capstan.server.storage.files.FileOps;
 import io.capstan.server.storage.rocksdb.SstEntries;
 import io.capstan.server.storage.rocksdb.StagedRows;
+import io.capstan.util.DurableFiles;
 import io.capstan.v1.Chunk;
 import io.capstan.v1.LoadFile;
 import java.io.IOException;
@@ -103,7 +104,7 @@ public final class ReceivedFiles {
           if (summary(file).isEmpty()) {
             incoming(file).finish(size);
             LoadStep.Ingest summary = summarize(file, size, check);
-            RecordFile.syncDirectoryOf(paths.expiries(file));
+            DurableFiles.syncDirectoryOf(paths.expiries(file));
             new RecordFile(files, paths.summary(file)).write(summary);
           }
         });

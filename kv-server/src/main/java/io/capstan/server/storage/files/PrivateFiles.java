@@ -17,12 +17,17 @@ public final class PrivateFiles {
     return attributes(path, "rwx------");
   }
 
+  /** Returns the attributes for a new file. */
+  public static FileAttribute<?>[] file(Path path) {
+    return attributes(path, "rw-------");
+  }
+
   /**
    * Opens a file, creating it with owner-only permissions if requested. An existing file keeps its
    * permissions.
    */
   public static FileChannel open(Path file, Set<? extends OpenOption> options) throws IOException {
-    return FileChannel.open(file, options, attributes(file, "rw-------"));
+    return FileChannel.open(file, options, file(file));
   }
 
   private static FileAttribute<?>[] attributes(Path path, String permissions) {

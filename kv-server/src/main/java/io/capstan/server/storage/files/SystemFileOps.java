@@ -1,13 +1,11 @@
 package io.capstan.server.storage.files;
 
 import static java.nio.file.StandardOpenOption.CREATE;
-import static java.nio.file.StandardOpenOption.READ;
-import static java.nio.file.StandardOpenOption.TRUNCATE_EXISTING;
 import static java.nio.file.StandardOpenOption.WRITE;
 
+import io.capstan.util.DurableFiles;
 import java.io.IOException;
 import java.io.RandomAccessFile;
-import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.channels.FileLock;
 import java.nio.channels.OverlappingFileLockException;
@@ -15,7 +13,6 @@ import java.nio.file.FileStore;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -30,25 +27,7 @@ final class SystemFileOps implements FileOps {
 
   @Override
   public void createDirectories(Path directory) throws IOException {
-    if (Files.isDirectory(directory)) {
-      return;
-    }
-    Path parent = directory.toAbsolutePath().getParent();
-    if (parent != null) {
-      createShared(parent);
-    }
-    Files.createDirectories(directory, PrivateFiles.directory(directory));
-    forceDirectory(parent);
-  }
-
-  /** Creates a parent directory with the usual permissions: other users' nodes may be in it too. */
-  private static void createShared(Path directory) throws IOException {
-    Path parent = directory.getParent();
-    if (parent != null && !Files.isDirectory(directory)) {
-      createShared(parent);
-      Files.createDirectories(directory);
-      forceDirectory(parent);
-    }
+    DurableFiles.createDirectories(directory, PrivateFiles.directory(directory));
   }
 
   @Override
@@ -79,21 +58,7 @@ final class SystemFileOps implements FileOps {
 
   @Override
   public void writeAtomically(Path file, byte[] content) throws IOException {
-    Path temporary = file.resolveSibling(file.getFileName() + ".tmp");
-    try (FileChannel channel =
-        PrivateFiles.open(temporary, Set.of(CREATE, WRITE, TRUNCATE_EXISTING))) {
-      ByteBuffer remaining = ByteBuffer.wrap(content);
-      while (remaining.hasRemaining()) {
-        channel.write(remaining);
-      }
-      // Sync before the rename, or the name could survive a power loss without the content.
-      channel.force(true);
-    } catch (IOException e) {
-      var unused = temporary.toFile().delete(); // it may be what has filled the disk
-      throw e;
-    }
-    Files.move(temporary, file, StandardCopyOption.ATOMIC_MOVE);
-    forceDirectory(file.toAbsolutePath().getParent());
+    DurableFiles.replace(file, content, PrivateFiles.file(file));
   }
 
   @Override
@@ -140,15 +105,6 @@ final class SystemFileOps implements FileOps {
     } catch (IOException e) {
       channel.close();
       throw e;
-    }
-  }
-
-  /** Syncs a directory to make its entries durable. */
-  private static void forceDirectory(@Nullable Path directory) throws IOException {
-    if (directory != null) {
-      try (FileChannel channel = FileChannel.open(directory, READ)) {
-        channel.force(true);
-      }
     }
   }
 }

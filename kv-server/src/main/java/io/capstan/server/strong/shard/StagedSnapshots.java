@@ -14,6 +14,7 @@ import io.capstan.server.storage.files.FileOps;
 import io.capstan.server.storage.rocksdb.StagedRows;
 import io.capstan.server.strong.apply.ShardContents;
 import io.capstan.server.strong.log.LogPosition;
+import io.capstan.util.DurableFiles;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -108,7 +109,7 @@ public final class StagedSnapshots {
       last.finish();
     }
     Path marker = of(shard).resolve(COMPLETE);
-    RecordFile.syncDirectoryOf(marker);
+    DurableFiles.syncDirectoryOf(marker);
     files.writeAtomically(
         marker, (applied.getTerm() + " " + applied.getIndex()).getBytes(US_ASCII));
     return new LogPosition(applied.getTerm(), applied.getIndex());

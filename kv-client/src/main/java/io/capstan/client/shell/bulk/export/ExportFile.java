@@ -1,6 +1,7 @@
 package io.capstan.client.shell.bulk.export;
 
 import io.capstan.client.shell.bulk.input.Format;
+import io.capstan.util.DurableFiles;
 import java.io.BufferedOutputStream;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -8,7 +9,6 @@ import java.nio.channels.Channels;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
 import java.util.Locale;
 import java.util.zip.GZIPOutputStream;
@@ -54,8 +54,7 @@ final class ExportFile implements AutoCloseable {
     }
     stream.flush();
     channel.force(true);
-    Files.move(
-        temporary, path, StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
+    DurableFiles.rename(temporary, path);
   }
 
   @Override

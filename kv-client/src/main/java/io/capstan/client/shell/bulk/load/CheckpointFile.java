@@ -7,16 +7,13 @@ import io.capstan.client.shell.bulk.load.Checkpoint.Target;
 import io.capstan.client.shell.output.JsonBinding;
 import io.capstan.client.shell.output.JsonBinding.Range;
 import io.capstan.session.ClusterIncarnation;
+import io.capstan.util.DurableFiles;
 import io.capstan.util.JsonWriter;
 import java.io.IOException;
-import java.nio.ByteBuffer;
-import java.nio.channels.FileChannel;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
-import java.nio.file.StandardOpenOption;
 import java.util.HexFormat;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
@@ -68,26 +65,12 @@ record CheckpointFile(Path path) {
       return;
     }
     Path temporary = path.resolveSibling(path.getFileName() + ".new");
-    byte[] bytes = text(checkpoint).getBytes(StandardCharsets.UTF_8);
-    try (FileChannel file =
-        FileChannel.open(
-            temporary,
-            StandardOpenOption.CREATE,
-            StandardOpenOption.TRUNCATE_EXISTING,
-            StandardOpenOption.WRITE)) {
-      ByteBuffer left = ByteBuffer.wrap(bytes);
-      while (left.hasRemaining()) {
-        file.write(left);
-      }
-      file.force(true);
-    }
-    Files.move(
-        temporary, path, StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
+    DurableFiles.replace(path, temporary, text(checkpoint).getBytes(StandardCharsets.UTF_8));
   }
 
   void remove() throws IOException {
     if (isKept()) {
-      Files.deleteIfExists(path);
+      DurableFiles.delete(path);
     }
   }
 

@@ -17,6 +17,7 @@ import io.capstan.client.shell.bulk.mapping.LoadedLine.Skipped;
 import io.capstan.client.shell.bulk.mapping.RowMaker;
 import io.capstan.error.CapstanException;
 import io.capstan.runtime.Ticker;
+import io.capstan.util.DurableFiles;
 import java.io.IOException;
 import java.io.PrintStream;
 import java.nio.channels.ClosedByInterruptException;
@@ -145,6 +146,7 @@ record LoadJob(
       throw interrupted();
     } finally {
       if (end == End.COMPLETE) {
+        listener.syncRejects();
         checkpoint.remove();
       } else if (listener.source.isOpen()) {
         listener.save(loader.progress());
@@ -193,6 +195,7 @@ record LoadJob(
     private final LoadProgress begin;
     private final StopSignal stop;
     private long savedNanos = ticker.nanos();
+    private boolean hasUnsyncedRejects;
 
     Listener(
         FileChannel source,
@@ -225,6 +228,7 @@ record LoadJob(
             StandardCharsets.UTF_8,
             StandardOpenOption.CREATE,
             StandardOpenOption.APPEND);
+        hasUnsyncedRejects = true;
       }
     }
 
@@ -257,9 +261,19 @@ record LoadJob(
       out.flush();
     }
 
+    /** Syncs the rejected lines, which a load that resumes after them does not report again. */
+    void syncRejects() throws IOException {
+      Path file = choices.rejects();
+      if (hasUnsyncedRejects && file != null && Files.isRegularFile(file)) {
+        DurableFiles.sync(file);
+      }
+      hasUnsyncedRejects = false;
+    }
+
     void save(LoadProgress progress) throws IOException {
       savedNanos = ticker.nanos();
       journal.sync();
+      syncRejects();
       try {
         Fingerprint file = Fingerprint.of(source, progress.acknowledged().offset());
         checkpoint.write(new Checkpoint(target, file, progress));
