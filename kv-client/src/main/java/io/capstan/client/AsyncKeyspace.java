@@ -103,6 +103,14 @@ public final class AsyncKeyspace {
     return uncached(header(incarnation), deadline);
   }
 
+  /**
+   * Returns a view whose requests fail once the keyspace with this incarnation is dropped or
+   * replaced. They never reach a later keyspace of the same name.
+   */
+  public AsyncKeyspace boundTo(int keyspaceIncarnation) {
+    return confinedTo(keyspaceIncarnation, deadline());
+  }
+
   AsyncKeyspace withReservation(long id) {
     return id == header.getReservation()
         ? this
@@ -121,7 +129,14 @@ public final class AsyncKeyspace {
   public AsyncKeyspace with(RequestOptions options) {
     return new AsyncKeyspace(
             requests, watchCalls, expiries, crdts, cache, name, options, deadline(), session)
-        .withReservation(header.getReservation());
+        .withReservation(header.getReservation())
+        .inIncarnation(header.getKeyspaceIncarnation());
+  }
+
+  private AsyncKeyspace inIncarnation(int incarnation) {
+    return incarnation == 0
+        ? this
+        : uncached(header.toBuilder().setKeyspaceIncarnation(incarnation).build(), deadline());
   }
 
   /** Returns a view whose requests belong to {@code session} instead of the default session. */

@@ -8,22 +8,17 @@ import io.capstan.backup.v1.StoredFile;
 import io.capstan.client.routing.ClusterView;
 import io.capstan.client.shell.CommandFailed;
 import io.capstan.client.shell.Terminal;
-import io.capstan.client.shell.output.FileErrors;
 import io.capstan.runtime.Poll;
 import io.capstan.runtime.Ticker;
 import java.io.IOException;
 import java.io.InputStream;
 import java.time.Duration;
-import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HashSet;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.Set;
 import java.util.regex.Pattern;
-import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -228,79 +223,6 @@ final class BackupRepository {
       }
     }
     return found;
-  }
-
-  /**
-   * Returns the backup with the given id. If the id is empty, returns the latest complete backup,
-   * provided that all backups are of one cluster and that their dates identify the latest.
-   */
-  BackupManifest choose(String id, Instant now) {
-    if (!id.isEmpty()) {
-      return require(id);
-    }
-    List<String> ids = ids();
-    for (int i = ids.size() - 1; i >= 0; i--) {
-      BackupManifest latest = require(ids.get(i)); // never fall back silently
-      if (!latest.getEnded().isEmpty()) {
-        requireOneCluster();
-        requirePlausibleDate(latest.getId(), now);
-        return latest;
-      }
-    }
-    throw CommandFailed.usage(
-        storage + " has no complete backup", "see: kv backup list " + storage);
-  }
-
-  /**
-   * Rejects backups of several clusters, because the latest may be of the empty cluster that is
-   * waiting for the restore.
-   */
-  private void requireOneCluster() {
-    Map<String, String> latest = new LinkedHashMap<>();
-    readable().stream()
-        .filter(backup -> !backup.getEnded().isEmpty())
-        .forEach(backup -> latest.put(Manifests.cluster(backup), backup.getId()));
-    if (latest.size() > 1) {
-      throw CommandFailed.usage(
-          "%s has backups of %d clusters; the latest of each: %s"
-              .formatted(
-                  storage,
-                  latest.size(),
-                  latest.entrySet().stream()
-                      .map(each -> each.getValue() + " of " + each.getKey())
-                      .collect(Collectors.joining(", "))),
-          "name the one to restore: kv backup restore %s BACKUP".formatted(storage));
-    }
-  }
-
-  /** Rejects a future-dated backup as the default if a backup dated in the past may be newer. */
-  private void requirePlausibleDate(String latest, Instant now) {
-    if (!BackupIds.isInFuture(latest, now)) {
-      return;
-    }
-    Optional<String> past =
-        readable().stream()
-            .filter(backup -> !backup.getEnded().isEmpty())
-            .map(BackupManifest::getId)
-            .filter(id -> !BackupIds.isInFuture(id, now))
-            .max(String::compareTo);
-    if (past.isPresent()) {
-      throw CommandFailed.usage(
-          "backup %s is dated in the future, so %s may be the latest; this machine's clock reads %s"
-              .formatted(latest, past.get(), now),
-          "name the one to restore: kv backup restore %s BACKUP".formatted(storage));
-    }
-  }
-
-  private BackupManifest require(String id) {
-    requireId(id);
-    try {
-      return read(id);
-    } catch (IOException e) {
-      throw CommandFailed.usage(
-          storage.describe(id + SUFFIX) + " cannot be read: " + FileErrors.reason(e),
-          "name another one to restore; see: kv backup list " + storage);
-    }
   }
 
   /** Fails with a usage error if the backup does not exist. */

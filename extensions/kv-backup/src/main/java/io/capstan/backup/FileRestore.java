@@ -25,6 +25,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
@@ -38,7 +39,7 @@ final class FileRestore implements AutoCloseable {
   private static final long BYTES_MIN = 16 << 20;
 
   private final LoadCalls calls;
-  private final OpenBackup backup;
+  private final Function<Keyspace, OpenBackup> backups;
   private final Path uploads;
   private final Terminal terminal;
   private final long startNanos;
@@ -51,9 +52,13 @@ final class FileRestore implements AutoCloseable {
    * its rows.
    */
   FileRestore(
-      LoadCalls calls, OpenBackup backup, Path uploads, Terminal terminal, long startNanos) {
+      LoadCalls calls,
+      Function<Keyspace, OpenBackup> backups,
+      Path uploads,
+      Terminal terminal,
+      long startNanos) {
     this.calls = calls;
-    this.backup = backup;
+    this.backups = backups;
     this.uploads = uploads;
     this.terminal = terminal;
     this.startNanos = startNanos;
@@ -80,16 +85,17 @@ final class FileRestore implements AutoCloseable {
 
   /** Returns true if an earlier command began to restore {@code source} under this name. */
   boolean resumes(Keyspace source, String name) {
-    return calls
-        .view()
-        .keyspace(name)
-        .filter(
-            target ->
-                target
-                    .getLoad()
-                    .getSource()
-                    .equals(sourceOf(backup.manifest(), source, backup.time())))
-        .isPresent();
+    return calls.view().keyspace(name).filter(target -> isLoading(source, target)).isPresent();
+  }
+
+  /** Returns true if a keyspace is closed for a restore of exactly this state of {@code source}. */
+  boolean isLoading(Keyspace source, Keyspace target) {
+    return target.getLoad().getSource().equals(describe(source));
+  }
+
+  private String describe(Keyspace source) {
+    OpenBackup backup = backups.apply(source);
+    return sourceOf(backup.manifest(), source, backup.time());
   }
 
   /**
@@ -99,18 +105,20 @@ final class FileRestore implements AutoCloseable {
   Set<Keyspace> candidates(Collection<Keyspace> sources) {
     Set<Keyspace> possible =
         sources.stream()
-            .filter(source -> !source.hasHistory() && backup.hasRows(source))
+            .filter(source -> !source.hasHistory() && backups.apply(source).hasRows(source))
             .collect(Collectors.toSet());
-    boolean pays = possible.stream().anyMatch(source -> backup.bytes(source) >= BYTES_MIN);
+    boolean pays =
+        possible.stream().anyMatch(source -> backups.apply(source).bytes(source) >= BYTES_MIN);
     return pays && Feature.LOADS.isIn(calls.view().toProto()) ? possible : Set.of();
   }
 
   /** Closes a keyspace for ingestion, or warns if the cluster does not allow that. */
-  void begin(Keyspace source, String name) throws IOException {
+  void begin(Keyspace source, Keyspace target) throws IOException {
+    String name = target.getName();
     var unused = calls.retrying(stale -> calls.refresh());
     boolean resumes = resumes(source, name);
     try {
-      LoadResponse begun = calls.retrying(stale -> requestBegin(source, name));
+      LoadResponse begun = calls.retrying(stale -> requestBegin(source, target));
       Duration offset = Duration.ofMillis(begun.getClockMillis() - Clocks.system().millis());
       loads.put(
           name,
@@ -134,13 +142,11 @@ final class FileRestore implements AutoCloseable {
     }
   }
 
-  private LoadResponse requestBegin(Keyspace source, String name) {
+  private LoadResponse requestBegin(Keyspace source, Keyspace target) {
     ClusterView view = calls.refresh();
     var request = LoadRequest.newBuilder();
-    request
-        .getFileBuilder()
-        .setKeyspaceIncarnation(view.keyspace(name).map(Keyspace::getIncarnation).orElse(0));
-    request.getBeginBuilder().setSource(sourceOf(backup.manifest(), source, backup.time()));
+    request.getFileBuilder().setKeyspaceIncarnation(target.getIncarnation());
+    request.getBeginBuilder().setSource(describe(source));
     // The node that has just responded is asked, because a timeout would make the elapsed time too
     // short.
     request
@@ -161,6 +167,7 @@ final class FileRestore implements AutoCloseable {
   /** Fills a keyspace, and shows the progress under the name that it will finally have. */
   Restored fill(String name, String finalName) throws IOException {
     Load load = Objects.requireNonNull(loads.get(name));
+    OpenBackup backup = backups.apply(load.source());
     var unused = calls.retrying(stale -> calls.refresh());
     try (var scratch = new ScratchDirectory(uploads);
         Progress progress = Progress.logging(terminal, Ticker.system())) {

@@ -1,10 +1,9 @@
 package io.capstan.backup;
 
+import io.capstan.backup.archive.Archive;
 import io.capstan.backup.archive.Chain;
-import io.capstan.backup.v1.BackupManifest;
 import io.capstan.client.routing.ClusterView;
 import io.capstan.client.shell.Terminal;
-import io.capstan.v1.Keyspace;
 import io.capstan.v1.Mode;
 import java.io.IOException;
 import java.util.HashSet;
@@ -17,36 +16,39 @@ final class OmittedKeyspaces {
   private OmittedKeyspaces() {}
 
   /** Warns of the transactions that the archive has seen. */
-  static void warn(
-      BackupRepository backups,
-      BackupManifest backup,
-      Set<Keyspace> restored,
-      ClusterView live,
-      Terminal terminal)
+  static void warn(Archive archive, RestorePlan plan, ClusterView live, Terminal terminal)
       throws IOException {
-    var source = new ClusterView(backup.getCluster());
+    var origin = new ClusterView(plan.newestBackup().getCluster());
     List<ClusterView> views =
-        source.incarnation() == live.incarnation() ? List.of(source, live) : List.of(source);
-    for (Keyspace keyspace :
-        restored.stream().filter(each -> each.getMode() == Mode.MODE_STRONG).toList()) {
+        origin.incarnation() == live.incarnation() ? List.of(origin, live) : List.of(origin);
+    for (RestoreSource source : plan.sources()) {
       Set<Integer> written = new HashSet<>();
-      for (Chain chain :
-          backups.archive().chains(Chain.prefix(source, keyspace.getIncarnation()))) {
-        written.addAll(chain.state().getWrittenKeyspacesList());
+      if (source.keyspace().getMode() == Mode.MODE_STRONG) {
+        for (Chain chain :
+            archive.chains(Chain.prefix(origin, source.keyspace().getIncarnation()))) {
+          written.addAll(chain.state().getWrittenKeyspacesList());
+        }
       }
       Set<String> omitted = new TreeSet<>();
       views.stream()
           .flatMap(view -> view.keyspaces().stream())
           .filter(other -> written.contains(other.getIncarnation()))
           .forEach(other -> omitted.add(other.getName()));
-      restored.forEach(other -> omitted.remove(other.getName()));
+      for (RestoreSource other : plan.sources()) {
+        omitted.remove(other.name());
+        if (written.contains(other.keyspace().getIncarnation())
+            && !other.isSimultaneousWith(source)
+            && other.millis() <= source.millis()) {
+          terminal.warn(
+              "transactions in keyspace \"%s\" also wrote %s, which is restored only until %s; later ones can be incomplete"
+                  .formatted(source.name(), other.name(), other.time()));
+        }
+      }
       if (!omitted.isEmpty()) {
         terminal.warn(
             "transactions in keyspace \"%s\" also wrote %s, which this restore leaves out; to keep them whole, add: -k %s"
                 .formatted(
-                    keyspace.getName(),
-                    String.join(" and ", omitted),
-                    String.join(" -k ", omitted)));
+                    source.name(), String.join(" and ", omitted), String.join(" -k ", omitted)));
       }
     }
   }

@@ -12,7 +12,6 @@ import io.capstan.client.shell.StopSignal;
 import io.capstan.client.shell.Terminal;
 import io.capstan.client.shell.data.ConnectionFlags;
 import io.capstan.client.shell.output.Durations;
-import io.capstan.protocol.Feature;
 import io.capstan.runtime.Clocks;
 import io.capstan.runtime.Ticker;
 import io.capstan.server.storage.StoreException;
@@ -20,16 +19,12 @@ import io.capstan.v1.ExportedUser;
 import io.capstan.v1.Keyspace;
 import java.io.IOException;
 import java.time.Duration;
-import java.time.Instant;
 import java.time.ZoneId;
 import java.util.ArrayList;
-import java.util.Collection;
-import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.concurrent.Callable;
@@ -46,16 +41,17 @@ import picocli.CommandLine.Parameters;
     description = {
       "Restores the keyspaces of a backup, and in a new cluster its users too.",
       "",
-      "After a disaster, start a new cluster of any size and restore to it. To roll a live"
-          + " keyspace",
-      "back to the backup's state, add --replace. Files are verified first: nothing is written from"
-          + " a corrupt",
-      "backup. Versions, revisions and fencing tokens continue above all earlier ones,",
+      "After a disaster, start a new cluster of any size, and restore to it with --at latest.",
+      "To roll a live keyspace back, add --replace. The command verifies the files and prints",
+      "its plan before it writes anything. If it is unclear which backup is meant, it refuses.",
+      "Versions, revisions and fencing tokens continue above all earlier ones,",
       "and watchers get a compaction error. Rows keep their original expiry times."
     },
     footer = {
       "%nExamples:",
-      "  kv backup restore /mnt/backups                         the whole latest backup",
+      "  kv backup restore /mnt/backups --at latest --plan      shows what would be restored",
+      "  kv backup restore /mnt/backups --at latest             the newest state of everything",
+      "  kv backup restore /mnt/backups                         the latest scheduled backup",
       "  kv backup restore /mnt/backups --keyspace orders --replace",
       "                                                         discards all later changes to"
           + " orders",
@@ -73,7 +69,8 @@ final class RestoreCommand implements Callable<Integer> {
       index = "1",
       arity = "0..1",
       paramLabel = "BACKUP",
-      description = "The backup to restore; default: the latest complete one. See kv backup list.")
+      description =
+          "The backup to restore; default: the latest from kv backup create. See kv backup list.")
   private @Nullable String id;
 
   @Option(
@@ -92,7 +89,7 @@ final class RestoreCommand implements Callable<Integer> {
       names = "--at",
       paramLabel = "TIME",
       description =
-          "Restores the state at a time that kv backup follow has archived: 2026-12-24T13:05:00Z, '2026-12-24 14:05 +01:00', '5m ago' or latest. Commit times are within 500 ms of the nodes' median clock.")
+          "Restores the state at a time that kv backup follow has archived: 2026-12-24T13:05:00Z, '2026-12-24 14:05 +01:00', '5m ago' or latest. Commit times are within 500 ms of the nodes' median clock. Keyspaces without archived changes come from BACKUP, or with latest from their last backup.")
   private @Nullable String at;
 
   @Option(
@@ -115,8 +112,8 @@ final class RestoreCommand implements Callable<Integer> {
       description =
           "Creates the backup's users that the cluster lacks, with their grants and tokens,"
               + " and gives existing users their missing grants on the restored keyspaces."
-              + " Default: only when a whole backup is restored, without --replace, to another"
-              + " cluster that has none of them.")
+              + " Default: only when everything is restored to another cluster that has none of"
+              + " them, either without --replace or with --at latest.")
   private @Nullable Boolean users;
 
   @Option(
@@ -126,6 +123,9 @@ final class RestoreCommand implements Callable<Integer> {
       defaultValue = "60s",
       description = "How long to retry a row, file or request that fails: ${DEFAULT-VALUE}.")
   private Duration timeout = Duration.ofMinutes(1);
+
+  @Option(names = "--plan", description = "Shows what would be restored, and changes nothing.")
+  private boolean planOnly;
 
   @Option(names = "--json", description = "Prints JSON, one object per line.")
   private boolean json;
@@ -159,66 +159,45 @@ final class RestoreCommand implements Callable<Integer> {
       throws IOException, InterruptedException {
     long startNanos = Ticker.system().nanos();
     try (CapstanClient client = connection.open(terminal)) {
-      RestorePoint point =
-          at == null
-              ? null
-              : new RestorePoints(backups, id, terminal)
-                  .choose(time, wanted, await(client.cluster()), timeout);
-      BackupManifest backup = choose(backups, point);
-      Map<Keyspace, String> names = names(backup, point == null ? wanted : point.keyspaces());
-      requireComplete(backup);
-      ClusterView cluster = client.cluster().toCompletableFuture().join();
-      if (id == null && wanted.isEmpty() && as.isEmpty()) {
-        requireNoOmittedRestore(cluster, backup);
-      }
       var retries = new Retries(timeout, terminal, stop::asked);
-      var settings = new SettingsRestore(client, backup.getCluster(), terminal);
-      if (replace) {
-        requireReplaceSupport(cluster);
-      } else {
-        names.forEach(
-            (keyspace, name) ->
-                retries.run(
-                    () ->
-                        requireUsableTarget(
-                            client,
-                            FileRestore.sourceOf(
-                                backup,
-                                keyspace,
-                                Optional.ofNullable(point).map(RestorePoint::time)),
-                            keyspace,
-                            name)));
+      ClusterView cluster = await(client.cluster());
+      RestorePlan plan = plan(backups, time, cluster);
+      var checks = new RestoreChecks(plan, backups, terminal);
+      checks.announce(cluster);
+      Runnable checkTargets =
+          () -> {
+            if (id == null && isWhole()) {
+              checks.requireNoOmittedRestore(cluster);
+            }
+            retries.run(() -> checks.requireUsableTargets(client, replace, overwrite));
+          };
+      if (!planOnly) {
+        checkTargets.run(); // before the slow steps
       }
-      OmittedKeyspaces.warn(backups, backup, names.keySet(), cluster, terminal);
-      requireIntact(backups, backup, stop);
-      boolean sameCluster = Manifests.cluster(backup).equals(Manifests.cluster(cluster));
-      LoadCalls calls = retries.get(() -> new LoadCalls(client.admin(), timeout, stop::asked));
-      try (OpenBackup open = new OpenBackup(backups.storage(), backup, location.temporary());
-          FileRestore files =
-              new FileRestore(calls, open, location.uploads(), terminal, startNanos)) {
-        if (point != null) {
-          try (Progress progress = Progress.logging(terminal, Ticker.system())) {
-            open.advanceTo(point, backups.archive(), progress, stop::asked);
+      UserRestore.Plan userPlan = retries.get(() -> planUsers(client, plan, cluster));
+      try (var open = new OpenSources()) {
+        try (Progress progress = Progress.logging(terminal, Ticker.system())) {
+          checks.requireIntact(progress, stop::asked);
+          open.open(plan.sources(), backups, location.temporary(), progress, stop::asked);
+        }
+        print(new PlanOutput(plan, open, userPlan, cluster, replace));
+        if (planOnly) {
+          checkTargets.run();
+          return Exit.OK.code();
+        }
+        LoadCalls calls = retries.get(() -> new LoadCalls(client.admin(), timeout, stop::asked));
+        try (var files =
+            new FileRestore(calls, open::of, location.uploads(), terminal, startNanos)) {
+          boolean sameCluster = isOf(cluster, plan);
+          applySettings(client, plan, sameCluster, retries);
+          var rows = new RowRestore(client, plan, open, files, retries, json);
+          if (!(replace ? rows.replace() : rows.merge(sameCluster, overwrite))) {
+            return Exit.UNAVAILABLE.code();
           }
         }
-        if (!sameCluster) {
-          retries.run(
-              () -> settings.applyToCluster(names.keySet(), wanted.isEmpty() && as.isEmpty()));
-        }
-        if (!replace) {
-          // The backup's own cluster has running clients, and --overwrite promises to keep rows.
-          boolean mayRecreate = !sameCluster && !overwrite;
-          names.forEach(
-              (keyspace, name) ->
-                  retries.run(() -> settings.applyToExisting(keyspace, name, mayRecreate)));
-        }
-        var rows = new RowRestore(client, open, files, terminal, retries, json);
-        if (!(replace ? rows.replace(names) : rows.merge(names, sameCluster, overwrite))) {
-          return Exit.UNAVAILABLE.code();
-        }
       }
-      restoreUsers(client, backup, sameCluster, retries);
-      retries.run(() -> restoreGrants(client, backup, names));
+      userPlan.apply(client, retries, terminal);
+      retries.run(() -> restoreGrants(client, plan.newestBackup(), plan.targets()));
       return Exit.OK.code();
     } catch (StoreException e) {
       throw CommandFailed.usage(
@@ -244,173 +223,76 @@ final class RestoreCommand implements Callable<Integer> {
     }
   }
 
-  private BackupManifest choose(BackupRepository backups, @Nullable RestorePoint point) {
-    Instant now = Clocks.system().instant();
-    BackupManifest backup =
-        point != null ? point.backup() : backups.choose(id == null ? "" : id, now);
-    terminal.say(
-        "backup %s of %s, cluster %s"
-            .formatted(backup.getId(), backup.getBegun(), Manifests.cluster(backup)));
-    if (point != null) {
-      // "5m ago" and "latest" mean another time in the next run.
-      terminal.say(
-          "with the changes up to %s; to repeat or resume this restore, pass exactly that time"
-              .formatted(point.time()));
-    }
-    if (BackupIds.isInFuture(backup.getId(), now)) {
-      terminal.warn("this backup is dated in the future; this machine's clock reads " + now);
-    }
-    return backup;
-  }
-
-  /**
-   * Rejects a latest backup that would leave a keyspace closed, such as one made during its
-   * restore.
-   */
-  private static void requireNoOmittedRestore(ClusterView cluster, BackupManifest latest) {
-    Set<String> targets =
-        latest.getCluster().getKeyspacesList().stream()
-            .map(Keyspace::getName)
-            .collect(Collectors.toSet());
-    for (Keyspace keyspace : cluster.keyspaces()) {
-      if (keyspace.hasLoad()
-          && !targets.contains(keyspace.getName())
-          && targets.stream()
-              .noneMatch(name -> TargetKeyspaces.isTemporaryOf(name, keyspace.getName()))) {
-        throw CommandFailed.usage(
-            "keyspace \"%s\" is partially restored from %s, and the latest backup omits it"
-                .formatted(keyspace.getName(), keyspace.getLoad().getSource()),
-            "name the backup to restore");
-      }
-    }
-  }
-
-  private static void requireReplaceSupport(ClusterView cluster) {
-    if (!Feature.KEYSPACE_REPLACEMENT.isIn(cluster.toProto())) {
-      throw CommandFailed.unavailable(
-          "--replace is not available while the cluster can be downgraded to release 2",
-          "upgrade all nodes, then run: kv admin upgrade --finish");
-    }
-  }
-
-  /** Returns the keyspaces to restore, each with its target name. */
-  private Map<Keyspace, String> names(BackupManifest backup, Collection<String> selected) {
-    Map<Keyspace, String> names = new LinkedHashMap<>();
-    List<Keyspace> all = backup.getCluster().getKeyspacesList();
-    for (String name : selected) {
-      Keyspace keyspace =
-          all.stream()
-              .filter(each -> each.getName().equals(name))
-              .findFirst()
-              .orElseThrow(
-                  () ->
-                      CommandFailed.usage(
-                          "backup %s has no keyspace \"%s\"".formatted(backup.getId(), name),
-                          "it has: "
-                              + String.join(", ", all.stream().map(Keyspace::getName).toList())));
-      names.put(keyspace, name);
-    }
-    if (selected.isEmpty()) {
-      all.forEach(keyspace -> names.put(keyspace, keyspace.getName()));
-    }
-    if (!as.isEmpty()) {
-      if (names.size() != as.size()) {
-        throw CommandFailed.usage(
-            "--as requires a single keyspace, but %d are selected".formatted(names.size()),
-            "select one with --keyspace, or give one --as for each");
-      }
-      Iterator<String> renamed = as.iterator();
-      names.replaceAll((keyspace, before) -> renamed.next());
-    }
-    return names;
-  }
-
-  private void requireComplete(BackupManifest backup) {
-    if (backup.getEnded().isEmpty()) {
-      throw CommandFailed.usage(
-          "backup " + backup.getId() + " was interrupted and is incomplete",
-          "restore another one; see: kv backup list " + location);
-    }
-    if (backup.getWithoutCount() > 0) {
-      terminal.warn(
-          "this backup was made without %s: rows of EVENTUAL keyspaces that only it had are missing"
-              .formatted(String.join(", ", backup.getWithoutList())));
-      OmittedRegions.warnings(new ClusterView(backup.getCluster()), backup.getWithoutList())
-          .forEach(terminal::warn);
-    }
-  }
-
-  /** Rejects a target keyspace of another kind or, without {@code --overwrite}, one with rows. */
-  private void requireUsableTarget(
-      CapstanClient client, String origin, Keyspace keyspace, String name) {
-    ClusterView cluster = client.cluster().toCompletableFuture().join();
-    Optional<Keyspace> present = cluster.keyspace(name);
-    if (present.isEmpty()) {
-      return;
-    }
-    if (!TargetKeyspaces.areCompatible(present.get(), keyspace)) {
-      throw CommandFailed.usage(
-          "the cluster has a keyspace \"%s\" of another kind".formatted(name),
-          "add --replace, or restore to another name: --keyspace %s --as NAME"
-              .formatted(keyspace.getName()));
-    }
-    if (present.get().hasLoad()) {
-      String source = present.get().getLoad().getSource();
-      if (!source.equals(origin)) {
-        throw CommandFailed.usage(
-            "keyspace \"%s\" is partially restored from %s".formatted(name, source),
-            "to resume, name that backup, and its time if it has one; to discard its rows, add --replace");
-      }
-    } else if (!overwrite && TargetKeyspaces.hasRows(client, name)) {
-      throw CommandFailed.usage(
-          "the cluster has a keyspace \"%s\" with rows".formatted(name),
-          "to discard them, add --replace; to restore to another name, use --as; to resume after an"
-              + " interruption, add --overwrite");
-    }
-  }
-
-  private void requireIntact(BackupRepository backups, BackupManifest backup, StopSignal stop)
+  private RestorePlan plan(BackupRepository backups, OptionalLong time, ClusterView cluster)
       throws IOException {
-    backups.storage().requireSpaceToFetch(Sizes.of(backup));
-    try (Progress progress = Progress.logging(terminal, Ticker.system())) {
-      List<String> problems =
-          Verification.fetching(backups.storage(), progress, stop::asked).problems(backup);
-      if (!problems.isEmpty()) {
-        progress.close();
-        problems.forEach(terminal::say);
-        throw CommandFailed.usage(
-            "backup %s is corrupt; nothing was restored".formatted(backup.getId()),
-            "restore another one; see: kv backup verify " + location);
-      }
+    var request = new SourceChoice.Request(id, List.copyOf(wanted), !as.isEmpty());
+    var choice = new SourceChoice(backups, request, cluster, terminal, Clocks.system().instant());
+    List<RestoreSource> sources;
+    if (time.isPresent()) {
+      sources = choice.at(time.getAsLong(), timeout);
+    } else {
+      sources = at == null ? choice.ofBackup() : choice.latest();
+    }
+    BackupCatalog related = choice.all().ofClusterOf(sources.get(0).backup());
+    var omissions =
+        new Omissions(related, backups.archive().windows(related.backups()), at != null);
+    return new RestorePlan(sources, targets(sources), omissions.of(sources, !wanted.isEmpty()));
+  }
+
+  private Map<Keyspace, String> targets(List<RestoreSource> sources) {
+    if (!as.isEmpty() && sources.size() != as.size()) {
+      throw CommandFailed.usage(
+          "--as requires a single keyspace, but %d are selected".formatted(sources.size()),
+          "select one with --keyspace, or give one --as for each");
+    }
+    Map<Keyspace, String> targets = new LinkedHashMap<>();
+    for (RestoreSource source : sources) {
+      targets.put(source.keyspace(), as.isEmpty() ? source.name() : as.get(targets.size()));
+    }
+    return targets;
+  }
+
+  /** Restores users by default only to a new cluster: elsewhere, they were removed on purpose. */
+  private UserRestore.Plan planUsers(CapstanClient client, RestorePlan plan, ClusterView cluster) {
+    List<ExportedUser> stored = plan.newestBackup().getUsersList();
+    boolean isLatest = at != null && RestoreTimes.isLatest(at);
+    boolean byDefault = isWhole() && !isOf(cluster, plan) && (!replace || isLatest);
+    return stored.isEmpty() || !(users == null ? byDefault : users)
+        ? UserRestore.none(stored)
+        : UserRestore.plan(client, stored, users == null);
+  }
+
+  /** A restore prints its plan to standard error, because programs parse its results. */
+  private void print(PlanOutput plan) {
+    if (planOnly && json) {
+      plan.printJson(terminal.out());
+    } else {
+      plan.printText(planOnly ? terminal.out() : terminal.err());
     }
   }
 
-  /**
-   * Creates the missing users. By default this happens only in a new cluster, because elsewhere a
-   * user may have been removed on purpose.
-   */
-  private void restoreUsers(
-      CapstanClient client, BackupManifest backup, boolean sameCluster, Retries retries) {
-    boolean fullRestore = !sameCluster && !replace && wanted.isEmpty() && as.isEmpty();
-    if (backup.getUsersCount() == 0 || !(users == null ? fullRestore : users)) {
-      return;
+  private void applySettings(
+      CapstanClient client, RestorePlan plan, boolean sameCluster, Retries retries) {
+    var settings = new SettingsRestore(client, plan.newestBackup().getCluster(), terminal);
+    if (!sameCluster) {
+      retries.run(() -> settings.applyToCluster(plan.targets().keySet(), isWhole()));
     }
-    List<ExportedUser> missing =
-        retries.get(() -> UserRestore.missing(client, backup.getUsersList()));
-    String names = missing.stream().map(ExportedUser::getName).collect(Collectors.joining(", "));
-    if (missing.isEmpty()) {
-      return;
+    if (!replace) {
+      // The backup's own cluster has running clients, and --overwrite promises to keep rows.
+      boolean mayRecreate = !sameCluster && !overwrite;
+      plan.targets()
+          .forEach(
+              (keyspace, name) ->
+                  retries.run(() -> settings.applyToExisting(keyspace, name, mayRecreate)));
     }
-    if (users == null && missing.size() < backup.getUsersCount()) {
-      terminal.warn(
-          "the backup's users were not restored, because some of them already exist; to create %s, add --users"
-              .formatted(names));
-      return;
-    }
-    retries.run(
-        () ->
-            UserRestore.missing(client, missing).forEach(user -> UserRestore.create(client, user)));
-    terminal.say("restored users: " + names);
+  }
+
+  private boolean isWhole() {
+    return wanted.isEmpty() && as.isEmpty();
+  }
+
+  private static boolean isOf(ClusterView cluster, RestorePlan plan) {
+    return Manifests.cluster(plan.newestBackup()).equals(Manifests.cluster(cluster));
   }
 
   /**

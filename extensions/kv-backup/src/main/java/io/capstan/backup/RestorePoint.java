@@ -4,7 +4,6 @@ import io.capstan.backup.archive.Archive;
 import io.capstan.backup.archive.ChainReader;
 import io.capstan.backup.archive.Overlay;
 import io.capstan.backup.archive.Window;
-import io.capstan.backup.v1.BackupManifest;
 import io.capstan.client.shell.CommandFailed;
 import io.capstan.v1.Keyspace;
 import java.io.IOException;
@@ -18,16 +17,8 @@ import java.util.function.BooleanSupplier;
  * @param windows one for each keyspace
  */
 record RestorePoint(long millis, List<Window> windows) {
-  BackupManifest backup() {
-    return windows.get(0).backup();
-  }
-
   Instant time() {
     return Instant.ofEpochMilli(millis);
-  }
-
-  List<String> keyspaces() {
-    return windows.stream().map(window -> window.keyspace().getName()).toList();
   }
 
   /** Reads and verifies the changes since the backup. */

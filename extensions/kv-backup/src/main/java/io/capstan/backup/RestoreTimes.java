@@ -30,10 +30,14 @@ final class RestoreTimes {
 
   private RestoreTimes() {}
 
+  static boolean isLatest(String written) {
+    return written.strip().equalsIgnoreCase("latest");
+  }
+
   /** Returns the time in milliseconds, or empty for {@code latest}. A missing date means today. */
   static OptionalLong parse(String written, Instant now, ZoneId local) {
     String text = written.strip();
-    if (text.equalsIgnoreCase("latest")) {
+    if (isLatest(text)) {
       return OptionalLong.empty();
     }
     try {

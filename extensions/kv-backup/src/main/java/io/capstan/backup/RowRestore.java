@@ -4,53 +4,99 @@ import static io.capstan.backup.Calls.await;
 
 import io.capstan.client.CapstanClient;
 import io.capstan.client.routing.ClusterView;
+import io.capstan.client.shell.CommandFailed;
 import io.capstan.client.shell.Terminal;
 import io.capstan.client.shell.bulk.load.RowLoad;
 import io.capstan.client.shell.bulk.load.RowLoad.Loaded;
+import io.capstan.error.CapstanException;
 import io.capstan.protocol.Feature;
 import io.capstan.util.JsonWriter;
 import io.capstan.v1.Keyspace;
 import io.capstan.v1.Mode;
 import java.io.IOException;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Supplier;
 
 /** The step of a restore that writes the rows, into the target keyspaces or their replacements. */
 final class RowRestore {
   private final CapstanClient client;
-  private final OpenBackup open;
+  private final RestorePlan plan;
+  private final OpenSources open;
   private final FileRestore files;
   private final VersionRestore versions;
   private final Terminal terminal;
   private final Retries retries;
   private final boolean json;
 
+  /**
+   * The keyspaces that this run writes to, by name. Rows go only to these incarnations, so that a
+   * run that was overtaken cannot add rows to the result of another.
+   */
+  private final Map<String, Keyspace> bound = new HashMap<>();
+
   RowRestore(
       CapstanClient client,
-      OpenBackup open,
+      RestorePlan plan,
+      OpenSources open,
       FileRestore files,
-      Terminal terminal,
       Retries retries,
       boolean json) {
     this.client = client;
+    this.plan = plan;
     this.open = open;
     this.files = files;
-    this.terminal = terminal;
+    this.terminal = retries.terminal();
     this.retries = retries;
     this.json = json;
     this.versions = new VersionRestore(client, open, terminal);
   }
 
   /** Writes the rows directly into the target keyspaces. Returns false if interrupted. */
-  boolean merge(Map<Keyspace, String> names, boolean sameCluster, boolean overwrite)
+  boolean merge(boolean sameCluster, boolean overwrite) throws IOException, InterruptedException {
+    return whileBound(() -> mergeRows(sameCluster, overwrite));
+  }
+
+  private interface Step {
+    boolean run() throws IOException, InterruptedException;
+  }
+
+  /** Runs a step. If it fails because its keyspace is gone, reports that as the cause. */
+  private boolean whileBound(Step step) throws IOException, InterruptedException {
+    try {
+      return step.run();
+    } catch (CapstanException | CompletionException | CommandFailed failure) {
+      try {
+        bound.values().forEach(target -> TargetKeyspaces.requireUnchanged(client, target));
+      } catch (CapstanException unavailable) {
+        failure.addSuppressed(unavailable);
+      }
+      throw failure;
+    }
+  }
+
+  private Keyspace bind(String name) {
+    Keyspace target = retries.get(() -> TargetKeyspaces.require(client, name));
+    bound.put(name, target);
+    return target;
+  }
+
+  private Keyspace target(String name) {
+    return Objects.requireNonNull(bound.get(name));
+  }
+
+  private boolean mergeRows(boolean sameCluster, boolean overwrite)
       throws IOException, InterruptedException {
+    Map<Keyspace, String> names = plan.targets();
     Set<Keyspace> candidates = files.candidates(names.keySet());
     for (Map.Entry<Keyspace, String> each : names.entrySet()) {
       Keyspace source = each.getKey();
@@ -60,8 +106,9 @@ final class RowRestore {
               || (candidates.contains(source)
                   && retries.get(() -> mayClose(source, name, sameCluster, overwrite)));
       retries.run(() -> prepare(source, name, sameCluster));
+      Keyspace target = bind(name);
       if (ingests) {
-        files.begin(source, name);
+        files.begin(source, target);
       }
     }
     Map<String, Restored> ingested = new LinkedHashMap<>();
@@ -73,7 +120,8 @@ final class RowRestore {
     }
     // Puts come last, because only --overwrite resumes a restore once they have begun.
     for (Map.Entry<Keyspace, String> each : names.entrySet()) {
-      if (!files.isClosed(each.getValue()) && !putAndPrint(each.getKey(), each.getValue())) {
+      if (!files.isClosed(each.getValue())
+          && !putAndPrint(each.getKey(), each.getValue(), overwrite)) {
         return false;
       }
     }
@@ -113,10 +161,16 @@ final class RowRestore {
     }
   }
 
-  private boolean putAndPrint(Keyspace source, String name)
+  private boolean putAndPrint(Keyspace source, String name, boolean overwrite)
       throws IOException, InterruptedException {
-    String retry = "run the same command again with --overwrite";
+    String retry =
+        "run the same command again with --overwrite"
+            + plan.repetition().map(same -> ", and with the source " + same).orElse("");
     terminal.say("restoring " + name);
+    if (!overwrite) {
+      // Another restore may have filled the keyspace since the first check.
+      retries.run(() -> RestoreChecks.requireEmpty(client, name));
+    }
     Optional<Restored> restored = put(source, name, name, retry);
     if (restored.isEmpty()) {
       terminal.say("kv: interrupted: keyspace \"%s\" is partially restored".formatted(name));
@@ -133,42 +187,60 @@ final class RowRestore {
   /**
    * Loads all keyspaces under temporary names, then swaps them in. Returns false if interrupted.
    */
-  boolean replace(Map<Keyspace, String> names) throws IOException, InterruptedException {
-    // This must succeed, or the rows of an earlier attempt could be swapped in.
-    retries.run(() -> names.forEach(this::dropEarlierAttempts));
+  boolean replace() throws IOException, InterruptedException {
     List<String> temporary = new ArrayList<>();
     try {
-      Set<Keyspace> candidates = files.candidates(names.keySet());
-      List<Replacement> replacements = new ArrayList<>();
-      for (Map.Entry<Keyspace, String> each : names.entrySet()) {
-        String staging = TargetKeyspaces.stagingName(each.getKey(), each.getValue());
-        temporary.add(staging);
-        Optional<Replacement> filled =
-            fillReplacement(
-                each.getKey(), each.getValue(), staging, candidates.contains(each.getKey()));
-        if (filled.isEmpty()) {
-          terminal.say("kv: interrupted: no keyspace was replaced");
-          return false;
-        }
-        replacements.add(filled.get());
-      }
-      files.finish();
-      swap(replacements);
-      return true;
+      return whileBound(() -> replaceRows(temporary));
     } finally {
       TargetKeyspaces.dropTemporary(client, temporary, left -> !isResumable(left), terminal);
       files.forget(left -> !isResumable(left));
     }
   }
 
-  private void dropEarlierAttempts(Keyspace source, String name) {
-    List<String> earlier =
+  private boolean replaceRows(List<String> temporary) throws IOException, InterruptedException {
+    Map<Keyspace, String> names = plan.targets();
+    Set<Keyspace> candidates = files.candidates(names.keySet());
+    Map<Keyspace, String> stagingNames = new HashMap<>();
+    names.forEach(
+        (source, name) -> stagingNames.put(source, retries.get(() -> takeOver(source, name))));
+    List<Replacement> replacements = new ArrayList<>();
+    for (Map.Entry<Keyspace, String> each : names.entrySet()) {
+      String staging = Objects.requireNonNull(stagingNames.get(each.getKey()));
+      temporary.add(staging);
+      Optional<Replacement> filled =
+          fillReplacement(
+              each.getKey(), each.getValue(), staging, candidates.contains(each.getKey()));
+      if (filled.isEmpty()) {
+        terminal.say("kv: interrupted: no keyspace was replaced");
+        return false;
+      }
+      replacements.add(filled.get());
+    }
+    files.finish();
+    swap(replacements);
+    return true;
+  }
+
+  /**
+   * Drops the replacements of other runs, which stops those that are still running. Returns the
+   * name of this run's replacement, which is an existing one only if it has the same source.
+   */
+  private String takeOver(Keyspace source, String name) {
+    List<Keyspace> earlier =
         await(client.admin().latestCluster()).keyspaces().stream()
-            .map(Keyspace::getName)
-            .filter(candidate -> TargetKeyspaces.isTemporaryOf(name, candidate))
+            .filter(candidate -> TargetKeyspaces.isTemporaryOf(name, candidate.getName()))
             .toList();
+    String own =
+        earlier.stream()
+            .filter(left -> isResumable(left) && files.isLoading(source, left))
+            .map(Keyspace::getName)
+            .findFirst()
+            .orElseGet(() -> TargetKeyspaces.stagingName(name));
     TargetKeyspaces.drop(
-        client, earlier, left -> !isResumable(left) || !files.resumes(source, left.getName()));
+        client,
+        earlier.stream().map(Keyspace::getName).toList(),
+        left -> !left.getName().equals(own));
+    return own;
   }
 
   /**
@@ -185,10 +257,9 @@ final class RowRestore {
     terminal.say("restoring %s as %s".formatted(name, staging));
     retries.run(() -> TargetKeyspaces.makeReplacement(client, source, staging, name));
     retries.run(() -> versions.raiseReplacement(source, staging, name));
-    Keyspace made =
-        retries.get(() -> await(client.admin().latestCluster()).keyspace(staging).orElseThrow());
+    Keyspace made = bind(staging);
     if (ingests || made.hasLoad()) {
-      files.begin(source, staging);
+      files.begin(source, made);
     }
     Optional<Restored> restored =
         files.isClosed(staging)
@@ -216,6 +287,8 @@ final class RowRestore {
   }
 
   private void swap(List<Replacement> replacements, Supplier<CompletionStage<?>> request) {
+    // The swap renames them, and checks their incarnations itself.
+    replacements.forEach(each -> bound.remove(each.staging().getName()));
     // Raise the versions again, above any that the live keyspaces issued during the load.
     // A retry repeats that, unless the swap that timed out has taken effect.
     retries.run(
@@ -234,6 +307,7 @@ final class RowRestore {
 
   /** Applies the settings that must wait for the rows. */
   private void configure(Keyspace source, String name, String finalName) {
+    retries.run(() -> TargetKeyspaces.requireUnchanged(client, target(name)));
     retries.run(() -> TargetKeyspaces.alter(client, name, source.getOptions()));
     retries.run(() -> TargetKeyspaces.startFeed(client, source, name, finalName, terminal));
   }
@@ -248,12 +322,14 @@ final class RowRestore {
       throws IOException, InterruptedException {
     int format = retries.get(() -> await(client.cluster()).toProto().getFormat());
     KeyspaceRows rows =
-        open.rows(
-            keyspace,
-            retries.get(() -> await(client.keyspaceAsync(name).clusterClock())),
-            Feature.CRDT_STATES.isIn(format));
+        open.of(keyspace)
+            .rows(
+                keyspace,
+                retries.get(() -> await(client.keyspaceAsync(name).clusterClock())),
+                Feature.CRDT_STATES.isIn(format));
     Loaded loaded =
-        new RowLoad(terminal, retries.timeout(), retry).run(client.keyspaceAsync(name), rows);
+        new RowLoad(terminal, retries.timeout(), retry)
+            .run(client.keyspaceAsync(name).boundTo(target(name).getIncarnation()), rows);
     if (!loaded.complete()) {
       return Optional.empty();
     }

@@ -81,8 +81,7 @@ final class SettingsRestore {
 
   /** Swaps in a pinned keyspace, which keeps the grants. Returns false if the target remains. */
   private boolean recreateIfEmpty(Keyspace keyspace, String name) {
-    String staging = TargetKeyspaces.temporaryName(name);
-    TargetKeyspaces.dropTemporary(client, List.of(staging), any -> true, terminal);
+    String staging = TargetKeyspaces.stagingName(name);
     try {
       var created =
           client

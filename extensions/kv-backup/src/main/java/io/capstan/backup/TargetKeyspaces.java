@@ -9,6 +9,7 @@ import io.capstan.client.ScanPage;
 import io.capstan.client.ScanRange;
 import io.capstan.client.Scanner;
 import io.capstan.client.routing.ClusterView;
+import io.capstan.client.shell.CommandFailed;
 import io.capstan.client.shell.Terminal;
 import io.capstan.error.CapstanException;
 import io.capstan.protocol.FeedOptions;
@@ -98,19 +99,37 @@ final class TargetKeyspaces {
     make(client, pin ? keyspace.toBuilder().setPinned(true).build() : keyspace, name);
   }
 
+  /** Returns the name that releases 3 and 4 gave to replacements. */
   static String temporaryName(String name) {
     return "restoring-" + Sha256.hex(name.getBytes(UTF_8)).substring(0, 16);
   }
 
+  /** Returns a name for a replacement that no other run uses, so that runs cannot mix rows. */
+  static String stagingName(String name) {
+    return stem(name) + HexFormat.of().toHexDigits(Randoms.system().nextLong(), RUN_DIGITS);
+  }
+
   /**
-   * Returns the name under which one run fills a replacement. It is the run's own, so that
-   * concurrent runs cannot mix their rows, except that an EVENTUAL keyspace needs a fixed name to
-   * resume.
+   * Returns the current description of a keyspace that this run writes to.
+   *
+   * @throws CommandFailed if the keyspace is gone
    */
-  static String stagingName(Keyspace source, String name) {
-    return source.getMode() == Mode.MODE_EVENTUAL
-        ? temporaryName(name)
-        : stem(name) + HexFormat.of().toHexDigits(Randoms.system().nextLong(), RUN_DIGITS);
+  static Keyspace require(CapstanClient client, String name) {
+    return await(client.admin().latestCluster()).keyspace(name).orElseThrow(() -> overtaken(name));
+  }
+
+  /** Fails if a keyspace has been dropped or replaced. */
+  static void requireUnchanged(CapstanClient client, Keyspace target) {
+    if (require(client, target.getName()).getIncarnation() != target.getIncarnation()) {
+      throw overtaken(target.getName());
+    }
+  }
+
+  private static CommandFailed overtaken(String name) {
+    return CommandFailed.unavailable(
+        "keyspace \"%s\" was dropped or replaced, probably by another restore; this one has stopped"
+            .formatted(name),
+        "check that no other restore is running; if you still want this one, run it again");
   }
 
   /** Returns true if a keyspace is any run's replacement of the named one. */
@@ -187,7 +206,7 @@ final class TargetKeyspaces {
   static void alter(CapstanClient client, String name, KeyspaceOptions options) {
     ClusterView cluster = client.cluster().toCompletableFuture().join();
     KeyspaceOptions wanted = supportedBy(cluster, options);
-    KeyspaceOptions now = cluster.keyspace(name).orElseThrow().getOptions();
+    KeyspaceOptions now = cluster.keyspace(name).orElseThrow(() -> overtaken(name)).getOptions();
     AlterKeyspaceRequest.Builder request = AlterKeyspaceRequest.newBuilder().setName(name);
     if (now.getDefaultLevel() != wanted.getDefaultLevel()) {
       request.setDefaultLevel(wanted.getDefaultLevel());

@@ -1,6 +1,7 @@
 package io.capstan.backup;
 
 import io.capstan.client.CapstanClient;
+import io.capstan.client.shell.Terminal;
 import io.capstan.error.CapstanException;
 import io.capstan.limits.Limits;
 import io.capstan.v1.ExportedUser;
@@ -13,14 +14,51 @@ import java.util.List;
 final class UserRestore {
   private UserRestore() {}
 
+  /** The users that a restore creates, and the names of those that it does not consider. */
+  record Plan(List<ExportedUser> created, List<String> leftOut) {
+    List<String> createdNames() {
+      return names(created);
+    }
+
+    /** Creates the users that are still missing. */
+    void apply(CapstanClient client, Retries retries, Terminal terminal) {
+      if (!created.isEmpty()) {
+        retries.run(() -> missing(client, created).forEach(user -> create(client, user)));
+        terminal.say("restored users: " + String.join(", ", createdNames()));
+      }
+    }
+  }
+
+  /** Returns a plan that creates no user. */
+  static Plan none(List<ExportedUser> users) {
+    return new Plan(List.of(), names(users));
+  }
+
+  /**
+   * Returns a plan that creates the missing users.
+   *
+   * @param onlyIfAllMissing true to create none if one exists, because the others may have been
+   *     removed on purpose
+   */
+  static Plan plan(CapstanClient client, List<ExportedUser> users, boolean onlyIfAllMissing) {
+    List<ExportedUser> missing = missing(client, users);
+    return onlyIfAllMissing && missing.size() < users.size()
+        ? none(missing)
+        : new Plan(missing, List.of());
+  }
+
+  private static List<String> names(List<ExportedUser> users) {
+    return users.stream().map(ExportedUser::getName).toList();
+  }
+
   /** Returns the users that the cluster does not have. */
-  static List<ExportedUser> missing(CapstanClient client, List<ExportedUser> users) {
+  private static List<ExportedUser> missing(CapstanClient client, List<ExportedUser> users) {
     List<String> present =
         client.admin().users().toCompletableFuture().join().stream().map(User::getName).toList();
     return users.stream().filter(user -> !present.contains(user.getName())).toList();
   }
 
-  static void create(CapstanClient client, ExportedUser user) {
+  private static void create(CapstanClient client, ExportedUser user) {
     var unused = client.admin().setUser(request(user)).toCompletableFuture().join();
   }
 

@@ -19,19 +19,19 @@ import java.util.concurrent.CompletionException;
  */
 final class VersionRestore {
   private final CapstanClient client;
-  private final OpenBackup backup;
+  private final OpenSources sources;
   private final Terminal terminal;
 
-  VersionRestore(CapstanClient client, OpenBackup backup, Terminal terminal) {
+  VersionRestore(CapstanClient client, OpenSources sources, Terminal terminal) {
     this.client = client;
-    this.backup = backup;
+    this.sources = sources;
     this.terminal = terminal;
   }
 
   /** Raises the versions of {@code target} above those of a keyspace in the backup. */
   void raise(Keyspace source, String target) {
     if (source.getMode() == Mode.MODE_STRONG) {
-      raiseAbove(backup.highestVersion(source), target, target);
+      raiseAbove(sources.of(source).highestVersion(source), target, target);
     }
   }
 
@@ -41,7 +41,8 @@ final class VersionRestore {
    */
   void raiseReplacement(Keyspace source, String staging, String live) {
     if (source.getMode() == Mode.MODE_STRONG) {
-      raiseAbove(Math.max(backup.highestVersion(source), nextRevision(live)), staging, live);
+      raiseAbove(
+          Math.max(sources.of(source).highestVersion(source), nextRevision(live)), staging, live);
     }
   }
 

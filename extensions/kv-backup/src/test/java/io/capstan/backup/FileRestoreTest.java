@@ -160,7 +160,7 @@ class FileRestoreTest {
         FileRestore files = files(backup)) {
       for (String name : names) {
         client.keyspace(name).put(KEY, KEY);
-        files.begin(keyspace(backup, name), name);
+        files.begin(keyspace(backup, name), TargetKeyspaces.require(client, name));
       }
       cluster.stop("n2");
       assertEquals(37, files.fill("strong").rows());
@@ -219,7 +219,7 @@ class FileRestoreTest {
       long deletedMillis = Clocks.system().millis();
       client.keyspace("eventual").delete(bytes("garbage"));
       Await.untilPollingSlowly("a GC round is decided", cluster::hasPurgedRows);
-      files.begin(keyspace(backup, "eventual"), "eventual");
+      files.begin(keyspace(backup, "eventual"), TargetKeyspaces.require(client, "eventual"));
       Keyspace closed = cluster.cluster().keyspace("eventual").orElseThrow();
       assertTrue(
           closed.getLoad().getStartMillis() >= deletedMillis, "the stamp follows the cutoff");
@@ -276,7 +276,7 @@ class FileRestoreTest {
     assertEquals(Map.of(), rows(client, "strong"));
     try (OpenBackup backup = open(source.resolve("backups"));
         FileRestore files = files(backup)) {
-      files.begin(keyspace(backup, "strong"), "strong");
+      files.begin(keyspace(backup, "strong"), TargetKeyspaces.require(client, "strong"));
       cluster.stop("n2");
       assertEquals(37, files.fill("strong").rows());
     }
@@ -322,7 +322,7 @@ class FileRestoreTest {
     try (OpenBackup backup = open(source.resolve("backups"));
         FileRestore files = files(backup)) {
       TargetKeyspaces.make(client, keyspace(backup, "strong"), staging);
-      files.begin(keyspace(backup, "strong"), staging);
+      files.begin(keyspace(backup, "strong"), TargetKeyspaces.require(client, staging));
       assertEquals(37, files.fill(staging).rows());
     }
     byte[] issued = client.keyspace("strong").put(KEY, KEY).value().version();
@@ -444,7 +444,7 @@ class FileRestoreTest {
     try (OpenBackup backup = open(location);
         FileRestore files = files(backup)) {
       TargetKeyspaces.make(client, keyspace(backup, "strong"), "strong");
-      files.begin(keyspace(backup, "strong"), "strong");
+      files.begin(keyspace(backup, "strong"), TargetKeyspaces.require(client, "strong"));
       return backup.manifest().getId();
     }
   }
@@ -514,7 +514,7 @@ class FileRestoreTest {
     long aSecondAgo = Ticker.system().nanos() - 1_000_000_000;
     return new FileRestore(
         new LoadCalls(client.admin(), Bank.TIMEOUT, () -> false),
-        backup,
+        any -> backup,
         root,
         Bank.terminal(OutputStream.nullOutputStream()),
         aSecondAgo);

@@ -197,7 +197,9 @@ class PointInTimeTest {
 
       await(bank.admin().dropKeyspace("carts"));
       follower.awaitOutput("\"carts\" was dropped");
-      backup(0, "restore -k carts --at latest");
+      assertContains("is ambiguous", backup(2, "restore -k carts --at latest"));
+      List<String> ids = backups().ids();
+      backup(0, "restore -k carts --at latest " + ids.get(ids.size() - 1));
       assertEquals(Map.of("a", "2"), bank.rows("carts"));
 
       bank.recover(new Substitutes() {});

@@ -196,7 +196,8 @@ final class ShellCommands {
         return null;
       }
       return switch (option.longestName()) {
-        case "--keyspace" -> settings.keyspace();
+        // A repeatable --keyspace is a filter, and its absence means all keyspaces.
+        case "--keyspace" -> option.isMultiValue() ? null : settings.keyspace();
         case "--level" ->
             settings.level().equals(ShellSettings.KEYSPACE_LEVEL) ? null : settings.level();
         // picocli would toggle a flag to false if it defaults to true and is also given.

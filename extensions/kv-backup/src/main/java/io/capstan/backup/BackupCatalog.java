@@ -1,0 +1,57 @@
+package io.capstan.backup;
+
+import io.capstan.backup.v1.BackupManifest;
+import io.capstan.v1.Keyspace;
+import java.util.Collection;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Predicate;
+
+/** A selection of complete backups, oldest first. */
+record BackupCatalog(List<BackupManifest> backups) {
+  /** Returns a backup's keyspaces, without the temporary ones of a restore that was running. */
+  static List<Keyspace> keyspaces(BackupManifest backup) {
+    return backup.getCluster().getKeyspacesList().stream()
+        .filter(keyspace -> !TargetKeyspaces.isTemporary(keyspace.getName()))
+        .toList();
+  }
+
+  static List<String> names(BackupManifest backup) {
+    return keyspaces(backup).stream().map(Keyspace::getName).toList();
+  }
+
+  static Optional<Keyspace> keyspace(BackupManifest backup, String name) {
+    return backup.getCluster().getKeyspacesList().stream()
+        .filter(keyspace -> keyspace.getName().equals(name))
+        .findFirst();
+  }
+
+  BackupCatalog where(Predicate<BackupManifest> condition) {
+    return new BackupCatalog(backups.stream().filter(condition).toList());
+  }
+
+  /** Returns the backups of the same cluster as the given one. */
+  BackupCatalog ofClusterOf(BackupManifest backup) {
+    return where(other -> Manifests.cluster(other).equals(Manifests.cluster(backup)));
+  }
+
+  /** Returns the backups that have a keyspace of this name. */
+  BackupCatalog with(String name) {
+    return withAny(List.of(name));
+  }
+
+  /** Returns the backups that have one of the keyspaces, or all backups if none is named. */
+  BackupCatalog withAny(Collection<String> names) {
+    return where(
+        backup ->
+            names.isEmpty() || names.stream().anyMatch(name -> keyspace(backup, name).isPresent()));
+  }
+
+  Optional<BackupManifest> latest() {
+    return backups.isEmpty() ? Optional.empty() : Optional.of(backups.get(backups.size() - 1));
+  }
+
+  List<String> ids() {
+    return backups.stream().map(BackupManifest::getId).toList();
+  }
+}
