@@ -118,6 +118,7 @@ final class EventualGc {
                     ? requests.answer(request.build()).thenApply(EventualGc::accepted)
                     : replicas.links.replicate(node, request.setEpoch(replicas.view.get().epoch())),
             node -> replicas.byNode.of(node).orElseThrow(),
+            replicas.storage.ioBudget(),
             replicas.timeout,
             runtime.ticker(),
             runtime.random()),

@@ -5,6 +5,7 @@ import io.capstan.runtime.Threads;
 import io.capstan.server.cluster.placement.ArrivingSlices;
 import io.capstan.server.eventual.antientropy.Rebuild;
 import io.capstan.server.eventual.replica.WriterThreads;
+import io.capstan.server.eventual.slice.TombstoneGcTask;
 import io.capstan.server.node.scheduling.ThreadCounts;
 import java.util.List;
 import java.util.concurrent.ExecutorService;
@@ -56,7 +57,7 @@ record EventualThreads(
         Threads.fixed("capstan-rebuild", Rebuild.THREADS),
         NodeThreads.fixed("capstan-slices", 1),
         Threads.fixed("capstan-merge", ArrivingSlices.AT_ONCE),
-        NodeThreads.fixed("capstan-eventual-purge", 1),
+        NodeThreads.fixed("capstan-eventual-purge", TombstoneGcTask.THREADS),
         Threads.onDemand("capstan-distant"),
         Blocking.THREAD);
   }

@@ -62,6 +62,12 @@ public final class Purge {
   /** A smaller slice has too few expiring rows for their marks to be costly. */
   private static final int DEFERRING_ROWS_MIN = 1_000;
 
+  /**
+   * A larger slice gets its marks up to a multiple of this time. Replicas sweep several times per
+   * step, so their trees are equal for most of it, although their sweeps are out of phase.
+   */
+  private static final long MARK_STEP_MILLIS = Duration.ofMinutes(1).toMillis();
+
   private final ClosedStamps closed;
   private final ReplicaWriter writer;
   private final LocalReplica local;
@@ -201,8 +207,8 @@ public final class Purge {
     long purgedMillis = closed.removableMillis(slice.keyspaceIncarnation(), slice.slice());
     long markedMillis = expiredMillis;
     if (tree.total().rows() >= DEFERRING_ROWS_MIN && expiredMillis > purgedMillis) {
-      long deferral = deferralMillis.applyAsLong(slice.keyspaceIncarnation());
-      markedMillis = Math.max(purgedMillis, expiredMillis - deferral);
+      long dueMillis = expiredMillis - deferralMillis.applyAsLong(slice.keyspaceIncarnation());
+      markedMillis = Math.max(purgedMillis, dueMillis - dueMillis % MARK_STEP_MILLIS);
     }
     SliceSweep sweep = new SliceSweep(slice, tree, purgedMillis, markedMillis);
     if (!sweep.isDue()) {

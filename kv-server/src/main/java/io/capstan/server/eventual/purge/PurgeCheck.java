@@ -31,13 +31,23 @@ import org.jspecify.annotations.Nullable;
 /**
  * The tombstone GC check that all replicas of a slice have the same rows up to a time, once they
  * have stopped accepting rows that old (tombstones.md Q4). Equal Merkle trees prove this. Where the
- * trees differ, for example because of in-flight writes, the rows are compared individually.
- * Confined to one thread, which it blocks.
+ * trees differ, for example because of in-flight writes or expiry marks, the rows are compared
+ * individually, however many there are. Confined to one thread, which it blocks.
  *
  * @param timeout the timeout of each request
  * @param random the source of unpredictable digest salts
  */
-public record PurgeCheck(PeerTimeout timeout, RandomGenerator random) {
+public record PurgeCheck(PeerTimeout timeout, RandomGenerator random, Pace pace) {
+  /** The caller's control over a check that reads many rows. */
+  public interface Pace {
+    /**
+     * Returns true if the check should read another batch. May block.
+     *
+     * @param bytes the size of the previous batch on one replica, without values
+     */
+    boolean mayContinue(long bytes) throws InterruptedException;
+  }
+
   /**
    * One replica's version of a key.
    *
@@ -47,11 +57,17 @@ public record PurgeCheck(PeerTimeout timeout, RandomGenerator random) {
   private record Found(
       Replica replica, Stamp stamp, Stamp written, long removableFromMillis, boolean isCrdt) {}
 
-  /** If more rows than this differ, the replicas are out of date and the check fails for now. */
-  private static final int ROWS_MAX = 10_000;
+  /** The number of rows after which the trees are compared again. */
+  private static final int BATCH_ROWS = 10_000;
+
+  /** If more CRDTs than this differ, the replicas are out of date and the check fails for now. */
+  private static final int MERGES_MAX = 10_000;
 
   /** The page size across regions, where more slices and replicas are checked at once. */
   private static final int DISTANT_PAGE_ROWS = 250;
+
+  /** The approximate stored size of a row without its key and value. */
+  private static final int VERSION_BYTES = 64;
 
   private static final Comparator<ByteString> ORDER =
       ByteString.unsignedLexicographicalComparator();
@@ -66,53 +82,87 @@ public record PurgeCheck(PeerTimeout timeout, RandomGenerator random) {
   public boolean areSame(
       int keyspaceIncarnation, int slice, List<Replica> replicas, long throughMillis)
       throws ReplicaLostException, InterruptedException {
-    if (haveSameDigests(keyspaceIncarnation, slice, replicas)) {
-      return true;
+    return new Walk(keyspaceIncarnation, slice, replicas, throughMillis).finish();
+  }
+
+  /** A pass over the keys of a slice in order, which reads only the leaves that differ. */
+  private final class Walk {
+    private final int keyspace;
+    private final int slice;
+    private final List<Replica> replicas;
+    private final long throughMillis;
+    private final RecentRows recent = new RecentRows(timeout);
+
+    /** The first key that remains to be checked, or null after the last. */
+    private @Nullable ByteString from = ByteString.EMPTY;
+
+    private long batchBytes;
+    private int merges;
+
+    Walk(int keyspace, int slice, List<Replica> replicas, long throughMillis) {
+      this.keyspace = keyspace;
+      this.slice = slice;
+      this.replicas = replicas;
+      this.throughMillis = throughMillis;
     }
-    SliceParts parts =
-        new DifferingParts(replicas.get(0), replicas.subList(1, replicas.size()), timeout, true)
-            .find(keyspaceIncarnation, slice, random.nextLong());
-    int pageRows =
-        replicas.stream().anyMatch(Replica::isDistant) ? DISTANT_PAGE_ROWS : Limits.SCAN_ROWS_MAX;
-    ByteString from = parts.isEmpty() ? null : ByteString.EMPTY;
-    RecentRows recent = new RecentRows(timeout);
-    for (int keys = 0; from != null && keys <= ROWS_MAX; ) {
-      NavigableMap<ByteString, List<Found>> found = new TreeMap<>(ORDER);
-      from = read(page(keyspaceIncarnation, slice, from, pageRows).of(parts), replicas, found);
-      keys += found.size();
-      for (Map.Entry<ByteString, List<Found>> each : found.entrySet()) {
-        ReplicaKey key = new ReplicaKey(keyspaceIncarnation, slice, each.getKey());
-        if (!agree(key, each.getValue(), replicas, throughMillis, recent)) {
+
+    /** Compares the trees before each batch, because expiry sweeps soon make them equal again. */
+    boolean finish() throws ReplicaLostException, InterruptedException {
+      while (!haveSameDigests(keyspace, slice, replicas)) {
+        SliceParts parts =
+            new DifferingParts(replicas.get(0), replicas.subList(1, replicas.size()), timeout, true)
+                .find(keyspace, slice, random.nextLong());
+        if (!parts.isEmpty() && !agreeOnBatch(parts)) {
+          return false;
+        }
+        if (parts.isEmpty() || from == null) {
+          return recent.copy();
+        }
+        if (!pace.mayContinue(batchBytes)) {
           return false;
         }
       }
-    }
-    return from == null && recent.copy();
-  }
-
-  /** Returns true if the replicas agree on a key, or will once {@code recent} has been copied. */
-  private boolean agree(
-      ReplicaKey key,
-      List<Found> versions,
-      List<Replica> replicas,
-      long throughMillis,
-      RecentRows recent)
-      throws ReplicaLostException, InterruptedException {
-    // Rows that would all be purged need not be copied to the replicas that lack them.
-    if (versions.stream().allMatch(version -> version.removableFromMillis() < throughMillis)) {
       return true;
     }
-    if (versions.stream().anyMatch(Found::isCrdt)) {
-      return isEqual(versions, replicas.size()) || merge(key, replicas);
+
+    private boolean agreeOnBatch(SliceParts parts)
+        throws ReplicaLostException, InterruptedException {
+      int pageRows =
+          replicas.stream().anyMatch(Replica::isDistant) ? DISTANT_PAGE_ROWS : Limits.SCAN_ROWS_MAX;
+      batchBytes = 0;
+      for (int rows = 0; from != null && rows < BATCH_ROWS; rows += pageRows) {
+        NavigableMap<ByteString, List<Found>> found = new TreeMap<>(ORDER);
+        from = read(page(keyspace, slice, from, pageRows).of(parts), replicas, found);
+        for (Map.Entry<ByteString, List<Found>> each : found.entrySet()) {
+          batchBytes += each.getKey().size() + VERSION_BYTES;
+          if (!agree(new ReplicaKey(keyspace, slice, each.getKey()), each.getValue())) {
+            return false;
+          }
+        }
+      }
+      return true;
     }
-    List<Replica> ahead =
-        versions.stream()
-            .filter(version -> version.written().time().millis() >= throughMillis)
-            .map(Found::replica)
-            .toList();
-    List<Replica> behind = replicas.stream().filter(replica -> !ahead.contains(replica)).toList();
-    return isSettled(versions, replicas.size(), throughMillis)
-        && (ahead.isEmpty() || behind.isEmpty() || recent.add(key, ahead.get(0), behind));
+
+    /** Returns true if the replicas agree on a key, or will once recent rows have been copied. */
+    private boolean agree(ReplicaKey key, List<Found> versions)
+        throws ReplicaLostException, InterruptedException {
+      // Rows that would all be purged need not be copied to the replicas that lack them.
+      if (versions.stream().allMatch(version -> version.removableFromMillis() < throughMillis)) {
+        return true;
+      }
+      if (versions.stream().anyMatch(Found::isCrdt)) {
+        return isEqual(versions, replicas.size())
+            || (++merges <= MERGES_MAX && merge(key, replicas));
+      }
+      List<Replica> ahead =
+          versions.stream()
+              .filter(version -> version.written().time().millis() >= throughMillis)
+              .map(Found::replica)
+              .toList();
+      List<Replica> behind = replicas.stream().filter(replica -> !ahead.contains(replica)).toList();
+      return isSettled(versions, replicas.size(), throughMillis)
+          && (ahead.isEmpty() || behind.isEmpty() || recent.add(key, ahead.get(0), behind));
+    }
   }
 
   private static boolean isEqual(List<Found> versions, int replicas) {

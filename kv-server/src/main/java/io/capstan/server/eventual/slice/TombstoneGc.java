@@ -21,6 +21,7 @@ import io.capstan.server.eventual.quorum.PeerTimeout;
 import io.capstan.server.eventual.quorum.Replica;
 import io.capstan.server.eventual.quorum.ReplicaLostException;
 import io.capstan.server.eventual.replica.ClosedStamps;
+import io.capstan.server.storage.IoBudget;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -31,6 +32,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BiFunction;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
@@ -43,7 +45,8 @@ import org.slf4j.LoggerFactory;
  * The coordinator of tombstone GC for EVENTUAL keyspaces (tombstones.md Q4). A round first closes
  * stamps: the replicas stop accepting rows older than a cutoff. For each slice whose replicas then
  * have the same rows up to the cutoff, the cluster decides that those tombstones can be removed
- * everywhere. The round has no effect on the other slices. Confined to one thread, which it blocks.
+ * everywhere. The round has no effect on the other slices. Blocks; one {@link #run} may be active
+ * at a time.
  */
 public final class TombstoneGc {
   private static final Logger LOG = LoggerFactory.getLogger(TombstoneGc.class);
@@ -80,6 +83,7 @@ public final class TombstoneGc {
   private final long waitMillis;
   private final BiFunction<String, ReplicaRequest.Builder, CompletionStage<ReplicaAnswer>> nodes;
   private final Function<String, Replica> replicas;
+  private final IoBudget budget;
   private final PeerTimeout timeout;
   private final Ticker ticker;
   private final RandomGenerator random;
@@ -94,6 +98,7 @@ public final class TombstoneGc {
    * @param after minimum retention of tombstones
    * @param nodes sends a request to any node, including this one
    * @param replicas returns the replica on any node, including this one, as coordinators see it
+   * @param budget limits the comparisons that read many rows
    */
   public TombstoneGc(
       MembershipView view,
@@ -103,6 +108,7 @@ public final class TombstoneGc {
       Duration after,
       BiFunction<String, ReplicaRequest.Builder, CompletionStage<ReplicaAnswer>> nodes,
       Function<String, Replica> replicas,
+      IoBudget budget,
       PeerTimeout timeout,
       Ticker ticker,
       RandomGenerator random) {
@@ -114,6 +120,7 @@ public final class TombstoneGc {
     this.waitMillis = Math.min(WAIT_MAX.toMillis(), after.toMillis() / WAIT_DIVISOR);
     this.nodes = nodes;
     this.replicas = replicas;
+    this.budget = budget;
     this.timeout = timeout;
     this.ticker = ticker;
     this.random = random;
@@ -260,7 +267,8 @@ public final class TombstoneGc {
     // The slices that this round has closed, by keyspace.
     private final Map<Integer, List<Integer>> closed = new TreeMap<>();
     private final Set<String> closedNodes = new TreeSet<>();
-    private long closedNanos;
+    private final AtomicBoolean isRenewing = new AtomicBoolean();
+    private volatile long closedNanos;
 
     Round(ClusterState state, GcScope scope, long throughMillis) {
       this.state = state;
@@ -349,13 +357,29 @@ public final class TombstoneGc {
         if (!same.containsAll(some) && !state.supports(Feature.PARTIAL_TOMBSTONE_GC)) {
           break;
         }
-        if (ticker.nanos() - closedNanos > RENEWED_NANOS) {
+        renewIfDue();
+      }
+      return scope.covered(List.copyOf(same));
+    }
+
+    /** Renews the closed stamps. Of several concurrent comparisons, only one does so. */
+    private void renewIfDue() throws InterruptedException {
+      if (ticker.nanos() - closedNanos > RENEWED_NANOS && isRenewing.compareAndSet(false, true)) {
+        try {
           for (Map.Entry<Integer, List<Integer>> each : closed.entrySet()) {
             close(each.getKey(), each.getValue());
           }
+        } finally {
+          isRenewing.set(false);
         }
       }
-      return scope.covered(List.copyOf(same));
+    }
+
+    /** Paces a long comparison, and ends it if slices have begun to move, which it would delay. */
+    private boolean mayContinue(long bytes) throws InterruptedException {
+      budget.acquire(bytes);
+      renewIfDue();
+      return view.get().slicesChanged() == state.slicesChanged();
     }
 
     /** Returns the slices with equal digests, which takes one round trip. */
@@ -373,7 +397,8 @@ public final class TombstoneGc {
       List<String> holders = state.replicasOfSlice(slice);
       try {
         List<Replica> compared = holders.stream().map(replicas).toList();
-        if (new PurgeCheck(timeout, random).areSame(keyspace, slice, compared, throughMillis)) {
+        PurgeCheck check = new PurgeCheck(timeout, random, this::mayContinue);
+        if (check.areSame(keyspace, slice, compared, throughMillis)) {
           return true;
         }
         failed("the replicas do not have the same rows yet");

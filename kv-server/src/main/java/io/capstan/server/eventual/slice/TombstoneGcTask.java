@@ -30,6 +30,10 @@ import org.slf4j.LoggerFactory;
  */
 public final class TombstoneGcTask implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(TombstoneGcTask.class);
+
+  /** One thread sweeps, and another runs rounds, so that a long round delays no expiry. */
+  public static final int THREADS = 2;
+
   private static final Duration INTERVAL_MAX = Duration.ofSeconds(20);
   private static final double WARNING_SECONDS = Duration.ofHours(1).toSeconds();
 
@@ -38,11 +42,13 @@ public final class TombstoneGcTask implements AutoCloseable {
   private final TombstoneGc rounds;
   private final LongSupplier youngestMillis;
   private final Supplier<Optional<List<Held>>> held;
+  private final Executor blocking;
   private final AtomicBoolean busy = new AtomicBoolean();
+  private final AtomicBoolean isInRound = new AtomicBoolean();
   private final ScheduledFuture<?> runs;
   private final boolean enabled;
   private volatile double delaySeconds;
-  // Confined to the thread that runs the task.
+  // Confined to the thread that runs a round.
   private double warnAtSeconds = WARNING_SECONDS;
 
   /**
@@ -53,7 +59,7 @@ public final class TombstoneGcTask implements AutoCloseable {
    * @param after minimum retention of tombstones; zero retains them indefinitely, unless another
    *     node leads the metadata group and initiates GC
    * @param held supplies the slices that this node holds, or empty if they are not known yet
-   * @param blocking an executor with a dedicated thread
+   * @param blocking an executor with {@link #THREADS} dedicated threads
    */
   public TombstoneGcTask(
       ClosedStamps closed,
@@ -69,6 +75,7 @@ public final class TombstoneGcTask implements AutoCloseable {
     this.rounds = rounds;
     this.youngestMillis = youngestMillis;
     this.held = held;
+    this.blocking = blocking;
     enabled = !after.isZero();
     long interval =
         enabled ? Math.min(after.toMillis(), INTERVAL_MAX.toMillis()) : INTERVAL_MAX.toMillis();
@@ -92,13 +99,25 @@ public final class TombstoneGcTask implements AutoCloseable {
       double delay = readDelaySeconds(); // Also reads the clock, which SteadyClock relies on.
       if (enabled) {
         delaySeconds = delay;
-        rounds.run();
-        warnOfDelay(delay);
+        if (isInRound.compareAndSet(false, true)) {
+          blocking.execute(this::runRound);
+        }
       }
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt(); // The node is shutting down.
     } finally {
       busy.set(false);
+    }
+  }
+
+  private void runRound() {
+    try {
+      rounds.run();
+      warnOfDelay(delaySeconds);
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt(); // The node is shutting down.
+    } finally {
+      isInRound.set(false);
     }
   }
 

@@ -354,7 +354,8 @@ class CrdtOperationsTest {
     nodes.nowMillis += 1000;
     nodes.heal();
     nodes.add(CART, "", "new");
-    PurgeCheck check = new PurgeCheck(PeerTimeout.of(Await.LONGEST), Randoms.seeded(1));
+    PurgeCheck check =
+        new PurgeCheck(PeerTimeout.of(Await.LONGEST), Randoms.seeded(1), bytes -> true);
     assertTrue(
         check.areSame(
             nodes.incarnation(),

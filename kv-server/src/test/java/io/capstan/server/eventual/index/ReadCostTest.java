@@ -69,11 +69,11 @@ class ReadCostTest {
   void purgingAndExpiryReadOnlyTheRowsThatAreDue() throws Exception {
     assertIndependentOfSize(
         rows -> {
-          try (IndexedReplica replica = replica(rows, SLICES, 1000)) {
+          try (IndexedReplica replica = replica(rows, SLICES, 100_000)) {
             replica.put(0, 500, SLICES, Row.tombstone(stamp(10)));
             replica.put(500, 600, SLICES, value(10, 30));
             replica.store.takeBytes();
-            Purge purge = replica.collect(SLICES, 20, 40);
+            Purge purge = replica.collect(SLICES, 20, 60_000);
             assertEquals(500, purge.removedRows());
             assertEquals(100, purge.deletedRows());
             return replica.store.takeBytes();
@@ -89,7 +89,7 @@ class ReadCostTest {
               IndexedReplica there = replica(rows, SLICES, 0)) {
             here.put(0, 100, SLICES, value(50, 0));
             here.store.takeBytes();
-            PurgeCheck check = new PurgeCheck(TIMEOUT, Randoms.seeded(1));
+            PurgeCheck check = new PurgeCheck(TIMEOUT, Randoms.seeded(1), bytes -> true);
             int repaired = 0;
             for (int slice = 0; slice < SLICES; slice++) {
               assertFalse(check.areSame(KEYSPACE, slice, List.of(here.local, there.local), 60));

@@ -246,11 +246,22 @@ class RowIndexesTest {
     replica.put(0, 10, 1, value(1, 25));
     replica.put(10, 1010, 1, value(1, 35));
 
-    assertEquals(0, replica.collect(1, 0, 75).deletedRows(), "before the first round");
+    assertEquals(0, replica.collect(1, 0, 60_049).deletedRows(), "before the first round");
     assertEquals(0, replica.collect(1, 20, 40).deletedRows());
-    assertEquals(10, replica.collect(1, 30, 85).removedRows());
-    assertEquals(1000, replica.collect(1, 30, 86).deletedRows());
+    assertEquals(10, replica.collect(1, 30, 60_049).removedRows());
+    assertEquals(1000, replica.collect(1, 30, 60_050).deletedRows());
     replica.assertIndexed();
+  }
+
+  @Test
+  void sweepsAtDifferentTimesOfAMinuteLeaveTheSameMarksInALargeSlice() throws Exception {
+    replica.index();
+    replica.put(0, 400, 1, value(1, 59_000));
+    replica.put(400, 1000, 1, value(1, 70_000));
+
+    assertEquals(400, replica.collect(1, 0, 61_000).deletedRows());
+    assertEquals(400, replica.collect(1, 0, 119_000).deletedRows());
+    assertEquals(1000, replica.collect(1, 0, 120_000).deletedRows());
   }
 
   @Test

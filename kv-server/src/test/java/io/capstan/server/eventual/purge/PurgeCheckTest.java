@@ -16,6 +16,8 @@ import io.capstan.version.Stamp;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.IntFunction;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -27,6 +29,8 @@ import org.junit.jupiter.params.provider.CsvSource;
 @Timeout(60)
 class PurgeCheckTest {
   private static final ReplicaKey KEY = new ReplicaKey(2, 3, ByteString.copyFromUtf8("k"));
+  private static final Row EXPIRED =
+      new Row(0, 150, new Stamp(HybridTime.ofMillis(50), 0, 0, 0), ByteString.EMPTY);
 
   private final List<FakeReplica> replicas = Stream.generate(FakeReplica::new).limit(3).toList();
 
@@ -88,7 +92,8 @@ class PurgeCheckTest {
   }
 
   private boolean areSame() throws Exception {
-    PurgeCheck rows = new PurgeCheck(PeerTimeout.of(Duration.ofSeconds(10)), Randoms.seeded(1));
+    PurgeCheck rows =
+        new PurgeCheck(PeerTimeout.of(Duration.ofSeconds(10)), Randoms.seeded(1), bytes -> true);
     return rows.areSame(2, 3, List.copyOf(replicas), 100);
   }
 
@@ -132,5 +137,44 @@ class PurgeCheckTest {
 
     replicas.get(2).with(KEY, old);
     assertEquals(false, areSame());
+  }
+
+  @ParameterizedTest
+  @CsvSource({"true", "false"})
+  void aCheckReachesTheLastOfManyKeysWhoseMarksDiffer(boolean isLastKeyEverywhere)
+      throws Exception {
+    fill(replicas.get(0), n -> n % 2 == 0 ? ExpiryMark.of(EXPIRED) : EXPIRED);
+    fill(replicas.get(1), n -> EXPIRED);
+    fill(replicas.get(2), n -> EXPIRED);
+    replicas.subList(0, isLastKeyEverywhere ? 3 : 2).forEach(each -> each.with(KEY, row(50, 0)));
+
+    assertEquals(isLastKeyEverywhere, areSame());
+  }
+
+  @Test
+  void aLongCheckEndsOnceTheSweepsHaveCaughtUp() throws Exception {
+    fill(replicas.get(0), n -> ExpiryMark.of(EXPIRED));
+    fill(replicas.get(1), n -> EXPIRED);
+    AtomicInteger batches = new AtomicInteger();
+    PurgeCheck.Pace sweep =
+        bytes -> {
+          fill(replicas.get(1), n -> ExpiryMark.of(EXPIRED));
+          return batches.incrementAndGet() > 0;
+        };
+
+    PurgeCheck check =
+        new PurgeCheck(PeerTimeout.of(Duration.ofSeconds(10)), Randoms.seeded(1), sweep);
+    assertEquals(true, check.areSame(2, 3, List.copyOf(replicas.subList(0, 2)), 100));
+    assertEquals(1, batches.get());
+  }
+
+  /** Stores three batches of rows, whose keys precede {@link #KEY}. */
+  private static void fill(FakeReplica replica, IntFunction<Row> rows) {
+    RowStore.Batch batch = new RowStore.Batch();
+    for (int n = 0; n < 21_000; n++) {
+      byte[] key = new ReplicaKey(2, 3, ByteString.copyFromUtf8("" + n)).toBytes();
+      batch.put(key, RowCodec.encode(key, rows.apply(n)));
+    }
+    replica.writer().trees().remove(slice -> true, () -> replica.store.write(batch));
   }
 }

@@ -18,6 +18,7 @@ import io.capstan.server.cluster.metadata.ClusterState;
 import io.capstan.server.cluster.metadata.MembershipView;
 import io.capstan.server.cluster.metadata.MetadataTransition;
 import io.capstan.server.core.Row;
+import io.capstan.server.core.quorum.ExpiryMark;
 import io.capstan.server.core.quorum.PurgeHorizon;
 import io.capstan.server.core.quorum.QuorumRule;
 import io.capstan.server.eventual.antientropy.Rebuild.Held;
@@ -29,6 +30,8 @@ import io.capstan.server.eventual.remote.ReplicaRequests;
 import io.capstan.server.eventual.replica.ClosedStamps;
 import io.capstan.server.node.ThreeHolders;
 import io.capstan.server.observability.tracing.Tracing;
+import io.capstan.server.storage.RowCodec;
+import io.capstan.server.storage.RowStore;
 import io.capstan.server.storage.files.FileOps;
 import io.capstan.server.storage.files.ManualScheduler;
 import io.capstan.server.testing.Await;
@@ -38,14 +41,17 @@ import io.capstan.version.Stamp;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Queue;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -75,6 +81,7 @@ class TombstoneGcTest {
   private long requestNanos;
   private long comparisonNanos;
   private int closings;
+  private Runnable afterBatch = () -> {};
   private ClosedStamps closed;
   private TombstoneGc rounds;
 
@@ -99,6 +106,7 @@ class TombstoneGcTest {
               nanos.addAndGet(comparisonNanos);
               return replicas.get(node);
             },
+            bytes -> afterBatch.run(),
             PeerTimeout.of(Duration.ofSeconds(10)),
             nanos::get,
             Randoms.seeded(1));
@@ -243,7 +251,77 @@ class TombstoneGcTest {
     assertEquals((2 + slices) * replicas.size(), closings);
   }
 
+  @Test
+  void aRoundIsRenewedWithinASliceWhoseMarksDiffer() throws Exception {
+    markOnOneReplica();
+    List<Integer> closingsByBatch = new ArrayList<>();
+    afterBatch =
+        () -> {
+          closingsByBatch.add(closings / replicas.size());
+          nanos.addAndGet(Duration.ofSeconds(21).toNanos());
+        };
+
+    rounds.run();
+
+    assertEquals(youngestMillis, view.get().purgedMillis(KEYSPACE, 0));
+    assertEquals(List.of(0, 0, 1, 2), closingsByBatch);
+  }
+
+  @Test
+  void aLongComparisonYieldsToAMove() throws Exception {
+    markOnOneReplica();
+    ClusterMetadata.Builder moved = view.get().metadata().toBuilder();
+    moved.setEpoch(moved.getEpoch() + 1).getSlicesBuilder(0).setChangedEpoch(moved.getEpoch());
+    afterBatch = () -> view.advance(moved.build());
+
+    rounds.run();
+
+    assertEquals(0, closings);
+  }
+
+  /** Stores more than two batches of expired values, which only n1 has replaced with marks. */
+  private void markOnOneReplica() {
+    Row value = new Row(0, 95, new Stamp(HybridTime.ofMillis(90), 0, 0, 0), ByteString.EMPTY);
+    replicas.forEach(
+        (node, replica) -> {
+          RowStore.Batch batch = new RowStore.Batch();
+          for (int n = 0; n < 21_000; n++) {
+            byte[] key = new ReplicaKey(KEYSPACE, 0, ByteString.copyFromUtf8("" + n)).toBytes();
+            batch.put(key, RowCodec.encode(key, node.equals("n1") ? ExpiryMark.of(value) : value));
+          }
+          replica.writer().trees().remove(slice -> true, () -> replica.store.write(batch));
+          var unused = Await.result(replica.sum(KEYSPACE, 0));
+        });
+  }
+
+  @Test
+  void aNodeSweepsWhileItsRoundIsUnfinished() throws Exception {
+    FakeReplica node = replica("n1");
+    ManualScheduler timers = new ManualScheduler();
+    Queue<Runnable> tasks = new ArrayDeque<>();
+    try (TombstoneGcTask purges = purges(node, timers, RETENTION, tasks::add)) {
+      timers.tick();
+      tasks.remove().run();
+      assertEquals(1, tasks.size(), "the round is a task of its own");
+      tasks.clear();
+      rounds.run();
+      purges.follow(view.get());
+
+      timers.tick();
+      tasks.remove().run();
+
+      assertFalse(node.held(KEY).isPresent());
+      assertEquals(0, tasks.size(), "no second round starts");
+    }
+    timers.shutdownNow();
+  }
+
   private TombstoneGcTask purges(FakeReplica node, ManualScheduler timers, Duration after) {
+    return purges(node, timers, after, Runnable::run);
+  }
+
+  private TombstoneGcTask purges(
+      FakeReplica node, ManualScheduler timers, Duration after, Executor threads) {
     Held held = new Held(new KeyspaceSlice(KEYSPACE, 0), QuorumRule.of(List.of("n2", "n3"), 2));
     return new TombstoneGcTask(
         node.closed(),
@@ -252,7 +330,7 @@ class TombstoneGcTest {
         () -> youngestMillis,
         after,
         () -> Optional.of(List.of(held)),
-        Runnable::run,
+        threads,
         timers);
   }
 
