@@ -1,12 +1,15 @@
 package io.capstan.server.storage.rocksdb;
 
+import com.google.protobuf.ByteString;
 import io.capstan.runtime.Ticker;
+import io.capstan.server.storage.RowKey;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import org.rocksdb.FlushOptions;
+import org.rocksdb.IngestExternalFileOptions;
 import org.rocksdb.Range;
 import org.rocksdb.ReadOptions;
 import org.rocksdb.ReadTier;
@@ -32,6 +35,10 @@ final class OpenRocks implements AutoCloseable {
   private static final int REPLAYED_MEMTABLE_DIVISOR = 32;
 
   private static final String READING = "While pread ";
+
+  /** A key that is never stored, whose deletion only uses up a sequence number. */
+  private static final byte[] NO_KEY =
+      new RowKey(RowKey.Kind.METADATA, 0, 0, ByteString.copyFromUtf8("ingested")).toBytes();
 
   private final RocksSettings settings;
   private final RocksDB db;
@@ -186,13 +193,33 @@ final class OpenRocks implements AutoCloseable {
    * the resulting gaps in the log's sequence numbers as long as log files are not recycled.
    */
   void putDurably(byte[] key, byte[] value) throws RocksDBException, IOException {
-    // Later sequence numbers can belong to concurrent writes that bypass the log.
-    long atLeast = db.getLatestSequenceNumber() + 1;
+    long before = db.getLatestSequenceNumber();
     db.put(key, value);
+    syncEntryAfter(before);
+  }
+
+  /**
+   * Moves SST files into the database. A file can take the next sequence number, which would hide
+   * the loss of earlier writes that only the log has. One more entry thus moves the mark past it.
+   */
+  void ingest(List<String> files) throws RocksDBException, IOException {
+    try (IngestExternalFileOptions options = new IngestExternalFileOptions()) {
+      db.ingestExternalFile(files, options.setMoveFiles(true));
+    }
+    if (mark != null || (durablePuts != null && durablePuts.sequence() > 0)) {
+      long before = db.getLatestSequenceNumber();
+      db.delete(NO_KEY);
+      syncEntryAfter(before);
+    }
+  }
+
+  /** Syncs an entry that was written to the log after the given sequence number. */
+  private void syncEntryAfter(long sequence) throws RocksDBException, IOException {
     syncLog(); // Unlike a synchronous put, this does not block other writers.
     if (durablePuts != null) {
       try {
-        durablePuts.set(atLeast);
+        // Later sequence numbers can belong to concurrent writes that bypass the log.
+        durablePuts.set(sequence + 1);
       } catch (IOException e) {
         // The put is durable. A stale mark only weakens the detection of its loss.
       }

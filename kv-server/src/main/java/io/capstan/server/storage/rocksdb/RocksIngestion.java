@@ -8,7 +8,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import org.rocksdb.CompactRangeOptions;
-import org.rocksdb.IngestExternalFileOptions;
 import org.rocksdb.LiveFileMetaData;
 import org.rocksdb.MutableColumnFamilyOptions;
 import org.rocksdb.Options;
@@ -49,7 +48,7 @@ record RocksIngestion(OpenRocks open, List<RowKey> prefixes, CorruptFiles corrup
       dropRangeTombstones();
     }
     for (int i = 0; i < files.size(); i += FILES_PER_STEP) {
-      ingest(files.subList(i, Math.min(files.size(), i + FILES_PER_STEP)));
+      open.ingest(files.subList(i, Math.min(files.size(), i + FILES_PER_STEP)));
       // The ranges cannot be cleared while another shard has an older view open.
       if (unreadable.isEmpty()
           && Integer.parseInt(db().getProperty("rocksdb.num-files-at-level0")) >= FILES_PER_STEP) {
@@ -139,12 +138,6 @@ record RocksIngestion(OpenRocks open, List<RowKey> prefixes, CorruptFiles corrup
       if (table != null && table.getNumRangeDeletions() > 0 && overlaps(file)) {
         new ManualCompaction().run(db(), file.smallestKey(), file.largestKey());
       }
-    }
-  }
-
-  private void ingest(List<String> files) throws RocksDBException {
-    try (IngestExternalFileOptions options = new IngestExternalFileOptions().setMoveFiles(true)) {
-      db().ingestExternalFile(files, options);
     }
   }
 }

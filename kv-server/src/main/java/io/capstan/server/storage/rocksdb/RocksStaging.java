@@ -4,7 +4,6 @@ import io.capstan.server.storage.Staging;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import org.rocksdb.IngestExternalFileOptions;
 
 /** A {@link Staging} in SST files, which wait in a subdirectory of the store. */
 final class RocksStaging implements Staging {
@@ -56,9 +55,7 @@ final class RocksStaging implements Staging {
     store.runWhileOpen(
         open -> {
           open.makeDurable(); // The files bypass the log, and must not overtake its writes.
-          try (IngestExternalFileOptions options = new IngestExternalFileOptions()) {
-            open.db().ingestExternalFile(StagedRows.links(directory), options.setMoveFiles(true));
-          }
+          open.ingest(StagedRows.links(directory));
         });
   }
 

@@ -5,7 +5,9 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.capstan.server.storage.RowStore;
 import io.capstan.server.storage.RowStore.Batch;
+import io.capstan.server.storage.Staging;
 import io.capstan.server.storage.StoreCorruptException;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -169,5 +171,32 @@ class LostBatchesTest {
     Files.delete(temporary.resolve("store.synced"));
     assertIntact();
     assertTrue(Files.exists(temporary.resolve("store.synced")));
+  }
+
+  /** With a snapshot open, the file takes a sequence number after those of the log. */
+  @Test
+  void anIngestionDoesNotHideALostLog() throws IOException {
+    Path crashed = temporary.resolve("crashed");
+    try (RocksRowStore rows = open()) {
+      rows.write(new Batch().put(key(BATCHES), VALUE));
+      try (RowStore.View view = rows.snapshot();
+          Staging staging = rows.stage()) {
+        staging.add(new byte[] {2}, VALUE);
+        staging.finish();
+        staging.ingest();
+        assertNull(view.get(new byte[] {2}));
+      }
+      Files.delete(store.resolve("staging"));
+      CrashedRocks.copy(store, crashed);
+      Files.copy(temporary.resolve("store.synced"), temporary.resolve("crashed.synced"));
+    }
+    store = crashed;
+    for (Path file : CrashedRocks.files(store)) {
+      if (file.toString().endsWith(".log")) {
+        Files.write(file, new byte[0]);
+      }
+    }
+
+    assertThrows(StoreCorruptException.class, () -> open().close());
   }
 }
