@@ -10,9 +10,9 @@ import io.capstan.server.eventual.ingest.SliceCopier;
 import io.capstan.server.eventual.ingest.SliceIngestion;
 import io.capstan.server.eventual.ingest.SliceSource;
 import io.capstan.server.eventual.quorum.PeerTimeout;
-import io.capstan.server.eventual.quorum.Replica;
 import io.capstan.server.eventual.replica.ArrivingRows;
 import io.capstan.server.eventual.replica.LocalReplica;
+import io.capstan.server.eventual.replica.RepairingReplica;
 import io.capstan.server.eventual.replica.ReplicaWriter;
 import io.capstan.server.eventual.replica.SliceRows;
 import io.capstan.server.eventual.slice.EventualSlices;
@@ -150,10 +150,11 @@ final class EventualReplicas {
     return view.get().holdersOfSlice(slice).include(self);
   }
 
-  private DeferredWrites deferring(Replica local) {
+  private DeferredWrites deferring(RepairingReplica local) {
     return new DeferredWrites(
         new DeferredRows(storage.rows(), writer, local, arrivals, storage.ioBudget(), timeout),
-        storage.closed());
+        storage.closed(),
+        local::storeOld);
   }
 
   void watch(Metrics metrics) {

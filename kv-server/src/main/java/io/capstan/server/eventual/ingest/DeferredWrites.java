@@ -10,6 +10,7 @@ import io.capstan.server.eventual.quorum.ReplicaLostException;
 import io.capstan.server.eventual.quorum.ReplicaWrite;
 import io.capstan.server.eventual.quorum.Stored;
 import io.capstan.server.eventual.replica.ClosedStamps;
+import io.capstan.server.eventual.replica.RepairingReplica;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
@@ -28,6 +29,7 @@ public final class DeferredWrites extends GuardedReplica {
   private final DeferredRows rows;
   private final Arrivals arrivals;
   private final ClosedStamps closed;
+  private final OldRows oldRows;
   private volatile boolean knowsAllBacklogs;
 
   // Both maps are modified under this object's lock.
@@ -35,6 +37,11 @@ public final class DeferredWrites extends GuardedReplica {
 
   /** The {@link Arrivals#id} for which each slice has stopped waiting. */
   private final Map<KeyspaceSlice, Long> ended = new ConcurrentHashMap<>();
+
+  /** The verification of old rows, as in {@link RepairingReplica#storeOld}. */
+  public interface OldRows {
+    CompletionStage<Stored> store(ReplicaKey key, Row row, RepairingReplica.Sink sink);
+  }
 
   /** The state of a slice with deferred writes. */
   private static final class Backlog {
@@ -53,11 +60,12 @@ public final class DeferredWrites extends GuardedReplica {
   }
 
   /** Wraps the target of the rows, and finds the writes that an earlier process deferred. */
-  public DeferredWrites(DeferredRows rows, ClosedStamps closed) {
+  public DeferredWrites(DeferredRows rows, ClosedStamps closed, OldRows oldRows) {
     super(rows.target());
     this.rows = rows;
     this.arrivals = rows.arrivals();
     this.closed = closed;
+    this.oldRows = oldRows;
     findBacklogs();
   }
 
@@ -128,9 +136,29 @@ public final class DeferredWrites extends GuardedReplica {
     if (LastWriteWins.stamp(row).time().millis()
         < closed.closedMillis(key.keyspaceIncarnation(), key.slice())) {
       backlog.leave();
-      return super.store(key, row);
+      return storeOld(key, row, verified -> defer(slice, key, verified, arrival));
     }
     return rows.add(slice, key, row).whenComplete((stored, failure) -> backlog.leave());
+  }
+
+  /** Accepts the same old rows as the target, but adds no key to the slice. */
+  private CompletionStage<Stored> storeOld(
+      ReplicaKey key, Row row, RepairingReplica.Sink deferring) {
+    long purgedMillis = closed.purgedMillis(key.keyspaceIncarnation(), key.slice());
+    if (LastWriteWins.stamp(row).time().millis() >= purgedMillis
+        || LastWriteWins.removableFromMillis(row) < purgedMillis) {
+      return super.store(key, row); // The target refuses or ignores the row, unless it has the key.
+    }
+    return row.isDeleted() ? deferring.store(row) : oldRows.store(key, row, deferring);
+  }
+
+  /** Defers an old row, unless the slice has stopped waiting while the row was verified. */
+  private CompletionStage<Stored> defer(
+      KeyspaceSlice slice, ReplicaKey key, Row row, long arrival) {
+    Backlog backlog = enter(slice, arrival);
+    return backlog == null
+        ? super.store(key, row)
+        : rows.add(slice, key, row).whenComplete((stored, failure) -> backlog.leave());
   }
 
   private synchronized @Nullable Backlog enter(KeyspaceSlice slice, long arrival) {

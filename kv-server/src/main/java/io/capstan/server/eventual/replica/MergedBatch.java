@@ -376,12 +376,16 @@ final class MergedBatch {
       }
     }
     if (task.source() == Source.WRITE) {
-      throw CapstanException.of(
-          Failure.STAMP_TOO_OLD,
-          "the row was written before the keyspace's purge time %d and can no longer be accepted"
-              .formatted(purged));
+      throw tooOld(purged);
     }
     return false;
+  }
+
+  static CapstanException tooOld(long purgedMillis) {
+    return CapstanException.of(
+        Failure.STAMP_TOO_OLD,
+        "the row was written before the keyspace's purge time %d and can no longer be accepted"
+            .formatted(purgedMillis));
   }
 
   /** Returns true if the row was deleted or expired before the purge time. */

@@ -116,8 +116,24 @@ public final class RepairingReplica extends ForwardingReplica {
         .exceptionallyCompose(
             failure ->
                 CapstanException.from(failure).failure() == Failure.STAMP_TOO_OLD
-                    ? verifyOldRow(key, row, failure)
+                    ? verifyOldRow(
+                        key, row, failure, verified -> takingOldRows.store(key, verified))
                     : CompletableFuture.failedFuture(failure));
+  }
+
+  /** The destination of an old row that the other replicas have vouched for. */
+  public interface Sink {
+    CompletionStage<Stored> store(Row verified);
+  }
+
+  /** Verifies a row from before the purge time like {@link #store}, but stores it in a sink. */
+  public CompletionStage<Stored> storeOld(ReplicaKey key, Row row, Sink sink) {
+    long purgedMillis = closed.purgedMillis(key.keyspaceIncarnation(), key.slice());
+    try {
+      return verifyOldRow(key, row, MergedBatch.tooOld(purgedMillis), sink);
+    } catch (CapstanException unknownKeyspace) {
+      return CompletableFuture.failedFuture(unknownKeyspace);
+    }
   }
 
   /**
@@ -126,14 +142,15 @@ public final class RepairingReplica extends ForwardingReplica {
    * stores their latest row. If a majority lacks it, it was purged and is rejected. Incomplete
    * replicas, including this one, do not vote.
    */
-  private CompletionStage<Stored> verifyOldRow(ReplicaKey key, Row row, Throwable refusal) {
+  private CompletionStage<Stored> verifyOldRow(
+      ReplicaKey key, Row row, Throwable refusal, Sink sink) {
     Others peers = others.apply(key);
     if (row.isCrdt()) {
       return readFromAll(key, peers)
           .thenCombine(
               own.read(key),
               (found, stored) ->
-                  verifyOldState(key, row, found, stored.isPresent(), peers, refusal))
+                  verifyOldState(key, row, found, stored.isPresent(), peers, refusal, sink))
           .thenCompose(Function.identity());
     }
     return readFromAll(key, peers)
@@ -144,7 +161,7 @@ public final class RepairingReplica extends ForwardingReplica {
               List<Row> matching = found.asLateAs(row);
               Row latest = matching.stream().reduce(row, RepairingReplica::later);
               if (!matching.isEmpty() && 2L * matching.size() >= voting) {
-                return storeLatest(key, row, latest, refusal);
+                return storeLatest(key, row, latest, refusal, sink);
               }
               boolean wasDeleted = latest.isDeleted() && !row.isDeleted();
               if (wasDeleted || 2L * (found.rows().size() + own - matching.size()) > voting) {
@@ -159,7 +176,13 @@ public final class RepairingReplica extends ForwardingReplica {
    * merges their states instead, because no new update that old may enter any replica.
    */
   private CompletionStage<Stored> verifyOldState(
-      ReplicaKey key, Row row, Found found, boolean isStored, Others peers, Throwable refusal) {
+      ReplicaKey key,
+      Row row,
+      Found found,
+      boolean isStored,
+      Others peers,
+      Throwable refusal,
+      Sink sink) {
     int own = parts.apply(key.slice()) == Part.WHOLE ? 1 : 0;
     long voting = (long) peers.replicas().size() - found.incomplete() + own;
     List<Row> states = found.rows().stream().flatMap(Optional::stream).filter(Row::isCrdt).toList();
@@ -172,7 +195,7 @@ public final class RepairingReplica extends ForwardingReplica {
     }
     Row merged = states.stream().reduce(RepairingReplica::later).orElseThrow();
     boolean isIncluded = later(merged, row).version().equals(merged.version());
-    return storeIfHeld(key, () -> takingOldRows.store(key, merged))
+    return storeIfHeld(key, () -> sink.store(merged))
         .thenApply(done -> isIncluded ? done : new Stored(Fate.SUPERSEDED, done.hadValue()));
   }
 
@@ -188,8 +211,8 @@ public final class RepairingReplica extends ForwardingReplica {
    * rejected, so that the sender deletes it.
    */
   private CompletionStage<Stored> storeLatest(
-      ReplicaKey key, Row row, Row latest, Throwable refusal) {
-    CompletionStage<Stored> taken = storeIfHeld(key, () -> takingOldRows.store(key, latest));
+      ReplicaKey key, Row row, Row latest, Throwable refusal, Sink sink) {
+    CompletionStage<Stored> taken = storeIfHeld(key, () -> sink.store(latest));
     if (latest.isDeleted() && !row.isDeleted()) {
       return taken.thenCompose(done -> refuse(key, refusal));
     }

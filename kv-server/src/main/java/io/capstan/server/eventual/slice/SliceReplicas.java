@@ -45,7 +45,7 @@ public final class SliceReplicas {
       Completeness completeness,
       FileRepair fileRepair,
       RemoteReplicas remotes,
-      Function<Replica, DeferredWrites> deferring) {
+      Function<RepairingReplica, DeferredWrites> deferring) {
     this.self = self;
     this.view = view;
     this.slices = slices;

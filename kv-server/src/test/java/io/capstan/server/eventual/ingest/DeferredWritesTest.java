@@ -93,7 +93,10 @@ class DeferredWritesTest {
               new Moves(),
               IoBudget.UNLIMITED,
               PeerTimeout.of(Duration.ofSeconds(60))),
-          ClosedStamps.none());
+          ClosedStamps.none(),
+          (key, row, sink) -> {
+            throw new AssertionError("no row is old without a GC round");
+          });
 
   @AfterEach
   void stop() {

@@ -9,16 +9,18 @@ import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.runtime.Ticker;
 import io.capstan.server.core.Row;
+import io.capstan.server.core.quorum.ExpiryMark;
 import io.capstan.server.core.quorum.LastWriteWins;
 import io.capstan.server.core.quorum.PurgeHorizon;
 import io.capstan.server.eventual.merkle.KeyspaceSlice;
 import io.capstan.server.eventual.merkle.MerkleTrees;
+import io.capstan.server.eventual.quorum.FakeReplica;
 import io.capstan.server.eventual.quorum.PeerTimeout;
-import io.capstan.server.eventual.quorum.Replica;
 import io.capstan.server.eventual.quorum.ReplicaKey;
 import io.capstan.server.eventual.quorum.ReplicaLostException;
 import io.capstan.server.eventual.replica.ClosedStamps;
 import io.capstan.server.eventual.replica.LocalReplica;
+import io.capstan.server.eventual.replica.RepairingReplica;
 import io.capstan.server.eventual.replica.ReplicaWriter;
 import io.capstan.server.eventual.replica.SliceRows;
 import io.capstan.server.eventual.replica.TestWriters;
@@ -80,6 +82,7 @@ class SliceCopierTest {
   private UnaryOperator<RowStore> faults = UnaryOperator.identity();
   private int sent;
   private Runnable beforeRow = () -> {};
+  private FakeReplica voter;
   private RowStore store;
   private ClosedStamps closed;
   private ReplicaWriter writer;
@@ -88,6 +91,7 @@ class SliceCopierTest {
 
   @BeforeEach
   void start() throws IOException {
+    voter = new FakeReplica();
     fill(0);
     store =
         new CachedRowStore(
@@ -104,7 +108,7 @@ class SliceCopierTest {
             closed,
             Runnable::run,
             1 << 24);
-    Replica local =
+    LocalReplica own =
         new LocalReplica(
             writer,
             new SliceRows(store),
@@ -113,11 +117,18 @@ class SliceCopierTest {
             Runnable::run,
             () -> full,
             () -> 0);
+    RepairingReplica local =
+        new RepairingReplica(
+            own,
+            key -> new RepairingReplica.Others(List.of(voter), 1),
+            closed,
+            slice -> RepairingReplica.Part.SOME);
     replica =
         new DeferredWrites(
             new DeferredRows(
                 faults.apply(store), writer, local, new Moves(), IoBudget.UNLIMITED, TIMEOUT),
-            closed);
+            closed,
+            local::storeOld);
     SliceIngestion ingestion =
         new SliceIngestion(store, writer, closed, TIMEOUT, 10_500); // 10 rows
     copier =
@@ -131,6 +142,7 @@ class SliceCopierTest {
 
   @AfterEach
   void stop() {
+    voter.close();
     writer.close();
     store.close();
   }
@@ -213,6 +225,32 @@ class SliceCopierTest {
     copier.mergeAbandoned();
 
     assertEquals(0, Await.result(replica.sum(KEYSPACE, 0)).rows());
+  }
+
+  @Test
+  void rowsFromBeforeTheGcCutoffDoNotKeepFilesOutOfTheSlice() throws Exception {
+    closed.decided(KEYSPACE, PurgeHorizon.ofAll(7), 0);
+    voter.with(key(0, ROWS - 1), row(5));
+    Row mark = ExpiryMark.of(new Row(0, 9, row(5).version(), ByteString.EMPTY));
+    write(key(0, ROWS - 1), row(5));
+    write(key(0, ROWS), mark);
+
+    assertEquals(Set.of(SLICE), copy(1).fresh());
+
+    assertEquals(ROWS + 1, Await.result(replica.sum(KEYSPACE, 0)).rows());
+    assertEquals(Optional.of(mark), read(ROWS));
+  }
+
+  @Test
+  void anOldRowIsNeitherDeferredNorAcknowledgedUnlessOtherReplicasHaveIt() throws Exception {
+    closed.decided(KEYSPACE, PurgeHorizon.ofAll(7), 0);
+    assertEquals(Failure.STAMP_TOO_OLD, Await.code(replica.store(key(0, 1), row(5))));
+    voter.with(key(0, 1), row(5)).outOfReach(true);
+    assertEquals(Failure.UNAVAILABLE, Await.code(replica.store(key(0, 1), row(5))));
+
+    voter.outOfReach(false);
+    replica.merge(SLICE);
+    assertEquals(Optional.empty(), read(1));
   }
 
   @Test
