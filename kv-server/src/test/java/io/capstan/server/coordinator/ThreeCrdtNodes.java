@@ -53,6 +53,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.Executor;
+import java.util.function.Consumer;
 
 /** A coordinator and three replicas of the keyspace {@code carts}, which keeps siblings. */
 public final class ThreeCrdtNodes implements AutoCloseable {
@@ -69,7 +70,8 @@ public final class ThreeCrdtNodes implements AutoCloseable {
   volatile Executor workers = Runnable::run;
   private volatile long nanos;
   private final ManualScheduler timers = new ManualScheduler();
-  private final ClusterState state;
+  private final MembershipView view = new MembershipView();
+  private volatile ClusterState state;
   private final EventualOperations operations;
   private long lastId = 1L << 50;
 
@@ -104,7 +106,6 @@ public final class ThreeCrdtNodes implements AutoCloseable {
             () -> 0,
             timers);
     ClockSkew skew = new ClockSkew(clocks, Duration.ofSeconds(5), Duration.ofSeconds(30));
-    MembershipView view = new MembershipView();
     view.advance(state.metadata());
     Placements placements = new Placements(view, Runnable::run);
     operations =
@@ -143,6 +144,14 @@ public final class ThreeCrdtNodes implements AutoCloseable {
     ClusterMetadata state =
         MetadataTransition.apply(FormedClusters.of(bootstrap.build()), command).getMetadata();
     return state.toBuilder().setFormat(Feature.LATEST_FORMAT).build();
+  }
+
+  /** Changes the metadata in a new epoch. */
+  public void change(Consumer<ClusterMetadata.Builder> change) {
+    ClusterMetadata.Builder next = state.metadata().toBuilder().setEpoch(state.epoch() + 1);
+    change.accept(next);
+    state = new ClusterState(next.build());
+    view.advance(state.metadata());
   }
 
   public static OperationHeader.Builder header(Level level, Quorum quorum) {

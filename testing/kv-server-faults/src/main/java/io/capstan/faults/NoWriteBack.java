@@ -48,7 +48,8 @@ public final class NoWriteBack implements BrokenMode {
         return super.read(key, needed, settled, floor, deadlineNanos);
       }
       CompletionStage<ReadResult> latest =
-          CompletableFuture.completedFuture(new ReadResult(Optional.empty(), Set.of(), true));
+          CompletableFuture.completedFuture(
+              new ReadResult(Optional.empty(), Set.of(), Set.of(), true));
       for (String node : needed.completion(none -> false, any -> true)) {
         QuorumRule alone = QuorumRule.all(List.of(node));
         latest =
@@ -64,6 +65,7 @@ public final class NoWriteBack implements BrokenMode {
           Optional.ofNullable(
               LastWriteWins.later(one.row().orElse(null), other.row().orElse(null))),
           answered,
+          Set.of(),
           true);
     }
   }

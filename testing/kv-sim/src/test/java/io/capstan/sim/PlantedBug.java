@@ -311,7 +311,8 @@ enum PlantedBug {
 
     private static ReadResult merged(ReadResult a, ReadResult b) {
       Row later = LastWriteWins.later(a.row().orElse(null), b.row().orElse(null));
-      return new ReadResult(Optional.ofNullable(later), both(a.answered(), b.answered()), true);
+      return new ReadResult(
+          Optional.ofNullable(later), both(a.answered(), b.answered()), Set.of(), true);
     }
   }
 

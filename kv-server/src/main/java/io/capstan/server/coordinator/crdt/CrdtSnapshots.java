@@ -5,6 +5,7 @@ import io.capstan.limits.Limits;
 import io.capstan.ring.CrdtKey;
 import io.capstan.server.coordinator.eventual.EventualContext;
 import io.capstan.server.coordinator.eventual.RequestQuorum;
+import io.capstan.server.coordinator.eventual.WriteBack;
 import io.capstan.server.core.Row;
 import io.capstan.server.core.crdt.Part;
 import io.capstan.server.core.crdt.PartView;
@@ -199,8 +200,8 @@ final class CrdtSnapshots {
       EventualContext context, ReplicaKey key, ReadResult read, Rules rules) {
     return read.row().isEmpty() || (read.settled() && context.replicaSets(key.slice()).size() == 1)
         ? CompletableFuture.completedFuture(read)
-        : settle(context, key, read.row().get(), rules)
-            .thenApply(settled -> new ReadResult(read.row(), read.answered(), settled));
+        : settle(context, key, read.row().get(), rules, read.holders())
+            .thenApply(read::withSettled);
   }
 
   private CompletionStage<Void> parts(
@@ -244,7 +245,7 @@ final class CrdtSnapshots {
             workers.of(context.incarnation()));
   }
 
-  /** Settles the rows of a page that fewer than a majority of the replicas returned. */
+  /** Settles the rows of a page that fewer than a majority of each replica set returned. */
   private CompletionStage<Boolean> settle(
       EventualContext context, RowPage page, Map<String, RowPage> responses, Rules rules) {
     Map<RowPage.Entry, Set<String>> holders = new HashMap<>();
@@ -255,30 +256,23 @@ final class CrdtSnapshots {
                     entry -> holders.computeIfAbsent(entry, unused -> new HashSet<>()).add(node)));
     CompletionStage<Boolean> all = CompletableFuture.completedFuture(true);
     for (RowPage.Entry entry : page.rows()) {
-      ReplicaKey key = context.key(entry.key());
-      if (!rules.settled().get(0).isMetBy(holders.getOrDefault(entry, Set.of())::contains)) {
-        all = all.thenCombine(settle(context, key, entry.row(), rules), Boolean::logicalAnd);
-      }
+      Set<String> nodes = holders.getOrDefault(entry, Set.of());
+      all =
+          all.thenCombine(
+              settle(context, context.key(entry.key()), entry.row(), rules, nodes),
+              Boolean::logicalAnd);
     }
     return all;
   }
 
-  /** Stores a row on a majority, if the read was a majority read, and returns whether it did. */
+  /**
+   * Returns whether a row is settled, after storing it if necessary and the read was a majority's.
+   */
   private CompletionStage<Boolean> settle(
-      EventualContext context, ReplicaKey key, Row row, Rules rules) {
-    if (!rules.needed().implies(rules.settled().get(0))) {
-      return CompletableFuture.completedFuture(false);
-    }
-    CompletionStage<Boolean> all = CompletableFuture.completedFuture(true);
-    for (QuorumRule settled : rules.settled()) {
-      all =
-          all.thenCombine(
-              quorum
-                  .under(context.request().span())
-                  .write(key, row, settled, context.request().deadlineNanos())
-                  .handle((stored, failure) -> failure == null),
-              Boolean::logicalAnd);
-    }
-    return all;
+      EventualContext context, ReplicaKey key, Row row, Rules rules, Set<String> holders) {
+    WriteBack writes = WriteBack.of(context, key, row, rules.settled(), holders);
+    return writes.unmet().isEmpty() || rules.needed().implies(rules.settled().get(0))
+        ? writes.run(quorum)
+        : CompletableFuture.completedFuture(false);
   }
 }

@@ -179,10 +179,7 @@ public final class EventualReads {
         .thenApply(result -> new Seen(key, level, needed.size(), rules.scope(), result));
   }
 
-  /**
-   * Writes a settled row to the second replica set of a moving slice. Other coordinators may read
-   * from that set, so the row counts as settled only once a majority of it has the row too.
-   */
+  /** Settles a row that is settled in the read set in the other set of a moving slice too. */
   private CompletionStage<ReadResult> settledEverywhere(
       EventualContext context, RequestQuorum rules, ReplicaKey key, ReadResult result) {
     List<List<String>> sets = context.replicaSets(key.slice());
@@ -190,12 +187,10 @@ public final class EventualReads {
       return CompletableFuture.completedFuture(result);
     }
 
-    return quorum
-        .under(context.request().span())
-        .write(
-            key, result.row().get(), rules.settled(sets.get(1)), context.request().deadlineNanos())
-        .handle(
-            (stored, failure) -> new ReadResult(result.row(), result.answered(), failure == null));
+    List<QuorumRule> settled = sets.stream().map(rules::settled).toList();
+    return WriteBack.of(context, key, result.row().get(), settled, result.holders())
+        .run(quorum)
+        .thenApply(result::withSettled);
   }
 
   /**

@@ -17,6 +17,7 @@ import io.capstan.v1.OutcomeHeader;
 import io.capstan.v1.Quorum;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
@@ -104,14 +105,15 @@ final class Registers {
   /** Returns a tombstone for a row expired everywhere, with its stamp for the session token. */
   private static ReadResult asTombstone(Row expired, ReadResult read) {
     Row tombstone = Row.tombstone(LastWriteWins.stamp(expired));
-    return new ReadResult(Optional.of(tombstone), read.answered(), true);
+    return new ReadResult(Optional.of(tombstone), read.answered(), Set.of(), true);
   }
 
   private CompletionStage<ReadResult> writeBack(
       EventualContext context, ReplicaKey key, Row row, ReadResult read) {
     SliceQuorums traced = quorum.under(context.request().span());
     CompletionStage<ReadResult> stored =
-        CompletableFuture.completedFuture(new ReadResult(Optional.of(row), read.answered(), true));
+        CompletableFuture.completedFuture(
+            new ReadResult(Optional.of(row), read.answered(), Set.of(), true));
     for (List<String> nodes : context.replicaSets(key.slice())) {
 
       stored =

@@ -213,6 +213,16 @@ public final class QuorumRead {
     return result == null || settled.isMetBy(this::hasResult);
   }
 
+  /** Returns those of the replicas that are known to have the result, or a later row. */
+  public Set<String> holders(Set<String> nodes) {
+    for (String node : nodes) {
+      if (!hasResult(node)) {
+        return Set.copyOf(nodes.stream().filter(this::hasResult).toList());
+      }
+    }
+    return nodes;
+  }
+
   /** Returns true if a replica has the result, or a row that supersedes it. */
   private boolean hasResult(String node) {
     Row row = answers.getOrDefault(node, Optional.empty()).orElse(null);

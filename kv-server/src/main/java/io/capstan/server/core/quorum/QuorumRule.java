@@ -162,6 +162,11 @@ public record QuorumRule(List<String> replicas, List<Group> groups) {
     return groups.stream().anyMatch(group -> group.nodes.contains(node));
   }
 
+  /** Returns the same rule without the replicas that count toward no quorum. */
+  public QuorumRule countingOnly() {
+    return new QuorumRule(replicas.stream().filter(this::counts).toList(), groups);
+  }
+
   /** Returns true if the rule depends on the regions of the replicas. */
   public boolean isRegional() {
     return groups.get(0).region != null;

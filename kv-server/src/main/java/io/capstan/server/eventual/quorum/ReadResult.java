@@ -10,7 +10,13 @@ import java.util.Set;
  * @param row the merged row, which may be a tombstone or expired; empty if no responding replica
  *     has one
  * @param answered the replicas whose responses were used
+ * @param holders those of them that are known to have the row or a later one
  * @param settled whether a majority of all replicas has the row, so that every later majority read
  *     finds it
  */
-public record ReadResult(Optional<Row> row, Set<String> answered, boolean settled) {}
+public record ReadResult(
+    Optional<Row> row, Set<String> answered, Set<String> holders, boolean settled) {
+  public ReadResult withSettled(boolean isSettled) {
+    return new ReadResult(row, answered, holders, isSettled);
+  }
+}

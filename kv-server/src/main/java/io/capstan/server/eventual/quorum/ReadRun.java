@@ -74,10 +74,18 @@ final class ReadRun extends QuorumRun<ReadEffect> {
       repair(repair.node(), repair.row());
     } else if (effect instanceof ReadEffect.Answer answer) {
       result.complete(
-          new ReadResult(Optional.ofNullable(answer.row()), answer.answered(), answer.settled()));
+          new ReadResult(
+              Optional.ofNullable(answer.row()),
+              answer.answered(),
+              holders(answer),
+              answer.settled()));
     } else if (effect instanceof ReadEffect.Refused refused) {
       result.completeExceptionally(refusal(refused));
     }
+  }
+
+  private synchronized Set<String> holders(ReadEffect.Answer answer) {
+    return read.holders(answer.answered());
   }
 
   private CapstanException refusal(ReadEffect.Refused refused) {

@@ -108,7 +108,9 @@ class StalenessChecksTest {
   }
 
   private void replicasHave(@Nullable Row row) {
-    latest = Optional.of(new ReadResult(Optional.ofNullable(row), Set.of("n1", "n2"), true));
+    latest =
+        Optional.of(
+            new ReadResult(Optional.ofNullable(row), Set.of("n1", "n2"), Set.of("n1", "n2"), true));
   }
 
   private void compare(@Nullable Stamp shown) {

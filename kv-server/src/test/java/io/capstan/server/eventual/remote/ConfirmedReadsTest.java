@@ -133,7 +133,8 @@ class ConfirmedReadsTest {
   void anEqualReplicaCountsTowardTheQuorumWithoutItsStore() {
     there.store.close();
 
-    assertEquals(new ReadResult(Optional.of(OLD), Set.copyOf(NODES), true), read());
+    assertEquals(
+        new ReadResult(Optional.of(OLD), Set.copyOf(NODES), Set.copyOf(NODES), true), read());
     assertEquals(OLD, readAll().row(39));
     assertCounts(41, 0);
   }
