@@ -17,6 +17,7 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Executor;
+import java.util.function.BiPredicate;
 import java.util.function.IntPredicate;
 import java.util.function.UnaryOperator;
 import org.slf4j.Logger;
@@ -94,8 +95,8 @@ public final class ArrivingSlices {
     merger.forgetCorruption();
     BulkCopy.Result copied = copy(state, wanted, nodeEpochs);
     copied.postponed().forEach(each -> wanted.remove(Integer.valueOf(each.slice())));
-    IntPredicate merge =
-        aroundMerge.apply(slice -> fetch(state, slice, nodeEpochs, copied.fresh()));
+    Known known = new Known(copied.fresh(), equalSources(state, wanted, nodeEpochs));
+    IntPredicate merge = aroundMerge.apply(slice -> fetch(state, slice, nodeEpochs, known));
     Map<Integer, CompletableFuture<Boolean>> fetches = new TreeMap<>();
     for (int slice : wanted) {
       fetches.put(slice, CompletableFuture.supplyAsync(() -> merge.test(slice), merging));
@@ -126,19 +127,50 @@ public final class ArrivingSlices {
     return merger.copy(state, sources);
   }
 
+  private Map<KeyspaceSlice, Set<String>> equalSources(
+      ClusterState state, List<Integer> slices, Map<String, Long> nodeEpochs)
+      throws InterruptedException {
+    Map<Integer, List<String>> sources = new TreeMap<>();
+    for (int slice : slices) {
+      MoveQuorums quorums = MoveQuorums.of(state, slice);
+      List<String> informed = quorums.informed(nodeEpochs);
+      if (!state.holdersOfSlice(slice).areShrinking()
+          || remaining(quorums, informed).indexOf(self) == 0) {
+        sources.put(slice, informed);
+      }
+    }
+    return merger.equalSources(state, sources);
+  }
+
+  /**
+   * The facts that a round has established before its merges.
+   *
+   * @param copied the slices whose rows all come from its bulk copy
+   * @param equal the sources that had the same rows as this node
+   */
+  private record Known(Set<KeyspaceSlice> copied, Map<KeyspaceSlice, Set<String>> equal) {
+    boolean isFresh(KeyspaceSlice slice) {
+      return copied.contains(slice) || equal.containsKey(slice);
+    }
+
+    boolean isEqual(KeyspaceSlice slice, String node) {
+      return equal.getOrDefault(slice, Set.of()).contains(node);
+    }
+  }
+
   /**
    * Merges a slice with its current replicas. Only replicas that know of the move are used: the
    * others may still accept writes that bypass this node, and those writes would be missed.
    *
    * @return true if this node now has all the rows that it needs
    */
-  private boolean fetch(
-      ClusterState state, int slice, Map<String, Long> nodeEpochs, Set<KeyspaceSlice> fresh) {
+  private boolean fetch(ClusterState state, int slice, Map<String, Long> nodeEpochs, Known known) {
     MoveQuorums quorums = MoveQuorums.of(state, slice);
     List<String> informed = quorums.informed(nodeEpochs);
     return state.holdersOfSlice(slice).areShrinking()
-        ? consolidate(state, slice, quorums, informed)
-        : quorums.areEnoughSources(merger.merge(state, slice, informed, fresh), this::isLost);
+        ? consolidate(state, slice, quorums, informed, known)
+        : quorums.areEnoughSources(
+            merger.merge(state, slice, informed, known::isFresh, known::isEqual), this::isLost);
   }
 
   /**
@@ -146,16 +178,29 @@ public final class ArrivingSlices {
    * remaining replicas. Any remaining replica could do so; only the first responsive one does.
    */
   private boolean consolidate(
-      ClusterState state, int slice, MoveQuorums quorums, List<String> informed) {
-    List<String> remaining =
-        informed.stream().filter(quorums.slice().getNextReplicasList()::contains).toList();
-    // This replica may be counted: if it has lost rows, every merge fails, even that with itself.
-    if (remaining.indexOf(self) != 0
-        || !quorums.areEnoughSources(merger.merge(state, slice, informed), this::isLost)) {
+      ClusterState state, int slice, MoveQuorums quorums, List<String> informed, Known known) {
+    List<String> remaining = remaining(quorums, informed);
+    if (remaining.indexOf(self) != 0) {
       return false;
     }
-    List<String> copies = merger.merge(state, slice, remaining.subList(1, remaining.size()));
+    // This replica may be counted: if it has lost rows, every merge fails, even that with itself.
+    List<String> sources = merger.merge(state, slice, informed, known::isFresh, known::isEqual);
+    if (!quorums.areEnoughSources(sources, this::isLost)) {
+      return false;
+    }
+    // A replica that was equal lacks the rows that this node has since received from another.
+    BiPredicate<KeyspaceSlice, String> isStillEqual =
+        (each, node) ->
+            known.isEqual(each, node)
+                && sources.stream().allMatch(source -> known.isEqual(each, source));
+    List<String> copies =
+        merger.merge(
+            state, slice, remaining.subList(1, remaining.size()), known::isFresh, isStillEqual);
     return quorums.copiesNeeded().isMetBy(node -> node.equals(self) || copies.contains(node));
+  }
+
+  private static List<String> remaining(MoveQuorums quorums, List<String> informed) {
+    return informed.stream().filter(quorums.slice().getNextReplicasList()::contains).toList();
   }
 
   private boolean isLost(String node) {

@@ -7,6 +7,7 @@ import io.capstan.error.Failure;
 import io.capstan.runtime.Ticker;
 import io.capstan.server.cluster.metadata.ClusterState;
 import io.capstan.server.cluster.metadata.MembershipView;
+import io.capstan.server.eventual.antientropy.EqualSources;
 import io.capstan.server.eventual.antientropy.NearestFirst;
 import io.capstan.server.eventual.antientropy.SliceComparison;
 import io.capstan.server.eventual.crdt.StaleStates;
@@ -25,7 +26,9 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.BiPredicate;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -101,22 +104,55 @@ public final class SliceMerger {
     return bulk.hasDeferred(new KeyspaceSlice(keyspaceIncarnation, slice));
   }
 
-  /** Merges a slice with the given nodes, and returns those with which the merge succeeded. */
-  List<String> merge(ClusterState state, int slice, List<String> nodes) {
-    return merge(state, slice, nodes, Set.of());
+  /** Returns the sources that have the same rows as this node, for each keyspace of the slices. */
+  Map<KeyspaceSlice, Set<String>> equalSources(
+      ClusterState state, Map<Integer, List<String>> sources) throws InterruptedException {
+    List<EqualSources.Query> queries = new ArrayList<>();
+    for (Keyspace keyspace : eventual(state)) {
+      sources.forEach(
+          (slice, nodes) ->
+              queries.add(
+                  new EqualSources.Query(
+                      new KeyspaceSlice(keyspace.getIncarnation(), slice),
+                      own(state, slice),
+                      nodes)));
+    }
+    return new EqualSources(replicas, timeout).find(queries);
   }
 
-  /** Merges likewise, but trims no CRDTs in slices whose rows were all copied during this move. */
-  List<String> merge(ClusterState state, int slice, List<String> nodes, Set<KeyspaceSlice> fresh) {
+  private Replica own(ClusterState state, int slice) {
+    return isEstablished(state, slice) ? replicas.apply(self).orElseThrow() : local;
+  }
+
+  /** Merges a slice with the given nodes, and returns those with which the merge succeeded. */
+  List<String> merge(ClusterState state, int slice, List<String> nodes) {
+    return merge(state, slice, nodes, each -> false, (each, node) -> false);
+  }
+
+  /**
+   * Merges likewise, but skips the work that is known to be unnecessary.
+   *
+   * @param isFresh tests whether all rows are a source's, from during this move. Their CRDTs need
+   *     no trimming
+   * @param isEqual tests whether a node has had the same rows as this one during this move
+   */
+  List<String> merge(
+      ClusterState state,
+      int slice,
+      List<String> nodes,
+      Predicate<KeyspaceSlice> isFresh,
+      BiPredicate<KeyspaceSlice, String> isEqual) {
     // Merges run concurrently only after one has succeeded, and therefore after the trimming.
     AtomicBoolean trimmed = new AtomicBoolean(isEstablished(state, slice));
     PeerTimeout.Attempt<String> merge =
         node -> {
           Optional<Replica> remote = replicas.apply(node).filter(Replica::isReachable);
           if (remote.isPresent() && !trimmed.get()) {
-            trimmed.set(trimCrdts(state, slice, remote.get(), fresh));
+            trimmed.set(trimCrdts(state, slice, remote.get(), isFresh));
           }
-          return trimmed.get() && remote.isPresent() && merge(state, slice, node, remote.get());
+          return trimmed.get()
+              && remote.isPresent()
+              && merge(state, slice, node, remote.get(), isEqual);
         };
     try {
       return new NearestFirst(replicas, timeout).merge(nodes, merge);
@@ -127,7 +163,7 @@ public final class SliceMerger {
   }
 
   private boolean trimCrdts(
-      ClusterState state, int slice, Replica remote, Set<KeyspaceSlice> fresh) {
+      ClusterState state, int slice, Replica remote, Predicate<KeyspaceSlice> isFresh) {
     StaleStates states =
         new StaleStates(
             local, state.holdersOfSlice(slice).include(self) ? remote : null, writer, timeout);
@@ -136,10 +172,10 @@ public final class SliceMerger {
         int incarnation = keyspace.getIncarnation();
         long horizonMillis = view.get().purgedMillis(incarnation, slice);
         // A rollback during a long copy lets GC rounds pass.
-        boolean isFresh =
-            fresh.contains(new KeyspaceSlice(incarnation, slice))
+        boolean isCurrent =
+            isFresh.test(new KeyspaceSlice(incarnation, slice))
                 && horizonMillis == state.purgedMillis(incarnation, slice);
-        if (keyspace.getSiblings() && !isFresh) {
+        if (keyspace.getSiblings() && !isCurrent) {
           states.trim(incarnation, slice, horizonMillis);
         }
       }
@@ -152,17 +188,19 @@ public final class SliceMerger {
     return false;
   }
 
-  private boolean merge(ClusterState state, int slice, String node, Replica remote) {
-    Replica own = isEstablished(state, slice) ? replicas.apply(self).orElseThrow() : local;
+  private boolean merge(
+      ClusterState state,
+      int slice,
+      String node,
+      Replica remote,
+      BiPredicate<KeyspaceSlice, String> isEqual) {
     for (Keyspace keyspace : eventual(state)) {
-      SliceThrottle pace = new SliceThrottle(lagProbe, ticker);
-      SliceComparison comparison =
-          state.holdersOfSlice(slice).include(self)
-              ? SliceComparison.forMove(own, remote, timeout, pace)
-              : SliceComparison.forLeaving(local, remote, timeout, pace);
+      KeyspaceSlice each = new KeyspaceSlice(keyspace.getIncarnation(), slice);
       try {
-        bulk.mergeDeferred(new KeyspaceSlice(keyspace.getIncarnation(), slice));
-        var unused = comparison.compare(keyspace.getIncarnation(), slice);
+        bulk.mergeDeferred(each);
+        if (!isEqual.test(each, node) && !compare(state, each, remote)) {
+          return false;
+        }
       } catch (InterruptedException e) {
         Thread.currentThread().interrupt(); // The node is shutting down.
         return false;
@@ -176,10 +214,24 @@ public final class SliceMerger {
           return false;
         }
       }
-      if (!pace.afterSlice()) {
-        return false;
-      }
     }
     return true;
+  }
+
+  /** Exchanges the differing rows of one keyspace, and returns false if interrupted. */
+  private boolean compare(ClusterState state, KeyspaceSlice slice, Replica remote)
+      throws ReplicaLostException, InterruptedException {
+    int keyspace = slice.keyspaceIncarnation();
+    boolean isLeaving = !state.holdersOfSlice(slice.slice()).include(self);
+    if (isLeaving && timeout.answer(local.sum(keyspace, slice.slice())).rows() == 0) {
+      return true;
+    }
+    SliceThrottle pace = new SliceThrottle(lagProbe, ticker);
+    SliceComparison comparison =
+        isLeaving
+            ? SliceComparison.forLeaving(local, remote, timeout, pace)
+            : SliceComparison.forMove(own(state, slice.slice()), remote, timeout, pace);
+    var unused = comparison.compare(keyspace, slice.slice());
+    return pace.afterSlice();
   }
 }

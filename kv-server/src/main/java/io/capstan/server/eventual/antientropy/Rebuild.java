@@ -193,6 +193,7 @@ public final class Rebuild implements AutoCloseable {
       throws InterruptedException, IOException {
     Set<String> skippedPeers = ConcurrentHashMap.newKeySet();
     long before = count();
+    addEqualPeers(slices.stream().filter(each -> !postponed.contains(each.slice())).toList());
     List<CompletableFuture<Boolean>> merges = new ArrayList<>();
     for (Held slice : slices) {
       Set<String> mergedPeers = merged.computeIfAbsent(slice.slice(), unused -> new HashSet<>());
@@ -218,6 +219,33 @@ public final class Rebuild implements AutoCloseable {
     // Back off without progress, so that a slice with a corrupt row is not rescanned constantly.
     pauseNanos = count() > before ? 0 : Math.min(PAUSE_NANOS_MAX, 2 * pauseNanos + 500_000_000);
     dueNanos = ticker.nanos() + pauseNanos;
+  }
+
+  /** Counts the peers with the same rows as merged, which saves a round trip for each slice. */
+  private void addEqualPeers(List<Held> slices) throws InterruptedException {
+    List<EqualSources.Query> queries = new ArrayList<>();
+    for (Held each : slices) {
+      Set<String> done = merged.getOrDefault(each.slice(), Set.of());
+      List<String> left = each.others().stream().filter(node -> !done.contains(node)).toList();
+      queries.add(new EqualSources.Query(each.slice(), local, left));
+    }
+    Map<KeyspaceSlice, Set<String>> equal = new EqualSources(replicas, timeout).find(queries);
+    for (Held each : slices) {
+      Set<String> peers = equal.getOrDefault(each.slice(), Set.of());
+      if (!peers.isEmpty() && mergeDeferred(each.slice())) {
+        merged.computeIfAbsent(each.slice(), unused -> new HashSet<>()).addAll(peers);
+        peers.forEach(node -> obstacles.remove(new Pair(each.slice(), node)));
+      }
+    }
+  }
+
+  private boolean mergeDeferred(KeyspaceSlice slice) throws InterruptedException {
+    try {
+      bulk.mergeDeferred(slice);
+      return true;
+    } catch (ReplicaLostException e) {
+      return false; // The slice's own merge retries, and reports the failure.
+    }
   }
 
   private boolean result(CompletableFuture<Boolean> task) throws InterruptedException {

@@ -11,7 +11,6 @@ import io.capstan.server.cluster.metadata.MembershipView;
 import io.capstan.server.core.Row;
 import io.capstan.server.core.crdt.CrdtRows;
 import io.capstan.server.eventual.ingest.BulkCopy;
-import io.capstan.server.eventual.merkle.KeyspaceSlice;
 import io.capstan.server.eventual.quorum.FakeReplica;
 import io.capstan.server.eventual.quorum.PeerTimeout;
 import io.capstan.server.eventual.quorum.ReplicaKey;
@@ -25,7 +24,6 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.AtomicLong;
@@ -113,7 +111,7 @@ class SliceTransfersTest {
     state.addPurgesBuilder().setKeyspaceIncarnation(2).setThroughMillis(100);
     view.advance(state.build());
 
-    var unused = merger.merge(moving, 0, List.of("n2"), Set.of(new KeyspaceSlice(2, 0)));
+    var unused = merger.merge(moving, 0, List.of("n2"), slice -> true, (slice, node) -> false);
 
     assertEquals(Optional.of(CrdtRows.since(copied, 100)), n2.held(KEY));
   }

@@ -17,10 +17,13 @@ import io.capstan.server.eventual.hints.HintDelivery;
 import io.capstan.server.eventual.hints.HintStore;
 import io.capstan.server.eventual.ingest.BulkCopy;
 import io.capstan.server.eventual.merkle.KeyspaceSlice;
+import io.capstan.server.eventual.merkle.SliceSum;
 import io.capstan.server.eventual.quorum.FakeReplica;
+import io.capstan.server.eventual.quorum.ForwardingReplica;
 import io.capstan.server.eventual.quorum.PeerTimeout;
 import io.capstan.server.eventual.quorum.Replica;
 import io.capstan.server.eventual.quorum.ReplicaKey;
+import io.capstan.server.eventual.quorum.RoundTripCounter;
 import io.capstan.server.eventual.replica.Completeness;
 import io.capstan.server.eventual.replica.Completeness.Loss;
 import io.capstan.server.eventual.replica.CountedReplica;
@@ -34,12 +37,14 @@ import io.capstan.version.Stamp;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.CompletionStage;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ExecutorService;
@@ -74,6 +79,7 @@ class RebuildTest {
           return new BulkCopy.Result(postponed, Set.of());
         }
       };
+  private PeerTimeout timeout = PeerTimeout.of(TIMEOUT);
   private Completeness completeness;
   private Replica counted;
   private Rebuild rebuild;
@@ -96,7 +102,7 @@ class RebuildTest {
         () -> Optional.of(held),
         bulk,
         new LongOperations(nanos::get),
-        PeerTimeout.of(TIMEOUT),
+        timeout,
         () -> {},
         nanos::get,
         background,
@@ -159,7 +165,16 @@ class RebuildTest {
         List.of(
             new Held(new KeyspaceSlice(2, SLICE), QuorumRule.of(List.of("b"), 1)),
             new Held(new KeyspaceSlice(2, SLICE + 1), QuorumRule.of(List.of("b"), 1)));
-    b.mute(true);
+    Row row = row(1, "v");
+    b.with(key("k"), row).with(new ReplicaKey(2, SLICE + 1, key("k").key()), row).mute(true);
+    reached.put(
+        "b",
+        new ForwardingReplica(b) {
+          @Override
+          public CompletionStage<SliceSum> sum(int keyspaceIncarnation, int slice) {
+            return b.among(List.of()).sum(keyspaceIncarnation, slice); // Only pages are withheld.
+          }
+        });
     ExecutorService background = Threads.fixed("test-rebuild", Rebuild.THREADS);
     try (Rebuild several = rebuild(two, background)) {
       tickAfter(TIMEOUT);
@@ -168,6 +183,26 @@ class RebuildTest {
     } finally {
       background.shutdownNow();
     }
+  }
+
+  @Test
+  void emptyKeyspacesShareARoundTrip() {
+    rebuild.close();
+    RoundTripCounter roundTrips = new RoundTripCounter();
+    timeout = roundTrips.timeout();
+    reached.replaceAll((node, replica) -> roundTrips.remote(replica));
+    List<Held> held = new ArrayList<>();
+    for (int keyspace = 2; keyspace < 22; keyspace++) {
+      held.add(new Held(new KeyspaceSlice(keyspace, SLICE), QuorumRule.of(List.of("b", "c"), 2)));
+    }
+    c.with(key("k"), row(1, "v"));
+    rebuild = rebuild(held, Runnable::run);
+
+    tickAfter(timeout.limit());
+
+    assertEquals(Optional.empty(), completeness.loss());
+    assertEquals(Optional.of(row(1, "v")), here.held(key("k")));
+    assertEquals(2, roundTrips.count(), "one for all digests, and one for the slice that differs");
   }
 
   @Test
