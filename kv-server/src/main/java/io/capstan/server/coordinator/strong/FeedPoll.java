@@ -11,6 +11,7 @@ import io.capstan.server.coordinator.request.OperationRequest;
 import io.capstan.server.core.ShardTime;
 import io.capstan.server.core.feed.FeedCommands;
 import io.capstan.server.core.feed.FeedView;
+import io.capstan.server.core.feed.FeedWriter;
 import io.capstan.server.core.feed.Positions;
 import io.capstan.server.core.transaction.Claim;
 import io.capstan.server.strong.apply.FeedSnapshot;
@@ -40,7 +41,12 @@ final class FeedPoll {
   /** The collaborators of all polls. Polls that have waited resume on {@code readers}. */
   record Environment(LockWaits waits, Ticker ticker, Timers timers, Executor readers) {}
 
+  // The head start of a reader from the oldest change, unless it exceeds a tenth of the feed.
   private static final long EXPIRING_MILLIS = 5_000;
+  private static final long EXPIRING_BYTES = 16 << 20;
+
+  /** Bounds the work of skipping small batches. It is many times what one entry trims. */
+  private static final int EXPIRING_BATCHES_MAX = 20_000;
 
   private final Environment environment;
   private final ShardReplica replica;
@@ -215,19 +221,35 @@ final class FeedPoll {
 
   /**
    * Advances a bookmark for the oldest change past the changes that are about to be trimmed. A busy
-   * feed is trimmed every second, which would otherwise overtake the reader's next request.
+   * feed is trimmed every second, and a full one in large steps. Either would otherwise overtake
+   * the reader's next request.
    */
   static FeedBookmark pastExpiring(FeedSnapshot snapshot, FeedBookmark bookmark) {
     if (bookmark.getCursorsCount() != 1 || bookmark.getCursors(0).getPosition() != 0) {
       return bookmark;
     }
+    long position = Math.max(pastTimeLimit(snapshot), pastSizeLimit(snapshot.feed()));
+    return position > snapshot.feed().head().getFloor()
+        ? FeedBookmarks.advance(bookmark, position)
+        : bookmark;
+  }
+
+  private static long pastTimeLimit(FeedSnapshot snapshot) {
     FeedHead head = snapshot.feed().head();
     long retention = head.getConfig().getSettings().getRetentionMillis();
     ShardTime time = ShardTime.of(snapshot.applied());
     long sinceMillis =
         time.toWall(time.millis()) - retention + Math.min(EXPIRING_MILLIS, retention / 10);
-    long position = Math.min(Positions.ofTime(Math.max(0, sinceMillis)), head.getEnd());
-    return position > head.getFloor() ? FeedBookmarks.advance(bookmark, position) : bookmark;
+    return Math.min(Positions.ofTime(Math.max(0, sinceMillis)), head.getEnd());
+  }
+
+  /** Skips nothing in a feed that was never trimmed, whose reader can expect every change. */
+  private static long pastSizeLimit(FeedView feed) {
+    long limit = feed.head().getConfig().getSettings().getMaxBytes();
+    long safeBytes = FeedWriter.bytesAfterTrimming(limit) - Math.min(EXPIRING_BYTES, limit / 10);
+    return feed.head().getFloor() == 0 || feed.head().getBytes() <= safeBytes
+        ? 0
+        : feed.positionAfter(feed.head().getBytes() - safeBytes, EXPIRING_BATCHES_MAX);
   }
 
   private ChangesResult withinMaxBytes(ChangesResult page) {

@@ -1,6 +1,7 @@
 package io.capstan.server.core.feed;
 
 import io.capstan.log.v1.FeedBatch;
+import io.capstan.log.v1.FeedBatchSummary;
 import io.capstan.log.v1.FeedFloors;
 import io.capstan.log.v1.FeedHead;
 import io.capstan.ring.Token;
@@ -12,6 +13,7 @@ import java.util.Objects;
 /** A read-only view of a feed's records. They can include slices that the shard does not serve. */
 public record FeedView(Records records, FeedHead head) {
   private static final int BATCHES_PER_STEP = 64;
+  private static final int SUMMARIES_PER_STEP = 1024;
 
   /** Opens a feed, whose head is the default instance if the shard has never configured it. */
   public static FeedView of(Records records) {
@@ -33,6 +35,30 @@ public record FeedView(Records records, FeedHead head) {
         ? List.of()
         : records.scan(
             keys.batch(first), keys.batch(head.getEnd()), BATCHES_PER_STEP, FeedBatch.parser());
+  }
+
+  /**
+   * Returns the position of the batch after the oldest {@code bytes} or {@code batchesMax} batches,
+   * whichever comes first. It is at most that of the last batch.
+   */
+  public long positionAfter(long bytes, int batchesMax) {
+    FeedKeys keys = FeedKeys.of(head);
+    long position = head.getOldest();
+    long passedBytes = 0;
+    int passedBatches = 0;
+    for (var found :
+        records.scan(
+            keys.summary(position),
+            keys.summary(head.getEnd()),
+            SUMMARIES_PER_STEP,
+            FeedBatchSummary.parser())) {
+      position = FeedKeys.positionOf(found.key());
+      if (passedBytes >= bytes || passedBatches++ == batchesMax) {
+        break;
+      }
+      passedBytes += FeedWriter.OVERHEAD_BYTES + found.value().getBytes();
+    }
+    return position;
   }
 
   public FeedFloors floors() {

@@ -28,7 +28,7 @@ public final class FeedWriter {
   private static final int BATCH_BYTES = 64 << 10;
 
   /** The approximate size of a batch's keys, checksums and summary. */
-  private static final int OVERHEAD_BYTES = 80;
+  static final int OVERHEAD_BYTES = 80;
 
   /** The batches that an entry may trim, beyond as many as it adds. */
   private static final int TRIMMED_BATCHES = 1000;
@@ -69,6 +69,11 @@ public final class FeedWriter {
     return head.getBytes() > settings.getMaxBytes()
         ? 0
         : head.getOldestMillis() + settings.getRetentionMillis() + TRIM_DELAY_MILLIS;
+  }
+
+  /** Returns the size to which a feed is trimmed once it exceeds its limit. */
+  public static long bytesAfterTrimming(long limit) {
+    return limit - limit / SPARE_BYTES_DIVISOR;
   }
 
   public FeedHead head() {
@@ -222,7 +227,7 @@ public final class FeedWriter {
   private void trim() {
     FeedSettings settings = head.getConfig().getSettings();
     long bytesMax = settings.getMaxBytes();
-    bytesMax -= head.getBytes() > bytesMax ? bytesMax / SPARE_BYTES_DIVISOR : 0;
+    bytesMax = head.getBytes() > bytesMax ? bytesAfterTrimming(bytesMax) : bytesMax;
     FeedKeys keys = FeedKeys.of(head);
     FeedFloors.Builder floors = floors();
     int quota = TRIMMED_BATCHES + addedBatches;

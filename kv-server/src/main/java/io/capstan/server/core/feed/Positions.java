@@ -1,6 +1,7 @@
 package io.capstan.server.core.feed;
 
 import io.capstan.log.v1.FeedBatch;
+import io.capstan.watch.FeedBookmarks;
 
 /**
  * The positions of changes. From the highest bits on, a position has:
@@ -16,10 +17,6 @@ public final class Positions {
   static final int BATCH_CHANGES_MAX = 1 << Byte.SIZE;
 
   private static final int NUMBER_SHIFT = 2 * Byte.SIZE;
-  private static final int NUMBERS_PER_MILLI = 16;
-
-  /** A time in the year 2109, which leaves half of the numbers for a shard whose time is wrong. */
-  private static final long MILLIS_MAX = 1L << 42;
 
   private Positions() {}
 
@@ -30,7 +27,7 @@ public final class Positions {
 
   /** Returns the lowest position of the changes from a time on. */
   public static long ofTime(long wallMillis) {
-    return (Math.min(wallMillis, MILLIS_MAX) * NUMBERS_PER_MILLI) << NUMBER_SHIFT;
+    return FeedBookmarks.positionAt(wallMillis);
   }
 
   /** Returns the lowest position of the next batch number. */

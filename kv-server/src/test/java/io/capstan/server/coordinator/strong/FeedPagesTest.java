@@ -179,12 +179,46 @@ class FeedPagesTest {
       nowMillis += 1000;
       write(put("k", "" + second));
     }
-    FeedBookmark oldest = FeedBookmarks.oldest(1, SliceRanges.ALL);
-    bookmark = replica.rows.readFeed(KEYSPACE, snapshot -> FeedPoll.pastExpiring(snapshot, oldest));
-    bookmark = FeedBookmarks.before(oldest, read(1));
+    startAtTheOldestChange();
     nowMillis += 3000;
     apply();
     assertEquals("PUT k14", drain().get(0));
+  }
+
+  @Test
+  void aReaderFromTheOldestChangeOutlastsTheNextTrimmingBySize() {
+    apply(configure(1, 2, 60_000, 1 << 20));
+    IntStream.range(0, 600).forEach(i -> write(put("k", "x".repeat(2000))));
+    for (int start = 0; start < 10; start++) {
+      startAtTheOldestChange();
+      for (int i = 0; i < 11; i++) {
+        write(put("k", "x".repeat(2000)));
+        assertEquals(1, read(1).getChangesCount());
+      }
+      assertTrue(drain().size() > 400, "most of the feed is delivered");
+    }
+  }
+
+  @Test
+  void aFullFeedIsReadWholeUntilItIsFirstTrimmed() {
+    apply(configure(1, 2, 60_000, 21_500));
+    IntStream.range(0, 10).forEach(i -> write(put("k", "x".repeat(2000))));
+    startAtTheOldestChange();
+    assertEquals(10, drain().size());
+  }
+
+  @Test
+  void theOnlyRetainedChangeIsNotSkipped() {
+    apply(configure(1, 2, 60_000, 2200));
+    IntStream.range(0, 2).forEach(i -> write(put("k", "x".repeat(2000))));
+    startAtTheOldestChange();
+    assertEquals(1, drain().size());
+  }
+
+  private void startAtTheOldestChange() {
+    FeedBookmark oldest = FeedBookmarks.oldest(1, SliceRanges.ALL);
+    bookmark = replica.rows.readFeed(KEYSPACE, snapshot -> FeedPoll.pastExpiring(snapshot, oldest));
+    bookmark = FeedBookmarks.before(oldest, read(1));
   }
 
   @Test
