@@ -3,12 +3,9 @@ package io.capstan;
 import com.google.protobuf.ByteString;
 import io.capstan.client.Feed;
 import io.capstan.client.consumer.ConsumerFeed;
-import io.capstan.ring.SliceRanges;
 import io.capstan.runtime.Futures;
 import io.capstan.v1.FeedBookmark;
 import io.capstan.v1.FeedCursor;
-import io.capstan.v1.FeedEvent;
-import io.capstan.v1.SliceRange;
 import io.capstan.watch.FeedBookmarks;
 import java.util.BitSet;
 import java.util.Objects;
@@ -63,9 +60,9 @@ final class ConsumerPages implements Flow.Subscriber<Feed.Page> {
     return unread.isEmpty();
   }
 
-  /** Returns true if a cursor's position depends on when it is read, so that no gap is detected. */
+  /** Returns true at the start of a scan, whose position depends on when it is read. */
   static boolean isFloating(FeedCursor cursor) {
-    return cursor.hasScanFrom() ? cursor.getScanFrom().isEmpty() : cursor.getPosition() == 0;
+    return cursor.hasScanFrom() && cursor.getScanFrom().isEmpty();
   }
 
   /** Replaces the floating cursors before a page with the positions that the shard chose. */
@@ -73,21 +70,8 @@ final class ConsumerPages implements Flow.Subscriber<Feed.Page> {
     FeedBookmark.Builder from = page.from().toBuilder();
     for (FeedCursor.Builder cursor : from.getCursorsBuilderList()) {
       if (isFloating(cursor.build())) {
-        long next =
-            Objects.requireNonNull(FeedBookmarks.cursorOf(page.next(), cursor.getFirstSlice()))
-                .getPosition();
-        if (cursor.hasScanFrom()) {
-          cursor.setScanFrom(FIRST_KEY).setPosition(next);
-        } else {
-          SliceRange slices = FeedBookmarks.slices(cursor.build());
-          cursor.setPosition(
-              page.changes().stream()
-                  .map(io.capstan.v1.Change::getEvent)
-                  .filter(event -> SliceRanges.contains(slices, event.getSlice()))
-                  .mapToLong(FeedEvent::getPosition)
-                  .findFirst()
-                  .orElse(next));
-        }
+        FeedCursor next = FeedBookmarks.cursorOf(page.next(), cursor.getFirstSlice());
+        cursor.setScanFrom(FIRST_KEY).setPosition(Objects.requireNonNull(next).getPosition());
       }
     }
     return new Feed.Page(from.build(), page.result(), page.next(), page.sentNanos());

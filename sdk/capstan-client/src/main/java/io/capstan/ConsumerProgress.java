@@ -2,6 +2,7 @@ package io.capstan;
 
 import io.capstan.client.Feed;
 import io.capstan.client.consumer.Assignment;
+import io.capstan.client.consumer.ConsumerFeed;
 import io.capstan.runtime.Ticker;
 import io.capstan.v1.ChangesResult;
 import io.capstan.v1.ConsumerRecord;
@@ -74,7 +75,10 @@ final class ConsumerProgress {
       return false;
     }
     if (pages == null) {
-      pages = ConsumerPages.open(settings.feed(stored.definition()), position, wake);
+      ConsumerFeed feed = settings.feed(stored.definition());
+      position = feed.anchored(position);
+      save();
+      pages = ConsumerPages.open(feed, position, wake);
     }
     try {
       page = pages.poll(withUnscannedRemovals);

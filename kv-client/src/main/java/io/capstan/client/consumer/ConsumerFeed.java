@@ -10,6 +10,7 @@ import io.capstan.v1.Change;
 import io.capstan.v1.ChangesResult;
 import io.capstan.v1.ConsumerRecord;
 import io.capstan.v1.FeedBookmark;
+import io.capstan.v1.FeedCursor;
 import io.capstan.v1.FeedRead;
 import io.capstan.v1.KeyRange;
 import io.capstan.v1.ReadChanges;
@@ -26,6 +27,10 @@ import java.util.concurrent.Flow;
 /** The change feed to which a consumer's bookmarks belong. Immutable; calls block. */
 public final class ConsumerFeed {
   private static final int WAIT_MILLIS = 1_000;
+
+  /** Allows for the difference between the cluster's clock and a shard's time. */
+  private static final long SKEW_MILLIS = 1_000;
+
   private static final String REPLACED =
       "the keyspace was restored, recovered or dropped, or its change feed was turned off";
 
@@ -59,26 +64,48 @@ public final class ConsumerFeed {
                     CapstanException.of(
                         Failure.KEYSPACE_UNKNOWN, "there is no keyspace '" + id.keyspace() + "'"))
             .getIncarnation();
-    FeedBookmark now = await(keyspace.feed().boundTo(incarnation).now(keys));
+    Feed feed = keyspace.feed().boundTo(incarnation);
+    FeedBookmark first = await(start == StartPosition.OLDEST ? feed.oldest(keys) : feed.now(keys));
     return ConsumerRecord.newBuilder()
         .setFormat(ConsumerState.FORMAT)
         .setKeys(keys)
         .setClusterIncarnation(cluster)
         .setKeyspaceIncarnation(incarnation)
         .setStartedMillis(await(keyspace.clusterClock()).millis())
-        .setSlices(ConsumerState.slices(now))
-        .setUnassigned(
-            switch (start) {
-              case NOW -> now;
-              case OLDEST -> FeedBookmarks.oldest(now.getId(), FeedBookmarks.span(now));
-              case SCAN -> FeedBookmarks.withScan(now);
-            })
+        .setSlices(ConsumerState.slices(first))
+        .setUnassigned(start == StartPosition.SCAN ? FeedBookmarks.withScan(first) : first)
         .build();
   }
 
   /** Returns the cluster's clock, with which to compare commit times. */
   public InstantSource clock() {
     return clock;
+  }
+
+  /**
+   * Replaces the positions that release 4 stores for the oldest change, which hide trimming because
+   * they stand for whatever is oldest when it is read. The new positions precede all changes since
+   * the consumer's reset, so a read fails if any of those was trimmed.
+   */
+  public FeedBookmark anchored(FeedBookmark bookmark) {
+    List<FeedCursor> floating =
+        bookmark.getCursorsList().stream()
+            .filter(cursor -> cursor.getPosition() == 0 && !cursor.hasScanFrom())
+            .toList();
+    if (floating.isEmpty()) {
+      return bookmark;
+    }
+    long reset = FeedBookmarks.positionAt(record.getStartedMillis() - SKEW_MILLIS);
+    FeedBookmark oldest = explained(feed.oldest(record.getKeys()));
+    FeedBookmark anchored = bookmark;
+    for (FeedCursor cursor : floating) {
+      FeedBookmark.Builder part =
+          FeedBookmarks.within(oldest, FeedBookmarks.slices(cursor)).toBuilder();
+      part.getCursorsBuilderList()
+          .forEach(each -> each.setPosition(Math.min(each.getPosition(), reset)));
+      anchored = FeedBookmarks.update(anchored, part.setId(bookmark.getId()).build());
+    }
+    return anchored;
   }
 
   /** Returns the pages after a bookmark. Subscribers must not block. */
@@ -91,7 +118,7 @@ public final class ConsumerFeed {
   /** Returns the age of the oldest change after a bookmark, or the duration of its scan so far. */
   public Duration lag(FeedBookmark bookmark) {
     long oldest = FeedBookmarks.isScanning(bookmark) ? record.getStartedMillis() : Long.MAX_VALUE;
-    FeedBookmark left = bookmark;
+    FeedBookmark left = anchored(bookmark);
     while (left.getCursorsCount() > 0) {
       ChangesResult page = readKeys(left, 1);
       FeedBookmark next = page.getFeed().getNext();
@@ -158,11 +185,13 @@ public final class ConsumerFeed {
   }
 
   private ChangesResult readKeys(FeedBookmark from, int limit) {
+    FeedRead.Builder read = FeedRead.newBuilder().setFrom(from).setKeysOnly(true).setLimit(limit);
+    return explained(feed.read(request(read).build()));
+  }
+
+  private <T> T explained(CompletionStage<T> read) {
     try {
-      return await(
-          feed.read(
-              request(FeedRead.newBuilder().setFrom(from).setKeysOnly(true).setLimit(limit))
-                  .build()));
+      return await(read);
     } catch (CapstanException e) {
       throw explain(e);
     }
@@ -181,6 +210,7 @@ public final class ConsumerFeed {
       case KEYSPACE_GONE, KEYSPACE_UNKNOWN -> gap(id, REPLACED);
       case REVISION_COMPACTED ->
           gap(id, hasSameFeed() ? "it fell behind the retention of the change feed" : REPLACED);
+      case OPERATION_UNSUPPORTED -> hasSameFeed() ? failure : gap(id, REPLACED);
       default -> failure;
     };
   }

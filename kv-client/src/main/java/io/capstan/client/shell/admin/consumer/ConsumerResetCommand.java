@@ -41,6 +41,12 @@ final class ConsumerResetCommand implements Callable<Integer> {
   private boolean reset(ConsumerStore store, ConsumerId id) {
     Optional<ConsumerRecord> record = store.record(id);
     record.ifPresent(found -> store.reset(id, found.getKeys(), start));
+    if (start == StartPosition.OLDEST
+        && store.read(id).filter(state -> state.alive().isEmpty()).isPresent()) {
+      terminal.warn(
+          "no instance is running. If the feed trims its oldest change before one starts, the consumer needs another reset. To gain time, raise --feed and --feed-bytes with: kv keyspace alter "
+              + id.keyspace());
+    }
     return record.isPresent();
   }
 }
