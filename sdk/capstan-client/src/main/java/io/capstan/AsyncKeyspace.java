@@ -603,6 +603,10 @@ public final class AsyncKeyspace<K, V> {
     return decoded(keys, bytes, "a key");
   }
 
+  K decodedKey(byte[] bytes, Supplier<String> what) {
+    return decoded(keys, bytes, what);
+  }
+
   V decodedValue(Object key, byte[] bytes) {
     return decoded(values, bytes, () -> "the value of " + Failures.printed(key));
   }

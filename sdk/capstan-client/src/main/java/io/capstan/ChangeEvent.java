@@ -1,24 +1,32 @@
 package io.capstan;
 
+import com.google.protobuf.ByteString;
 import io.capstan.v1.FeedEvent;
 import io.capstan.v1.WatchPosition;
 import java.time.Instant;
 import java.util.HexFormat;
 import java.util.Optional;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A {@link Change} with its cause, commit time, transaction and bookmark. Only a change feed
  * records the details: elsewhere, the cause is a put or a delete, and the others are empty.
  * Immutable.
  *
+ * <p>The key and the value are decoded on first use, so a handler can catch the {@link
+ * CodecException} of either, and continue with the next event.
+ *
  * @param <K> the type of keys
  * @param <V> the type of values
  */
 public final class ChangeEvent<K, V> {
-  private final Change<K, V> change;
+  private final AsyncKeyspace<K, V> keyspace;
+  private final io.capstan.v1.Change encoded;
   private final FeedEvent details;
   private final Supplier<WatchPosition> after;
+  private volatile @Nullable K key;
+  private volatile @Nullable V value;
 
   /** The reason for an event. */
   public enum Cause {
@@ -44,39 +52,61 @@ public final class ChangeEvent<K, V> {
 
   ChangeEvent(
       AsyncKeyspace<K, V> keyspace, io.capstan.v1.Change encoded, Supplier<WatchPosition> after) {
-    this.change = decode(keyspace, encoded);
+    this.keyspace = keyspace;
+    this.encoded = encoded;
     this.details = encoded.getEvent();
     this.after = after;
   }
 
-  static <K, V> Change<K, V> decode(AsyncKeyspace<K, V> keyspace, io.capstan.v1.Change change) {
-    K key = keyspace.decodedKey(change.getKey().toByteArray());
-    Optional<V> value =
-        change.hasAfter()
-            ? Optional.of(keyspace.value(key, change.getAfter().getValue().toByteArray()))
-            : Optional.empty();
+  /**
+   * Returns the row's key.
+   *
+   * @throws CodecException if the key cannot be decoded
+   */
+  public K key() {
+    K decoded = key;
+    if (decoded == null) {
+      decoded = keyspace.decodedKey(encoded.getKey().toByteArray(), () -> "the key " + printedKey());
+      key = decoded;
+    }
+    return decoded;
+  }
+
+  /**
+   * Returns the row's value after the change, or empty if it was deleted or has expired.
+   *
+   * @throws CodecException if the value cannot be decoded
+   */
+  public Optional<V> value() {
+    V decoded = value;
+    if (decoded == null && encoded.hasAfter()) {
+      decoded = keyspace.decodedValue(keyForMessage(), encoded.getAfter().getValue().toByteArray());
+      value = decoded;
+    }
+    return Optional.ofNullable(decoded);
+  }
+
+  private Object keyForMessage() {
+    try {
+      return key();
+    } catch (CodecException e) {
+      return printedKey();
+    }
+  }
+
+  /**
+   * Returns the change, which also has the version or revision.
+   *
+   * @throws CodecException if the key or the value cannot be decoded
+   */
+  public Change<K, V> change() {
     return new Change<>(
-        key,
-        value,
-        change.getRevision(),
-        Optional.of(change.getVersion())
+        key(),
+        value(),
+        encoded.getRevision(),
+        Optional.of(encoded.getVersion())
             .filter(bytes -> !bytes.isEmpty())
             .map(bytes -> new Version(bytes.toByteArray())));
-  }
-
-  /** Returns the row's key. */
-  public K key() {
-    return change.key();
-  }
-
-  /** Returns the row's value after the change, or empty if it was deleted or has expired. */
-  public Optional<V> value() {
-    return change.value();
-  }
-
-  /** Returns the change, which also has the version or revision. */
-  public Change<K, V> change() {
-    return change;
   }
 
   /** Returns the reason for this event. */
@@ -85,7 +115,7 @@ public final class ChangeEvent<K, V> {
       case CAUSE_EXPIRY -> Cause.EXPIRY;
       case CAUSE_TOUCH -> Cause.TOUCH;
       case CAUSE_EXISTING -> Cause.EXISTING;
-      default -> value().isPresent() ? Cause.PUT : Cause.DELETE;
+      default -> encoded.hasAfter() ? Cause.PUT : Cause.DELETE;
     };
   }
 
@@ -123,6 +153,22 @@ public final class ChangeEvent<K, V> {
 
   @Override
   public String toString() {
-    return cause() + " " + key() + value().map(value -> " = " + value).orElse("");
+    String text = cause() + " " + textOr(this::key, printedKey() + " (undecodable)");
+    return encoded.hasAfter()
+        ? text + " = " + textOr(() -> value().orElseThrow(), "(undecodable)")
+        : text;
+  }
+
+  private static String textOr(Supplier<?> decode, String undecodable) {
+    try {
+      return String.valueOf(decode.get());
+    } catch (CodecException e) {
+      return undecodable;
+    }
+  }
+
+  private String printedKey() {
+    ByteString bytes = encoded.getKey();
+    return Failures.printed(bytes.isValidUtf8() ? bytes.toStringUtf8() : bytes.toByteArray());
   }
 }

@@ -3,6 +3,7 @@ package io.capstan;
 import io.capstan.client.Watches;
 import io.capstan.v1.KeyRange;
 import io.capstan.v1.WatchPosition;
+import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -22,8 +23,9 @@ import java.util.function.Supplier;
  * skipped if it is overwritten first, and may be duplicated or reordered. Use {@link
  * Change#version} to detect duplicates and reordering.
  *
- * <p>The watch fails on a row that the codecs cannot decode, such as an internal row of a lock or
- * queue.
+ * <p>A watch that delivers {@link Change}s fails on a row that the codecs cannot decode, such as an
+ * internal row of a lock or queue. To continue past such rows, use {@link #listenEvents} or {@link
+ * WatchCursor#events}, and catch the {@link CodecException} of the event's accessors.
  *
  * <p>A watch survives node failures. It fails with {@link Failure#REVISION_COMPACTED} if it may
  * have missed a change, because the subscriber was too slow or the start position is no longer
@@ -93,7 +95,7 @@ public final class Watch<K, V> implements Flow.Publisher<Changes<K, V>> {
 
   /**
    * Returns a watch that starts at the oldest retained change. A change feed may skip changes that
-   * expire within five seconds. Requires a change feed or history.
+   * its time or size limit is about to remove. Requires a change feed or history.
    */
   public Watch<K, V> fromOldest() {
     return new Watch<>(keyspace, keys, () -> watches.oldest(keys));
@@ -170,7 +172,7 @@ public final class Watch<K, V> implements Flow.Publisher<Changes<K, V>> {
               public void onNext(Watches.Page page) {
                 subscriber.onNext(
                     new Changes<>(
-                        page.changes().stream().map(Watch.this::decoded).toList(),
+                        decoded(page),
                         new Bookmark(page.next())));
               }
 
@@ -190,7 +192,9 @@ public final class Watch<K, V> implements Flow.Publisher<Changes<K, V>> {
     return new ChangeEvent<>(keyspace, item.change(), item.after());
   }
 
-  private Change<K, V> decoded(io.capstan.v1.Change change) {
-    return ChangeEvent.decode(keyspace, change);
+  private List<Change<K, V>> decoded(Watches.Page page) {
+    return page.changes().stream()
+        .map(change -> new ChangeEvent<>(keyspace, change, page::next).change())
+        .toList();
   }
 }

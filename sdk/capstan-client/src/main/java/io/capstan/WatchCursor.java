@@ -20,8 +20,9 @@ import org.jspecify.annotations.Nullable;
  * }
  * }</pre>
  *
- * <p>If the watch fails, or a change cannot be decoded, every read from that point on throws. An
- * interrupted read throws {@link InterruptedRequestException}, and consumes nothing.
+ * <p>If the watch fails, every read from that point on throws. A change that cannot be decoded makes
+ * every read throw {@link CodecException}, until it is read as a {@link ChangeEvent}. An interrupted
+ * read throws {@link InterruptedRequestException}, and consumes nothing.
  *
  * <p>Thread safety: one thread at a time may read. Any thread may call the other methods.
  *
@@ -40,13 +41,17 @@ public final class WatchCursor<K, V> implements Iterable<Change<K, V>>, AutoClos
 
   /** Returns the next change, or empty if none arrives in time or this cursor is closed. */
   public Optional<Change<K, V>> poll(Duration timeout) {
-    return pollEvent(timeout).map(ChangeEvent::change);
+    return poll(timeout, ChangeEvent::change);
   }
 
   /** Like {@link #poll}, but returns the change with its details. */
   public Optional<ChangeEvent<K, V>> pollEvent(Duration timeout) {
+    return poll(timeout, event -> event);
+  }
+
+  private <T> Optional<T> poll(Duration timeout, Function<ChangeEvent<K, V>, T> element) {
     return peek(TimeUnit.NANOSECONDS.convert(timeout), false)
-        ? Optional.of(take())
+        ? Optional.of(take(element))
         : Optional.empty();
   }
 
@@ -84,7 +89,7 @@ public final class WatchCursor<K, V> implements Iterable<Change<K, V>>, AutoClos
           throw new NoSuchElementException(
               isOpen() ? "the scan is complete" : "the watch is closed");
         }
-        return element.apply(take());
+        return take(element);
       }
     };
   }
@@ -104,11 +109,12 @@ public final class WatchCursor<K, V> implements Iterable<Change<K, V>>, AutoClos
     return peeked != null;
   }
 
-  private ChangeEvent<K, V> take() {
-    ChangeEvent<K, V> event = Objects.requireNonNull(peeked);
+  /** Consumes the peeked event, unless its conversion throws. */
+  private <T> T take(Function<ChangeEvent<K, V>, T> element) {
+    T taken = element.apply(Objects.requireNonNull(peeked));
     peeked = null;
     buffer.advance();
-    return event;
+    return taken;
   }
 
   /**
