@@ -26,7 +26,9 @@ public final class FeedBookmarks {
   /** Allows for 16 batches per millisecond, each with 65,536 positions. Stored feeds rely on it. */
   private static final long POSITIONS_PER_MILLI = 1L << 20;
 
-  /** A time in the year 2109, which leaves half of the positions for a shard whose time is wrong. */
+  /**
+   * A time in the year 2109, which leaves half of the positions for a shard whose time is wrong.
+   */
   private static final long MILLIS_MAX = 1L << 42;
 
   private FeedBookmarks() {}

@@ -24,6 +24,8 @@ record AtLeastOnceDelivery<K, V>(
         handler.accept(progress.event(source, handled));
         handled++;
       }
+    } catch (Throwable e) {
+      throw new ChangeFailed(e);
     } finally {
       progress.advance(handled);
     }

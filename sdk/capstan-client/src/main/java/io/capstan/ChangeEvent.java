@@ -66,7 +66,8 @@ public final class ChangeEvent<K, V> {
   public K key() {
     K decoded = key;
     if (decoded == null) {
-      decoded = keyspace.decodedKey(encoded.getKey().toByteArray(), () -> "the key " + printedKey());
+      decoded =
+          keyspace.decodedKey(encoded.getKey().toByteArray(), () -> "the key " + printedKey());
       key = decoded;
     }
     return decoded;

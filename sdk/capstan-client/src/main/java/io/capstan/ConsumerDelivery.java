@@ -15,6 +15,7 @@ interface ConsumerDelivery {
    * Handles one batch of the pending changes, of which there is at least one.
    *
    * @param mayContinue returns false if the batch must end early
+   * @throws ChangeFailed if the change that is then the first pending one has failed
    */
   void deliver(ConsumerProgress progress, BooleanSupplier mayContinue);
 }

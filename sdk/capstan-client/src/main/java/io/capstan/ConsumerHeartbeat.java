@@ -39,6 +39,7 @@ final class ConsumerHeartbeat {
   private final Thread thread = Threads.daemon("capstan-consumer-heartbeat", this::run);
   private volatile Observation latest;
   private volatile @Nullable Throwable failure;
+  private volatile @Nullable String error;
 
   /** Sends the first heartbeat, or throws. */
   ConsumerHeartbeat(
@@ -62,11 +63,17 @@ final class ConsumerHeartbeat {
     return failure;
   }
 
+  /** Sets or clears the instance's failure that the next heartbeats store for operators. */
+  void publish(@Nullable String text) {
+    error = text;
+  }
+
   private Observation beat() {
     long sent = Ticker.system().nanos();
     settings.store().heartbeat(settings.id(), instance, settings.timeout());
-    return new Observation(
-        settings.store().read(settings.id()), sent + settings.timeout().toNanos());
+    Optional<ConsumerState> state = settings.store().read(settings.id());
+    state.ifPresent(seen -> settings.failures().refresh(seen, instance, error, settings.timeout()));
+    return new Observation(state, sent + settings.timeout().toNanos());
   }
 
   /** Sends heartbeats more often at the start of a handover or an outage. */

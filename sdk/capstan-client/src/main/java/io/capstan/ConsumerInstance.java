@@ -2,6 +2,8 @@ package io.capstan;
 
 import io.capstan.ConsumerHeartbeat.Observation;
 import io.capstan.client.consumer.Assignment;
+import io.capstan.client.consumer.DeadLetter;
+import io.capstan.client.consumer.FailedChange;
 import io.capstan.client.retry.UnknownWrite;
 import io.capstan.runtime.Randoms;
 import io.capstan.runtime.Threads;
@@ -89,6 +91,9 @@ final class ConsumerInstance {
           var unused =
               wakeUps.tryAcquire(backoff > 0 ? backoff : idleNanos(), TimeUnit.NANOSECONDS);
         }
+      } catch (ChangeFailed e) {
+        backOff(e.thrown());
+        recordFailure(e);
       } catch (Throwable e) {
         backOff(e);
       }
@@ -165,15 +170,54 @@ final class ConsumerInstance {
 
   private void recovered() {
     if (progress.isFollowing()) {
-      failure = null;
-      backoffNanos = 0;
+      clearFailure();
     }
+  }
+
+  private void clearFailure() {
+    failure = null;
+    backoffNanos = 0;
+    heartbeat.publish(null);
+  }
+
+  /** Stores the failure of a change, and sets the change aside after its last attempt. */
+  private void recordFailure(ChangeFailed thrown) {
+    if (closing) { // the handler may have been interrupted
+      return;
+    }
+    try {
+      Optional<FailedChange> failed = progress.recordFailure(thrown);
+      heartbeat.publish(null);
+      if (failed.isPresent() && thrown.countsAgainstTheChange()) {
+        settings
+            .deadLetters()
+            .filter(letters -> failed.get().attempts() >= letters.attempts())
+            .flatMap(letters -> progress.setAside(letters.keyspace(), failed.get()))
+            .ifPresent(this::continueAfter);
+      }
+    } catch (Throwable e) {
+      heartbeat.publish(ChangeFailed.describe(translate(e)));
+      report("could not record or set aside a failed change", e);
+    }
+  }
+
+  private void continueAfter(DeadLetter letter) {
+    clearFailure();
+    retryNanos = ticker.nanos();
+    callbacks.log(
+        System.Logger.Level.WARNING,
+        "%s set a failed change aside as %s in keyspace '%s'"
+            .formatted(settings.id(), letter.key(), letter.keyspace()),
+        null);
   }
 
   private void backOff(Throwable thrown) {
     var unused = Thread.interrupted(); // a handler may have left the flag set
     progress.invalidate();
     failure = thrown;
+    if (progress.pending() == 0) {
+      heartbeat.publish(ChangeFailed.describe(translate(thrown)));
+    }
     backoffNanos = Math.min(BACKOFF_MAX_NANOS, Math.max(BACKOFF_MIN_NANOS, backoffNanos * 2));
     retryNanos = ticker.nanos() + backoffNanos;
     report(

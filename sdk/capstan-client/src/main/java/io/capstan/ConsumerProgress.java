@@ -3,6 +3,8 @@ package io.capstan;
 import io.capstan.client.Feed;
 import io.capstan.client.consumer.Assignment;
 import io.capstan.client.consumer.ConsumerFeed;
+import io.capstan.client.consumer.DeadLetter;
+import io.capstan.client.consumer.FailedChange;
 import io.capstan.runtime.Ticker;
 import io.capstan.v1.ChangesResult;
 import io.capstan.v1.ConsumerRecord;
@@ -179,11 +181,39 @@ final class ConsumerProgress {
     }
   }
 
+  /**
+   * Stores the failure of the first pending change. Returns empty if the assignment has changed.
+   */
+  Optional<FailedChange> recordFailure(ChangeFailed failure) {
+    save();
+    if (!position.equals(stored.share())) {
+      return Optional.empty();
+    }
+    FailedChange failed =
+        FailedChange.of(
+            stored.definition(), firstPending(), ChangeFailed.describe(failure.thrown()));
+    return settings.failures().record(instance, stored, failed, failure.countsAgainstTheChange());
+  }
+
+  /** Replaces the first pending change with a dead letter, unless the assignment has changed. */
+  Optional<DeadLetter> setAside(String keyspace, FailedChange failed) {
+    DeadLetter letter = new DeadLetter(keyspace, settings.id(), failed, firstPending());
+    if (!settings.failures().setAside(instance, stored.share(), after(1), letter)) {
+      return Optional.empty();
+    }
+    committed(1);
+    return Optional.of(letter);
+  }
+
+  private io.capstan.v1.Change firstPending() {
+    return page().changes().get(handled);
+  }
+
   /** Returns the key of the first pending change, for a message. */
   Optional<String> pendingKey() {
     return pending() == 0
         ? Optional.empty()
-        : Optional.of(Failures.printed(page().changes().get(handled).getKey().toStringUtf8()));
+        : Optional.of(Failures.printed(firstPending().getKey().toStringUtf8()));
   }
 
   private void recordLag() {

@@ -4,11 +4,13 @@ import io.capstan.client.CapstanClient;
 import io.capstan.client.consumer.ConsumerFeed;
 import io.capstan.client.consumer.ConsumerId;
 import io.capstan.client.consumer.ConsumerStore;
+import io.capstan.client.consumer.FailureStore;
 import io.capstan.client.consumer.StartPosition;
 import io.capstan.ring.KeyRanges;
 import io.capstan.v1.ConsumerRecord;
 import io.capstan.v1.KeyRange;
 import java.time.Duration;
+import java.util.Optional;
 import java.util.function.Consumer;
 
 /** The options of a {@link NamedConsumer}. */
@@ -19,7 +21,11 @@ record ConsumerSettings(
     KeyRange keys,
     StartPosition start,
     Duration timeout,
-    Consumer<? super Throwable> listener) {
+    Consumer<? super Throwable> listener,
+    Optional<DeadLetters> deadLetters) {
+  /** The keyspace in which a change is set aside after a number of failed attempts. */
+  record DeadLetters(String keyspace, int attempts) {}
+
   ConsumerSettings(CapstanClient client, String keyspace, String name) {
     this(
         client,
@@ -28,27 +34,37 @@ record ConsumerSettings(
         KeyRanges.ALL,
         StartPosition.NOW,
         Duration.ofSeconds(10),
-        failure -> {});
+        failure -> {},
+        Optional.empty());
   }
 
   ConsumerSettings withStore(ConsumerStore store) {
-    return new ConsumerSettings(client, id, store, keys, start, timeout, listener);
+    return new ConsumerSettings(client, id, store, keys, start, timeout, listener, deadLetters);
   }
 
   ConsumerSettings withKeys(KeyRange keys) {
-    return new ConsumerSettings(client, id, store, keys, start, timeout, listener);
+    return new ConsumerSettings(client, id, store, keys, start, timeout, listener, deadLetters);
   }
 
   ConsumerSettings withStart(StartPosition start) {
-    return new ConsumerSettings(client, id, store, keys, start, timeout, listener);
+    return new ConsumerSettings(client, id, store, keys, start, timeout, listener, deadLetters);
   }
 
   ConsumerSettings withTimeout(Duration timeout) {
-    return new ConsumerSettings(client, id, store, keys, start, timeout, listener);
+    return new ConsumerSettings(client, id, store, keys, start, timeout, listener, deadLetters);
   }
 
   ConsumerSettings withListener(Consumer<? super Throwable> listener) {
-    return new ConsumerSettings(client, id, store, keys, start, timeout, listener);
+    return new ConsumerSettings(client, id, store, keys, start, timeout, listener, deadLetters);
+  }
+
+  ConsumerSettings withDeadLetters(DeadLetters letters) {
+    return new ConsumerSettings(
+        client, id, store, keys, start, timeout, listener, Optional.of(letters));
+  }
+
+  FailureStore failures() {
+    return store.failures(id);
   }
 
   ConsumerFeed feed(ConsumerRecord record) {

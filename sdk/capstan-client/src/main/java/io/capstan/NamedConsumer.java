@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 import io.capstan.client.consumer.ConsumerFeed;
 import io.capstan.client.consumer.ConsumerState;
 import io.capstan.client.consumer.ConsumerStore;
+import io.capstan.client.consumer.DeadLetter;
 import io.capstan.client.consumer.StartPosition;
 import io.capstan.client.retry.UnknownWrite;
 import io.capstan.ring.KeyRanges;
@@ -21,10 +22,11 @@ import java.util.function.Supplier;
  * ConsumerHandle mailer = client.consumer("mailer", orders).listen(event -> send(event.key()));
  * }</pre>
  *
- * <p>No change is skipped. After any failure, including an exception from the handler or a codec,
- * an instance {@linkplain #onFailure reports it}, and retries with a backoff of up to 30 seconds.
- * {@link Failure#REVISION_COMPACTED} persists until a {@link #reset}: the consumer has fallen
- * behind the feed's retention, or its bookmark predates a restore or recovery.
+ * <p>After any failure, including an exception from the handler, an instance {@linkplain #onFailure
+ * reports it}, and retries with a backoff of up to 30 seconds. A change is skipped only by {@code
+ * kv consumer skip}, or if the consumer has {@linkplain #deadLetters dead letters}. {@link
+ * Failure#REVISION_COMPACTED} persists until a {@link #reset}: the consumer has fallen behind the
+ * feed's retention, or its bookmark predates a restore or recovery.
  *
  * @param <K> the type of keys
  * @param <V> the type of values
@@ -93,6 +95,32 @@ public final class NamedConsumer<K, V> {
    */
   public NamedConsumer<K, V> onFailure(Consumer<? super Throwable> listener) {
     return with(settings.withListener(Objects.requireNonNull(listener, "the listener is null")));
+  }
+
+  /**
+   * Returns a consumer that sets a change aside once the handler has failed for it {@code attempts}
+   * times, and continues with the next. The dead letter commits together with the bookmark.
+   * Failures of the cluster, such as an outage or a revoked role, do not count, even as a cause of
+   * the handler's exception. The first 10 attempts take about a minute, and further ones 30 seconds
+   * each.
+   *
+   * <p>The row {@code SOURCE/CONSUMER/change/ID} describes the change and the error in JSON, and
+   * {@code SOURCE/CONSUMER/value/ID} has its value, if any. Both stay until they are deleted.
+   *
+   * @param keyspace a STRONG keyspace without history. The consumer needs the write role there, and
+   *     the admin role if it has to create it
+   * @throws IllegalArgumentException if {@code attempts} is less than 1, or the keyspace is the
+   *     source
+   */
+  public NamedConsumer<K, V> deadLetters(String keyspace, int attempts) {
+    if (attempts < 1) {
+      throw new IllegalArgumentException("a change needs at least 1 attempt, not " + attempts);
+    }
+    if (keyspace.equals(source.name())) {
+      throw new IllegalArgumentException(
+          settings.id() + " would receive its own dead letters; choose another keyspace for them");
+    }
+    return with(settings.withDeadLetters(new ConsumerSettings.DeadLetters(keyspace, attempts)));
   }
 
   /**
@@ -165,6 +193,7 @@ public final class NamedConsumer<K, V> {
     return call(
         () -> {
           ensureStore();
+          settings.deadLetters().ifPresent(letters -> ensureDeadLetters(letters.keyspace()));
           settings.store().create(settings.id(), settings.keys(), settings.start());
           ConsumerState state =
               settings.store().read(settings.id()).orElseThrow(ConsumerSettings::absent);
@@ -186,9 +215,19 @@ public final class NamedConsumer<K, V> {
       throw new IllegalArgumentException(
           settings.id() + " would receive its own bookmarks; pass another keyspace to storedIn");
     }
+    ensure(store, "its bookmark", KeyspaceSpec.strong(store).hashTags(), " --hash-tags");
+  }
+
+  private void ensureDeadLetters(String keyspace) {
+    ensure(keyspace, "its dead letters", KeyspaceSpec.strong(keyspace), "");
+    DeadLetter.checkWritable(settings.client(), keyspace, settings.id());
+  }
+
+  /** Creates a keyspace unless it exists, with whatever options. */
+  private void ensure(String keyspace, String contents, KeyspaceSpec spec, String flags) {
     try {
-      if (!settings.store().exists()) {
-        capstan.keyspaces().ensure(KeyspaceSpec.strong(store).hashTags());
+      if (!new ConsumerStore(settings.client(), keyspace).exists()) {
+        capstan.keyspaces().ensure(spec);
       }
     } catch (RefusedException e) {
       if (e.failure() != Failure.PERMISSION_DENIED) {
@@ -196,8 +235,8 @@ public final class NamedConsumer<K, V> {
       }
       throw new RefusedException(
           e.failure(),
-          "%s needs a keyspace for its bookmark; have an administrator run kv keyspace create %s --hash-tags, and grant this user the write role on it"
-              .formatted(settings.id(), store),
+          "%s needs a keyspace for %s; have an administrator run kv keyspace create %s%s, and grant this user the write role on it"
+              .formatted(settings.id(), contents, keyspace, flags),
           e);
     }
   }

@@ -54,7 +54,10 @@ final class TransactionalDelivery<K, V> implements ConsumerDelivery {
       if (attempted > 0) {
         batchLimit = Math.max(1, handlerThrew && !refused ? attempted - 1 : attempted / 2);
       }
-      if (!refused || attempted <= 1) {
+      if (attempted == 1) {
+        throw new ChangeFailed(e);
+      }
+      if (!refused || attempted == 0) {
         throw e;
       }
     }

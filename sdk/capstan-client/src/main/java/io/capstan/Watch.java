@@ -170,10 +170,7 @@ public final class Watch<K, V> implements Flow.Publisher<Changes<K, V>> {
 
               @Override
               public void onNext(Watches.Page page) {
-                subscriber.onNext(
-                    new Changes<>(
-                        decoded(page),
-                        new Bookmark(page.next())));
+                subscriber.onNext(new Changes<>(decoded(page), new Bookmark(page.next())));
               }
 
               @Override

@@ -20,9 +20,9 @@ import org.jspecify.annotations.Nullable;
  * }
  * }</pre>
  *
- * <p>If the watch fails, every read from that point on throws. A change that cannot be decoded makes
- * every read throw {@link CodecException}, until it is read as a {@link ChangeEvent}. An interrupted
- * read throws {@link InterruptedRequestException}, and consumes nothing.
+ * <p>If the watch fails, every read from that point on throws. A change that cannot be decoded
+ * makes every read throw {@link CodecException}, until it is read as a {@link ChangeEvent}. An
+ * interrupted read throws {@link InterruptedRequestException}, and consumes nothing.
  *
  * <p>Thread safety: one thread at a time may read. Any thread may call the other methods.
  *

@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.capstan.client.CapstanClient;
 import io.capstan.client.consumer.ConsumerId;
+import io.capstan.client.consumer.ConsumerState;
 import io.capstan.client.consumer.ConsumerStore;
 import io.capstan.observe.MicrometerListener;
 import io.capstan.server.testing.Await;
@@ -78,17 +79,28 @@ final class ConsumerFixture implements AutoCloseable {
             tx.get(rows, event.key()).orElse("") + event.value().orElse("-") + " ");
   }
 
+  ConsumerId id() {
+    return new ConsumerId(name, "worker");
+  }
+
+  ConsumerStore store() {
+    return new ConsumerStore(raw, ConsumerStore.DEFAULT_KEYSPACE);
+  }
+
+  ConsumerState state() {
+    return store().read(id()).orElseThrow();
+  }
+
   void awaitCaughtUp() {
     Await.untilPollingSlowly("the consumer has caught up", () -> consumer().lag().isZero());
   }
 
   void awaitOwners(int instances) {
-    ConsumerStore store = new ConsumerStore(raw, ConsumerStore.DEFAULT_KEYSPACE);
     Await.untilPollingSlowly(
         instances + " instances share the work",
         () ->
-            store
-                .read(new ConsumerId(name, "worker"))
+            store()
+                .read(id())
                 .filter(
                     state ->
                         state.alive().size() == instances

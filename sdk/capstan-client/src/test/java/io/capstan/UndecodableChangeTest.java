@@ -54,7 +54,8 @@ class UndecodableChangeTest {
             (tx, event) ->
                 tx.put(test.effects, "a", tx.get(test.effects, "a").orElse("") + describe(event)));
     Await.untilPollingSlowly(
-        "the changes are handled", () -> !test.failures.isEmpty() || test.consumer().lag().isZero());
+        "the changes are handled",
+        () -> !test.failures.isEmpty() || test.consumer().lag().isZero());
     assertEquals(Optional.of("1 PUT:7 3 "), test.effects.get("a"));
   }
 

@@ -4,13 +4,20 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.capstan.client.CapstanClient;
+import io.capstan.client.Feed;
+import io.capstan.client.consumer.Assignment;
 import io.capstan.client.consumer.ConsumerId;
 import io.capstan.client.consumer.ConsumerStore;
+import io.capstan.client.consumer.FailedChange;
 import io.capstan.client.consumer.StartPosition;
 import io.capstan.client.shell.Kv;
 import io.capstan.client.shell.Output;
 import io.capstan.client.shell.Terminal;
 import io.capstan.ring.KeyRanges;
+import io.capstan.v1.Change;
+import io.capstan.v1.ReadChanges;
+import io.capstan.watch.FeedBookmarks;
 import java.io.ByteArrayOutputStream;
 import java.io.InputStream;
 import java.io.PrintStream;
@@ -60,6 +67,56 @@ class ConsumerCommandsIT {
     expect(0, "consumer list --json", "unknown.*overwritten");
     expect(0, "consumer delete mailer -k orders --yes --json", "\"deleted\":\"mailer\"");
     expect(0, "consumer list --json", "^$");
+  }
+
+  @Test
+  @Timeout(300)
+  void aFailingChangeIsListedAndSkippedOnce() {
+    server = lab.cluster(1, Map.of()).addresses().get(0);
+    expect(0, "keyspace create orders --feed 1h", "");
+    expect(0, "keyspace create bookmarks --hash-tags", "");
+    CapstanClient client = lab.client(List.of(server));
+    var store = new ConsumerStore(client, "bookmarks");
+    var mailer = new ConsumerId("orders", "mailer");
+    String skip = "consumer skip mailer -k orders --stored-in bookmarks";
+    String list = "consumer list --stored-in bookmarks";
+    expect(3, skip + " --yes", "there is no consumer");
+    store.create(mailer, KeyRanges.ALL, StartPosition.NOW);
+    store.heartbeat(mailer, "a", Duration.ofHours(1));
+    expect(3, skip + " --yes", "no failing change");
+
+    expect(0, "put o\u001b1 v -k orders", "");
+    String change = failAtTheFirstChange(client, store, mailer);
+    String command = skip + " --change " + change + " --yes";
+    expect(0, list, "(?s)mailer +failing.*of key o\\\\u001b1\n  no\\\\nluck\n.*kv " + command);
+    expect(0, list + " --json", "failing.*\"change\":\"" + change + "\",\"key\":\"o.*luck");
+    expect(2, skip + " --yes", "kv " + command);
+    expect(2, skip + " --change " + change, "--yes");
+    expect(3, skip + " --change 1 --yes", "nothing was skipped");
+    expect(0, command + " --json", "\"skipped\":\"" + change);
+    expect(3, command, "nothing was skipped");
+    expect(0, list, "mailer +running +1 +0.0 s\\s*$");
+
+    store
+        .failures(mailer)
+        .refresh(store.read(mailer).orElseThrow(), "a", "denied", Duration.ofHours(1));
+    expect(0, list + " --json", "\"state\":\"failing\".*\"error\":\"denied\"");
+  }
+
+  /** Does what the instance "a" would if its handler threw, and returns the change's id. */
+  private static String failAtTheFirstChange(
+      CapstanClient client, ConsumerStore store, ConsumerId id) {
+    Assignment work =
+        store.rebalance(store.read(id).orElseThrow(), "a", KeyRanges.ALL).orElseThrow();
+    Feed feed = client.keyspaceAsync(id.keyspace()).feed();
+    Change first =
+        feed.divide(work.share()).toCompletableFuture().join().stream()
+            .map(part -> ReadChanges.newBuilder().setFeed(FeedBookmarks.probe(part)).build())
+            .flatMap(read -> feed.read(read).toCompletableFuture().join().getChangesList().stream())
+            .findFirst()
+            .orElseThrow();
+    FailedChange failed = FailedChange.of(work.definition(), first, "no\nluck");
+    return store.failures(id).record("a", work, failed, true).orElseThrow().id();
   }
 
   private void expect(int exit, String command, String pattern) {

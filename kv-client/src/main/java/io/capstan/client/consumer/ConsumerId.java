@@ -8,9 +8,9 @@ import java.util.regex.Pattern;
 public record ConsumerId(String keyspace, String name) {
   private static final Pattern NAME = Pattern.compile("[A-Za-z0-9][A-Za-z0-9._-]{0,99}");
 
-  /** Matches a key. The groups are the keyspace, name, kind of row and instance. */
+  /** Matches a key. The groups are the keyspace, name, kind of row, and instance or slice. */
   static final Pattern KEY =
-      Pattern.compile("\\{([a-z0-9_-]+)/(" + NAME + ")}(?:(share|alive)/(\\w+))?");
+      Pattern.compile("\\{([a-z0-9_-]+)/(" + NAME + ")}(?:(share|alive|failure|error)/(\\w+))?");
 
   public ConsumerId {
     if (!NAME.matcher(name).matches()) {
@@ -30,6 +30,18 @@ public record ConsumerId(String keyspace, String name) {
 
   byte[] heartbeatKey(String instance) {
     return key("alive/" + instance);
+  }
+
+  byte[] failurePrefix() {
+    return key("failure/");
+  }
+
+  byte[] failureKey(int slice) {
+    return key("failure/" + slice);
+  }
+
+  byte[] errorKey(String instance) {
+    return key("error/" + instance);
   }
 
   private byte[] key(String suffix) {

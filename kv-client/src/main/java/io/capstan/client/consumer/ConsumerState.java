@@ -27,9 +27,16 @@ import java.util.regex.Matcher;
  *
  * @param shares the bookmarks of the instances that own slices
  * @param alive the sorted ids of the instances whose heartbeats have not expired
+ * @param recorded the stored failures of changes, including obsolete ones
+ * @param errors the failures that concern no change, by instance
  */
 public record ConsumerState(
-    ConsumerId id, ConsumerRecord record, Map<String, FeedBookmark> shares, List<String> alive) {
+    ConsumerId id,
+    ConsumerRecord record,
+    Map<String, FeedBookmark> shares,
+    List<String> alive,
+    List<FailedChange> recorded,
+    Map<String, String> errors) {
   static final int FORMAT = 1;
 
   /** Decodes a consumer's rows, which are in key order. Returns empty if it has no record. */
@@ -37,6 +44,8 @@ public record ConsumerState(
     ConsumerRecord record = null;
     Map<String, FeedBookmark> shares = new TreeMap<>();
     List<String> alive = new ArrayList<>();
+    List<FailedChange> recorded = new ArrayList<>();
+    Map<String, String> errors = new TreeMap<>();
     while (rows.hasNext()) {
       Row row = rows.next();
       Matcher key = ConsumerId.KEY.matcher(new String(row.key(), UTF_8));
@@ -47,11 +56,16 @@ public record ConsumerState(
         record = decodeRecord(id, row.value());
       } else if (key.group(3).equals("share")) {
         shares.put(key.group(4), parse(id, FeedBookmark.parser(), row.value()));
+      } else if (key.group(3).equals("failure")) {
+        FailedChange.decode(row.value()).ifPresent(recorded::add);
+      } else if (key.group(3).equals("error")) {
+        errors.put(key.group(4), new String(row.value(), UTF_8));
       } else {
         alive.add(key.group(4));
       }
     }
-    return Optional.ofNullable(record).map(found -> new ConsumerState(id, found, shares, alive));
+    return Optional.ofNullable(record)
+        .map(found -> new ConsumerState(id, found, shares, alive, recorded, errors));
   }
 
   static ConsumerRecord decodeRecord(ConsumerId id, byte[] value) {
@@ -80,6 +94,19 @@ public record ConsumerState(
   /** Returns the bookmark of all slices. */
   public FeedBookmark bookmark() {
     return shares.values().stream().reduce(record.getUnassigned(), FeedBookmarks::update);
+  }
+
+  /** Returns the changes for which a handler has failed, and which are still unhandled. */
+  public List<FailedChange> failing() {
+    return recorded.stream().filter(failed -> failed.isNext(record, bookmark())).toList();
+  }
+
+  /** Returns the instance that owns a slice, if any. */
+  Optional<String> owner(int slice) {
+    return shares.entrySet().stream()
+        .filter(share -> FeedBookmarks.cursorOf(share.getValue(), slice) != null)
+        .map(Map.Entry::getKey)
+        .findFirst();
   }
 
   /** Raises the positions of a new record to at least this state's, if they have the same feed. */

@@ -53,6 +53,10 @@ public final class ConsumerStore {
     return rows.name();
   }
 
+  public FailureStore failures(ConsumerId id) {
+    return new FailureStore(client, this, id);
+  }
+
   public boolean exists() {
     return ConsumerFeed.await(client.cluster()).keyspace(keyspace()).isPresent();
   }
@@ -132,20 +136,22 @@ public final class ConsumerStore {
     return client.transactAndGet(
         tx -> {
           boolean existed = tx.get(keyspace(), id.recordKey()).isPresent();
-          deleteShares(tx, id);
+          deleteProgress(tx, id);
           tx.delete(keyspace(), id.recordKey());
           return existed;
         });
   }
 
   private void replace(TransactionContext tx, ConsumerId id, ConsumerRecord record) {
-    deleteShares(tx, id);
+    deleteProgress(tx, id);
     tx.put(keyspace(), id.recordKey(), record.toByteArray());
   }
 
-  private void deleteShares(TransactionContext tx, ConsumerId id) {
-    tx.scan(keyspace(), ScanRange.prefix(id.shareKey("")))
-        .forEach(row -> tx.delete(keyspace(), row.key()));
+  private void deleteProgress(TransactionContext tx, ConsumerId id) {
+    for (byte[] prefix : List.of(id.shareKey(""), id.failurePrefix())) {
+      tx.scan(keyspace(), ScanRange.prefix(prefix))
+          .forEach(row -> tx.delete(keyspace(), row.key()));
+    }
   }
 
   public void heartbeat(ConsumerId id, String instance, Duration ttl) {
@@ -196,6 +202,7 @@ public final class ConsumerStore {
         tx -> {
           var unused = assign(tx, id, instance, record -> SliceRanges.NONE, List.of());
           tx.delete(keyspace(), id.heartbeatKey(instance));
+          tx.delete(keyspace(), id.errorKey(instance));
         });
   }
 

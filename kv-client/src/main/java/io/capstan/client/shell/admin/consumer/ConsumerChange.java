@@ -27,14 +27,9 @@ final class ConsumerChange {
   /** Runs a change, which returns false if there is no such consumer, and returns the exit code. */
   int run(Terminal terminal, String done, BiPredicate<ConsumerStore, ConsumerId> change) {
     ConsumerId id = id();
-    if (!confirmed) {
-      throw CommandFailed.usage(
-          id + " would lose its bookmark, and may skip or repeat changes",
-          "to confirm it, add --yes");
-    }
+    requireConfirmed(id + " would lose its bookmark, and may skip or repeat changes");
     if (!flags.use(terminal, (client, store) -> store.exists() && change.test(store, id))) {
-      throw CommandFailed.refused(
-          "there is no " + id, "check --keyspace and --stored-in; see: kv consumer list");
+      throw absent();
     }
     if (flags.json()) {
       JsonWriter.print(
@@ -45,7 +40,22 @@ final class ConsumerChange {
     return Exit.OK.code();
   }
 
-  private ConsumerId id() {
+  void requireConfirmed(String consequence) {
+    if (!confirmed) {
+      throw CommandFailed.usage(consequence, "to confirm it, add --yes");
+    }
+  }
+
+  CommandFailed absent() {
+    return CommandFailed.refused(
+        "there is no " + id(), "check --keyspace and --stored-in; see: kv consumer list");
+  }
+
+  StoreFlags flags() {
+    return flags;
+  }
+
+  ConsumerId id() {
     try {
       return new ConsumerId(keyspace.keyspace(), name);
     } catch (IllegalArgumentException e) {

@@ -5,8 +5,10 @@ import io.capstan.client.consumer.ConsumerFeed;
 import io.capstan.client.consumer.ConsumerId;
 import io.capstan.client.consumer.ConsumerState;
 import io.capstan.client.consumer.ConsumerStore;
+import io.capstan.client.consumer.FailedChange;
 import io.capstan.client.shell.Exit;
 import io.capstan.client.shell.Terminal;
+import io.capstan.client.shell.output.Bytes;
 import io.capstan.client.shell.output.Table;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
@@ -15,6 +17,7 @@ import io.capstan.watch.FeedBookmarks;
 import java.time.Duration;
 import java.util.List;
 import java.util.Locale;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
@@ -25,7 +28,7 @@ import picocli.CommandLine.Mixin;
 @Command(
     name = "list",
     description =
-        "Lists the consumers with their lag, which is the age of the oldest unhandled change.",
+        "Lists the consumers with their lag, which is the age of the oldest unhandled change, and the changes at which they fail.",
     footer = {
       "%nExamples:",
       "  kv consumer list",
@@ -37,7 +40,8 @@ final class ConsumerListCommand implements Callable<Integer> {
       String state,
       @Nullable Integer instances,
       @Nullable Long lagMillis,
-      @Nullable String error) {}
+      @Nullable String error,
+      List<FailedChange> failing) {}
 
   @Mixin private StoreFlags flags = new StoreFlags();
 
@@ -77,19 +81,29 @@ final class ConsumerListCommand implements Callable<Integer> {
               e.failure() == Failure.REVISION_COMPACTED ? "needs-reset" : "unknown",
               stored.map(state -> state.alive().size()).orElse(null),
               null,
-              e.error().getMessage()));
+              e.error().getMessage(),
+              stored.map(ConsumerState::failing).orElse(List.of())));
     }
   }
 
   private static Status measure(CapstanClient client, ConsumerState state) {
     Duration lag = new ConsumerFeed(client, state.id(), state.record()).lag(state.bookmark());
-    String running = FeedBookmarks.isScanning(state.bookmark()) ? "scanning" : "running";
+    String error =
+        state.alive().stream()
+            .map(state.errors()::get)
+            .filter(Objects::nonNull)
+            .findFirst()
+            .orElse(null);
+    List<FailedChange> failing = state.failing();
+    String working = FeedBookmarks.isScanning(state.bookmark()) ? "scanning" : "running";
+    String active = error == null && failing.isEmpty() ? working : "failing";
     return new Status(
         state.id(),
-        state.alive().isEmpty() ? "stopped" : running,
+        state.alive().isEmpty() ? "stopped" : active,
         state.alive().size(),
         lag.toMillis(),
-        null);
+        error,
+        failing);
   }
 
   private void printJson(Status status) {
@@ -101,7 +115,19 @@ final class ConsumerListCommand implements Callable<Integer> {
                 .field("state", status.state)
                 .optional("instances", status.instances)
                 .optional("lag_millis", status.lagMillis)
-                .optional("error", status.error));
+                .optional("error", status.error == null ? firstError(status) : status.error)
+                .objects(
+                    "failures",
+                    status.failing,
+                    (fields, failed) ->
+                        fields
+                            .field("change", failed.id())
+                            .bytes("key", failed.key())
+                            .field("error", failed.error())));
+  }
+
+  private static @Nullable String firstError(Status status) {
+    return status.failing.isEmpty() ? null : status.failing.get(0).error();
   }
 
   private void printTable(List<Status> consumers) {
@@ -116,9 +142,17 @@ final class ConsumerListCommand implements Callable<Integer> {
               ? "-"
               : String.format(Locale.ROOT, "%.1f s", status.lagMillis / 1e3));
       if (status.error != null) {
-        terminal.warn(status.id + ": " + status.error);
+        terminal.warn(status.id + ": " + Bytes.visible(status.error));
       }
     }
     table.print(terminal.out());
+    consumers.forEach(status -> status.failing.forEach(failed -> print(status.id, failed)));
+  }
+
+  private void print(ConsumerId id, FailedChange failed) {
+    terminal.out().println();
+    terminal.out().println(id + " fails at " + ConsumerSkipCommand.describe(failed));
+    terminal.out().println("  " + Bytes.visible(failed.error()));
+    terminal.out().println("  to skip it: " + ConsumerSkipCommand.command(id, failed, flags));
   }
 }

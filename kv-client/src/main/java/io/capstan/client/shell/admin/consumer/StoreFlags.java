@@ -25,6 +25,11 @@ final class StoreFlags {
     return json;
   }
 
+  /** Returns the options that name this store in another command, each after a space. */
+  String arguments() {
+    return keyspace.equals(ConsumerStore.DEFAULT_KEYSPACE) ? "" : " --stored-in " + keyspace;
+  }
+
   <T> T use(Terminal terminal, BiFunction<CapstanClient, ConsumerStore, T> work) {
     return connection.use(
         terminal, client -> work.apply(client, new ConsumerStore(client, keyspace)));
