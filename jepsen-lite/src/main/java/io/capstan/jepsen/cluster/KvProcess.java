@@ -20,14 +20,9 @@ record KvProcess(ServerJvm jvm, NodePlan plan) {
    * @throws CommandFailed if the command fails or times out
    */
   void run(List<String> words) {
-    Path log = plan.directory().resolve("kv.log");
+    Path log = log();
     try {
-      Process process =
-          Watchdog.start(
-              new ProcessBuilder(jvm.commandBeside(plan, MAIN, words))
-                  .redirectInput(new File("/dev/null"))
-                  .redirectErrorStream(true)
-                  .redirectOutput(log.toFile()));
+      Process process = start(words);
       if (!process.waitFor(MINUTES_MAX, TimeUnit.MINUTES)) {
         process.destroyForcibly();
         throw failure(words, "timed out after " + MINUTES_MAX + " minutes", log);
@@ -41,6 +36,19 @@ record KvProcess(ServerJvm jvm, NodePlan plan) {
       Thread.currentThread().interrupt();
       throw new IllegalStateException("interrupted while kv ran", e);
     }
+  }
+
+  /** Starts one command, with the same output as {@link #run}. */
+  Process start(List<String> words) throws IOException {
+    return Watchdog.start(
+        new ProcessBuilder(jvm.commandBeside(plan, MAIN, words))
+            .redirectInput(new File("/dev/null"))
+            .redirectErrorStream(true)
+            .redirectOutput(log().toFile()));
+  }
+
+  private Path log() {
+    return plan.directory().resolve("kv.log");
   }
 
   private static CommandFailed failure(List<String> words, String how, Path log)

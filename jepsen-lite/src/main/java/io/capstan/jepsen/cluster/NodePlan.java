@@ -28,6 +28,9 @@ public record NodePlan(
   /** The etcd API port setting. If set for a whole cluster, each node is assigned a free port. */
   public static final String ETCD_PORT = "etcd-port";
 
+  /** The data directory setting, which may be relative to the node's directory. */
+  public static final String DATA = "directory";
+
   private static final String LISTEN = "listen";
   private static final String ADVERTISE = "advertise";
   private static final String INSECURE = "insecure";
@@ -56,7 +59,9 @@ public record NodePlan(
   }
 
   public Path data() {
-    return directory.resolve("data");
+    // An absolute setting is a path in a container, to which the default directory is mapped.
+    Path given = Path.of(settings.getOrDefault(DATA, "data"));
+    return directory.resolve(given.isAbsolute() ? Path.of("data") : given);
   }
 
   /** Returns the file that receives standard output and standard error. */
@@ -94,12 +99,13 @@ public record NodePlan(
   public List<String> arguments() {
     Map<String, String> all = new LinkedHashMap<>();
     all.put("node-id", id);
-    all.put("directory", data().toString());
+    all.put(DATA, "data");
     all.put(LISTEN, HOST);
     all.put("port", Integer.toString(ports.client()));
     all.put("raft-port", Integer.toString(ports.raft()));
     all.put("admin-port", Integer.toString(ports.admin()));
     all.putAll(settings);
+    all.computeIfPresent(DATA, (key, given) -> directory.resolve(given).toString());
     List<String> arguments = new ArrayList<>();
     all.forEach((key, value) -> arguments.add("--" + key + "=" + value));
     return arguments;

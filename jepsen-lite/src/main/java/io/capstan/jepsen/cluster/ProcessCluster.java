@@ -4,6 +4,7 @@ import io.capstan.client.shell.CommandFailed;
 import io.capstan.client.shell.local.RegionLayout;
 import io.capstan.runtime.Randoms;
 import io.capstan.transport.ChannelFactory;
+import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Collection;
 import java.util.List;
@@ -135,6 +136,11 @@ public final class ProcessCluster implements AutoCloseable {
   /** Like {@link #kv(String, List)}, but with another release. */
   public void kv(String id, List<String> words, ServerJvm release) {
     new KvProcess(release, node(id).plan()).run(words);
+  }
+
+  /** Starts {@code kv} like {@link #kv(String, List)}. The caller waits for it or kills it. */
+  public Process startKv(String id, List<String> words) throws IOException {
+    return new KvProcess(jvm, node(id).plan()).start(words);
   }
 
   /** Creates a process that this cluster does not manage. The caller stops it. */

@@ -1,16 +1,12 @@
 package io.capstan.jepsen.cluster;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-
 import java.io.IOException;
-import java.io.InputStream;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.time.Duration;
 import java.util.List;
-import java.util.Objects;
 import java.util.Optional;
 
 /**
@@ -39,7 +35,11 @@ public record SyncDelay(Path directory) {
   public static ServerJvm install(ServerJvm jvm, Path cluster) {
     Linux.require("a hung or very slow disk", "pause the node instead");
     try {
-      compile(Files.createDirectories(cluster).resolve(LIBRARY));
+      NativeSource.compile(
+          SyncDelay.class.getResource("sync-delay.c"),
+          Files.createDirectories(cluster).resolve(LIBRARY),
+          "-shared",
+          "-fPIC");
     } catch (IOException e) {
       throw new IllegalStateException(
           "hung and very slow disks need a C compiler named cc (on Debian, install gcc and libc6-dev): "
@@ -48,21 +48,6 @@ public record SyncDelay(Path directory) {
     }
     // The path is relative, because LD_PRELOAD cannot escape spaces and colons.
     return jvm.withLauncher(List.of("env", "LD_PRELOAD=../" + LIBRARY));
-  }
-
-  private static void compile(Path library) throws IOException {
-    Process compiler =
-        new ProcessBuilder("cc", "-shared", "-fPIC", "-o", library.toString(), "-xc", "-")
-            .redirectErrorStream(true)
-            .start();
-    try (InputStream source = SyncDelay.class.getResourceAsStream("sync-delay.c");
-        var input = compiler.getOutputStream()) {
-      Objects.requireNonNull(source).transferTo(input);
-    }
-    String output = new String(compiler.getInputStream().readAllBytes(), UTF_8);
-    if (compiler.onExit().join().exitValue() != 0) {
-      throw new IOException(output.strip());
-    }
   }
 
   /** Returns the node's delay, or empty if {@link #install} was not called for its cluster. */

@@ -3,6 +3,7 @@ package io.capstan.jepsen.lab;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.List;
+import java.util.Optional;
 
 /**
  * A seeded test that takes too long to run in every build. Seeds are independent: they may run in
@@ -21,6 +22,11 @@ public interface Lab {
   /** Returns the seeds to run if none are given: by default, only seed 1. */
   default Seeds defaultSeeds() {
     return new Seeds(1, 1);
+  }
+
+  /** Returns what this machine lacks to run the lab, and how to get it, or empty if nothing. */
+  default Optional<String> missing() {
+    return Optional.empty();
   }
 
   /**

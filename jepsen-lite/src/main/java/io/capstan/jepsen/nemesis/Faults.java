@@ -7,10 +7,12 @@ import io.capstan.jepsen.network.Disturbance;
 import io.capstan.jepsen.network.FaultyNetwork;
 import io.capstan.jepsen.network.Link;
 import io.capstan.jepsen.network.UnsupportedFaultException;
+import io.capstan.jepsen.power.PowerSupply;
 import io.capstan.jepsen.store.NodeChange;
 import io.capstan.jepsen.store.ScalingChange;
 import io.capstan.jepsen.store.ScalingFault;
 import io.capstan.jepsen.store.Target;
+import io.capstan.runtime.Randoms;
 import io.capstan.runtime.Ticker;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -74,6 +76,7 @@ public final class Faults {
     for (RegionFault fault : RegionFault.values()) {
       DESCRIPTIONS.put(fault.word(), fault.description());
     }
+    PowerFault.ALL.forEach(fault -> DESCRIPTIONS.put(fault.word(), fault.description()));
     for (StallFault fault : StallFault.values()) {
       DESCRIPTIONS.put(fault.word(), fault.description());
     }
@@ -123,6 +126,7 @@ public final class Faults {
     if (delaysSyncs(fault)) {
       var unusedToo = syncs(ids(), SyncDelay.FOREVER);
     }
+    var unusedPower = PowerFault.of(fault).map(failure -> supply());
     requireKindOf(fault, on);
     if (ids().size() < Topology.leastNodes(fault)) {
       throw new UnsupportedFaultException(fault + " needs more than " + ids().size() + " nodes");
@@ -145,6 +149,7 @@ public final class Faults {
         PARTIAL_PARTITIONS.contains(fault)
             || NodeFaults.knows(fault)
             || delaysSyncs(fault)
+            || PowerFault.of(fault).isPresent()
             || ScalingFault.of(fault).isPresent();
     if ((wantsProxy && !network.equals("proxy"))
         || (wantsNoContainer && network.equals("docker"))) {
@@ -280,6 +285,7 @@ public final class Faults {
           ScalingFault.of(fault)
               .map(this::scaling)
               .or(() -> StallFault.of(fault).map(stall -> stall(stall, on)))
+              .or(() -> PowerFault.of(fault).map(failure -> cutPower(failure, on)))
               .or(() -> RegionFault.of(fault).map(cut -> cutRegion(cut, on)))
               .orElseGet(() -> nodeFaults.action(fault, hit(on, any()).get(0)));
     };
@@ -288,6 +294,28 @@ public final class Faults {
   private Action cutRegion(RegionFault fault, List<String> on) {
     return cut(
         on, fault.links(around(on, fault.followsLeader() ? leader() : any()), target::regionOf));
+  }
+
+  private Action cutPower(PowerFault fault, List<String> on) {
+    List<String> hit = fault.hitsAll() ? ids() : hit(on, any());
+    List<Node> nodes =
+        target.nodes().stream()
+            .filter(node -> hit.contains(node.id()))
+            .map(Node.class::cast)
+            .toList();
+    // The number of draws depends on timing, and must not change the targets of later faults.
+    RandomGenerator tears = Randoms.seeded(random.nextLong());
+    PowerSupply supply = supply();
+    return new PowerAction(
+        new NodeAction(ticker, nodes, NodeAction.KILL, target::awaitServing),
+        () -> supply.cutAndTear(nodes, tears));
+  }
+
+  private PowerSupply supply() {
+    return target
+        .power()
+        .orElseThrow(
+            () -> new UnsupportedFaultException("cannot cut the power of " + target.name()));
   }
 
   private Action stall(StallFault fault, List<String> on) {

@@ -8,12 +8,15 @@ import io.capstan.jepsen.cluster.ProcessCluster;
 import io.capstan.jepsen.cluster.ServerJvm;
 import io.capstan.jepsen.cluster.SyncDelay;
 import io.capstan.jepsen.nemesis.Faults;
+import io.capstan.jepsen.nemesis.PowerFault;
 import io.capstan.jepsen.nemesis.StallFault;
 import io.capstan.jepsen.network.FaultyNetwork;
 import io.capstan.jepsen.network.UnsupportedFaultException;
 import io.capstan.jepsen.network.docker.DockerNetwork;
 import io.capstan.jepsen.network.netns.NetnsNetwork;
 import io.capstan.jepsen.network.proxy.ProxyNetwork;
+import io.capstan.jepsen.power.DiskFormat;
+import io.capstan.jepsen.power.PowerSupply;
 import io.capstan.jepsen.store.Reach;
 import io.capstan.jepsen.store.ScalingFault;
 import io.capstan.jepsen.store.Target;
@@ -149,6 +152,12 @@ public record Stores(ServerJvm jvm, Map<String, String> settings, Duration timeo
     requireAmong(BACKENDS, "back-end", plan.backend());
     requireAmong(TARGETS, "target", plan.target());
     plan.steps().forEach(step -> Faults.requireSupportedBy(plan.backend(), step.fault()));
+    fileSystem(plan)
+        .flatMap(DiskFormat::missing)
+        .ifPresent(
+            reason -> {
+              throw new UnsupportedFaultException(reason);
+            });
     if (plan.regions().isPresent()) {
       requirePossible(plan, plan.regions().get());
     } else if (plan.target().equals(CapstanTarget.NAME) && plan.nodes() > REPLICAS_MAX) {
@@ -253,16 +262,45 @@ public record Stores(ServerJvm jvm, Map<String, String> settings, Duration timeo
     if (CapstanTarget.usesHttpApi(plan.lanes())) {
       all.put("http-api", "true");
     }
+    Optional<PowerSupply> power = fileSystem(plan).map(type -> power(type, plan, directory));
+    if (power.isPresent()) {
+      all.putAll(PowerSupply.SETTINGS);
+    }
     ProcessCluster cluster =
         new ProcessCluster(directory, "jepsen", plan.nodes(), jvm(plan, directory), all, network);
     boolean spare = plan.injects(Faults::wantsSpare);
     boolean large = plan.injects(Faults::wantsLargeShard);
-    return new CapstanTarget(cluster, network, timeout, spare, large, plan.regions());
+    return new CapstanTarget(cluster, network, timeout, spare, large, plan.regions(), power);
+  }
+
+  private static PowerSupply power(DiskFormat format, Plan plan, Path directory) {
+    try {
+      return PowerSupply.install(format, directory, plan.nodes());
+    } catch (IllegalStateException e) {
+      throw new UnsupportedFaultException(String.valueOf(e.getMessage()));
+    }
+  }
+
+  /** Returns the file system that the plan's power failures need, if it has any. */
+  private static Optional<DiskFormat> fileSystem(Plan plan) {
+    List<DiskFormat> formats =
+        plan.steps().stream()
+            .flatMap(step -> PowerFault.of(step.fault()).stream())
+            .map(PowerFault::format)
+            .distinct()
+            .toList();
+    if (formats.size() > 1) {
+      throw new UnsupportedFaultException(
+          "the nodes of a run have one file system; run the power faults of ext4 and xfs separately");
+    }
+    return formats.stream().findFirst();
   }
 
   private ServerJvm jvm(Plan plan, Path directory) {
     try {
-      return plan.injects(Faults::delaysSyncs) ? SyncDelay.install(jvm, directory) : jvm;
+      return plan.injects(Faults::delaysSyncs) || fileSystem(plan).isPresent()
+          ? SyncDelay.install(jvm, directory)
+          : jvm;
     } catch (IllegalStateException e) {
       throw new UnsupportedFaultException(String.valueOf(e.getMessage()));
     }

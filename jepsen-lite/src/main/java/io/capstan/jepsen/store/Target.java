@@ -2,6 +2,7 @@ package io.capstan.jepsen.store;
 
 import io.capstan.jepsen.cluster.Node;
 import io.capstan.jepsen.cluster.SyncDelay;
+import io.capstan.jepsen.power.PowerSupply;
 import io.capstan.jepsen.workload.Lane;
 import io.capstan.jepsen.workload.Request;
 import java.util.List;
@@ -79,6 +80,11 @@ public interface Target extends AutoCloseable {
 
   /** Returns the delay of a node's syncs, or empty if they cannot be delayed. */
   default Optional<SyncDelay> syncs(String node) {
+    return Optional.empty();
+  }
+
+  /** Returns the nodes' power supply, or empty if their power cannot be cut. */
+  default Optional<PowerSupply> power() {
     return Optional.empty();
   }
 

@@ -23,6 +23,7 @@ import io.capstan.util.JsonWriter;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine;
@@ -136,6 +137,10 @@ final class LabCommand implements Callable<Integer> {
     Lab lab = labs.named(name);
     if (requiresLiveness && !(lab instanceof LivenessLab)) {
       throw usageError("the lab " + name + " has no liveness verdict", "omit --require-liveness");
+    }
+    Optional<String> missing = lab.missing();
+    if (missing.isPresent()) {
+      throw usageError("the lab " + name + " cannot run here", missing.get());
     }
     boolean passed = true;
     if (brief) {

@@ -2,6 +2,8 @@ package io.capstan.jepsen.lab.command;
 
 import io.capstan.client.shell.CommandFailed;
 import io.capstan.jepsen.lab.Lab;
+import io.capstan.jepsen.lab.power.BrokenPowerLab;
+import io.capstan.jepsen.lab.power.PowerLab;
 import io.capstan.jepsen.lab.scenario.BackupLab;
 import io.capstan.jepsen.lab.scenario.BrokenLabs;
 import io.capstan.jepsen.lab.scenario.CacheLab;
@@ -54,6 +56,8 @@ record Labs(List<Lab> each) {
             new WatchersLab(),
             new BackupLab(),
             new CrashLab(),
+            new PowerLab(),
+            new BrokenPowerLab(),
             new MovesLab(),
             new LargeMoveLab(),
             new ExpansionLab(),

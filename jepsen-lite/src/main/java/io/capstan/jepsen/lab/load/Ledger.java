@@ -55,6 +55,16 @@ public final class Ledger {
             });
   }
 
+  /**
+   * Returns a copy that expects only the writes acknowledged so far, as a backup must have them.
+   */
+  public Ledger acknowledgedSoFar() {
+    Ledger copy = new Ledger(put, 0);
+    copy.acknowledged.putAll(acknowledged);
+    copy.acknowledged.keySet().forEach(key -> copy.sent.put(key, Long.MAX_VALUE));
+    return copy;
+  }
+
   public long acknowledged() {
     return acknowledgments.sum();
   }

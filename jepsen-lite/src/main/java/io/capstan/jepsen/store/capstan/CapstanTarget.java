@@ -17,6 +17,7 @@ import io.capstan.jepsen.cluster.Retried;
 import io.capstan.jepsen.cluster.ServerProcess;
 import io.capstan.jepsen.cluster.SyncDelay;
 import io.capstan.jepsen.network.FaultyNetwork;
+import io.capstan.jepsen.power.PowerSupply;
 import io.capstan.jepsen.store.NodeChange;
 import io.capstan.jepsen.store.NodeClock;
 import io.capstan.jepsen.store.NodeDisk;
@@ -96,6 +97,7 @@ public final class CapstanTarget implements Target {
   private final boolean spare;
   private final boolean large;
   private final Optional<RegionLayout> layout;
+  private final Optional<PowerSupply> power;
   private final AtomicInteger switches = new AtomicInteger();
   private final CapstanClient adminClient;
   private final Members members;
@@ -126,6 +128,7 @@ public final class CapstanTarget implements Target {
    *     it
    * @param large whether to fill the STRONG shard with rows that no workload uses
    * @param layout the regions of the network, if it has any
+   * @param power the supply of the nodes' disks, if they have one; closed with this target
    */
   public CapstanTarget(
       ProcessCluster cluster,
@@ -133,7 +136,9 @@ public final class CapstanTarget implements Target {
       Duration timeout,
       boolean spare,
       boolean large,
-      Optional<RegionLayout> layout) {
+      Optional<RegionLayout> layout,
+      Optional<PowerSupply> power) {
+    this.power = power;
     this.layout = layout;
     this.large = large;
     this.cluster = cluster;
@@ -153,7 +158,7 @@ public final class CapstanTarget implements Target {
   /** Takes ownership of a cluster that needs no large shard. */
   public CapstanTarget(
       ProcessCluster cluster, FaultyNetwork network, Duration timeout, boolean spare) {
-    this(cluster, network, timeout, spare, false, Optional.empty());
+    this(cluster, network, timeout, spare, false, Optional.empty(), Optional.empty());
   }
 
   @Override
@@ -378,6 +383,11 @@ public final class CapstanTarget implements Target {
   }
 
   @Override
+  public Optional<PowerSupply> power() {
+    return power;
+  }
+
+  @Override
   public Optional<NodeLogs> logs(Node node) {
     return Optional.of(new LogFiles(cluster.node(node.id()).plan().data()));
   }
@@ -483,5 +493,6 @@ public final class CapstanTarget implements Target {
     sharedClients.values().forEach(ClientPool::close);
     channelsBeside.values().forEach(ChannelFactory::close);
     cluster.close();
+    power.ifPresent(PowerSupply::close);
   }
 }

@@ -1,0 +1,5 @@
+/** The labs that cut the power of a cluster and its backup disk. */
+@NullMarked
+package io.capstan.jepsen.lab.power;
+
+import org.jspecify.annotations.NullMarked;
