@@ -3,10 +3,12 @@ package io.capstan.server.storage.rocksdb;
 import com.google.protobuf.ByteString;
 import io.capstan.runtime.Ticker;
 import io.capstan.server.storage.RowKey;
+import io.capstan.server.storage.SyncMark;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalLong;
 import org.jspecify.annotations.Nullable;
 import org.rocksdb.FlushOptions;
 import org.rocksdb.IngestExternalFileOptions;
@@ -94,12 +96,24 @@ final class OpenRocks implements AutoCloseable {
     if (salvage) {
       RocksDB db =
           RocksDB.open(settings.options(WALRecoveryMode.SkipAnyCorruptedRecords), directory);
-      mark.set(db.getLatestSequenceNumber());
-      return db;
+      return markDurably(db, directory, db.getLatestSequenceNumber());
     }
-    RocksDB db = openStrict(directory, settings, mark.sequence());
+    OptionalLong synced = SyncMark.read(Path.of(directory));
+    RocksDB db = openStrict(directory, settings, synced);
     requireSynced(db, mark);
-    return db;
+    return synced.isPresent() ? db : markDurably(db, directory, 0);
+  }
+
+  /** Writes a mark that survives a power failure, or else closes the database. */
+  private static RocksDB markDurably(RocksDB db, String directory, long sequence)
+      throws IOException {
+    try {
+      SyncMark.write(Path.of(directory), sequence);
+      return db;
+    } catch (IOException e) {
+      db.close();
+      throw e;
+    }
   }
 
   /** Closes the database and throws if it ends before the mark. */
@@ -125,7 +139,7 @@ final class OpenRocks implements AutoCloseable {
     }
   }
 
-  private static RocksDB openStrict(String directory, RocksSettings settings, long synced)
+  private static RocksDB openStrict(String directory, RocksSettings settings, OptionalLong synced)
       throws RocksDBException {
     try {
       return RocksDB.open(
@@ -143,12 +157,13 @@ final class OpenRocks implements AutoCloseable {
    * any part of the unsynced data. If the synced position is unknown, the corrupt record must be
    * the last.
    */
-  private static boolean endsTorn(String directory, RocksSettings settings, long synced) {
+  private static boolean endsTorn(String directory, RocksSettings settings, OptionalLong synced) {
     try {
       long lastContiguous = lastSequence(directory, settings, WALRecoveryMode.PointInTimeRecovery);
-      long lastReadable =
-          lastSequence(directory, settings, WALRecoveryMode.SkipAnyCorruptedRecords);
-      return lastContiguous >= synced && (synced > 0 || lastContiguous == lastReadable);
+      return synced.isPresent()
+          ? lastContiguous >= synced.getAsLong()
+          : lastContiguous
+              == lastSequence(directory, settings, WALRecoveryMode.SkipAnyCorruptedRecords);
     } catch (RocksDBException e) {
       return false;
     }

@@ -59,7 +59,10 @@ public final class LogTuning {
         RatisInternals.get(division, "writeIndexCache"), "cache", new NonRetainingCache());
   }
 
-  /** Installs a {@link SegmentChannel} and the JDK's checksum at a segment's first sync. */
+  /**
+   * At a segment's first sync, syncs its name and installs a {@link SegmentChannel} and the JDK's
+   * checksum.
+   */
   public static void tuneSegments(RaftServer.Division division) {
     Supplier<Object> openSegment = RatisInternals.getter(worker(division), "out");
     var tuned = new AtomicReference<@Nullable Object>();
@@ -68,10 +71,11 @@ public final class LogTuning {
         () -> {
           Object segment = openSegment.get();
           if (!segment.equals(tuned.getAndSet(segment))) {
+            machine.syncs().segmentOpened();
             Object buffered = RatisInternals.get(segment, "out");
             var file = (FileChannel) RatisInternals.get(buffered, "fileChannel");
             RatisInternals.set(
-                buffered, "fileChannel", new SegmentChannel(file, machine.logDisk()));
+                buffered, "fileChannel", new SegmentChannel(file, machine.logDisk(), machine::afterSync));
             RatisInternals.set(segment, "checksum", new IntrinsicChecksum());
           }
         });

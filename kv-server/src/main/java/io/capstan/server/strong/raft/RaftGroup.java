@@ -8,6 +8,7 @@ import io.capstan.server.strong.log.LogPosition;
 import io.capstan.server.strong.log.LogSize;
 import io.capstan.server.strong.raft.appender.GroupAppenders;
 import io.capstan.server.strong.raft.storage.LogPurge;
+import io.capstan.server.strong.raft.storage.LossMarker;
 import io.capstan.server.strong.raft.storage.RaftDirectory;
 import io.capstan.server.strong.raft.transport.RaftPeerSpec;
 import java.io.IOException;
@@ -50,6 +51,7 @@ public final class RaftGroup implements GroupReplica {
   private final Readers readers;
   private final CampaignPolicy campaigns;
   private final long deletedLogEnd;
+  private final LostEntries lostEntries;
   private final int entryBytesMax;
   private final EntrySubmitter submitter;
   private final LogLock logLock;
@@ -67,6 +69,7 @@ public final class RaftGroup implements GroupReplica {
       throws IOException {
     this.lineage = lineage;
     this.deletedLogEnd = directory.deletedLogEnd(lineage);
+    this.lostEntries = new LostEntries(LossMarker.of(directory.log(lineage)));
     this.division = division;
     this.machine = machine;
     this.readers = readers;
@@ -132,9 +135,22 @@ public final class RaftGroup implements GroupReplica {
     return campaigns;
   }
 
+  public LostEntries lostEntries() {
+    return lostEntries;
+  }
+
+  /**
+   * Returns false if this replica must not ask for votes: its log may lack acknowledged entries, or
+   * Ratis would count entries that a pending truncation has not yet replaced (raft-log.md R5).
+   */
+  public boolean mayLead() {
+    return !lostEntries.areSuspected() && !machine.isTruncating();
+  }
+
   /** Returns true if this replica could serve promptly after a leadership transfer. */
   public boolean isFitToLead() {
-    return !campaigns.disk().isStalled()
+    return mayLead()
+        && !campaigns.disk().isStalled()
         && division.getRaftLog().getLastCommittedIndex() - applied().index() <= APPLY_LAG_MAX;
   }
 
@@ -183,7 +199,12 @@ public final class RaftGroup implements GroupReplica {
 
   @Override
   public @Nullable CapstanException catchUpError() {
-    return machine.applied().catchUpError();
+    return lostEntries.areSuspected()
+        ? CapstanException.of(
+            Failure.NOT_CAUGHT_UP,
+            "the end of this replica's log was lost, and it waits for a leader, or for all other"
+                + " replicas; see 'Power failures' in docs/operations/disks.md")
+        : machine.applied().catchUpError();
   }
 
   @Override

@@ -25,6 +25,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
@@ -89,6 +90,9 @@ public final class RatisStateMachine extends BaseStateMachine {
   private volatile @Nullable RaftStorage storage;
   private volatile @Nullable VotersFile unsavedVoters;
   private volatile @Nullable Thread logWriter;
+  private volatile @Nullable LogSyncs syncs;
+  private volatile BooleanSupplier closing = () -> false;
+  private long syncingIndex; // confined to the log's writer
   private volatile LogDisk syncHook = LogDisk.SYSTEM;
 
   /** A pending request for a snapshot from the given node. */
@@ -119,6 +123,7 @@ public final class RatisStateMachine extends BaseStateMachine {
 
   /** Releases the directory lock of a group that failed to open, which Ratis leaves held. */
   public void unlock() throws IOException {
+    Optional.ofNullable(syncs).ifPresent(LogSyncs::close);
     RaftStorage locked = storage;
     if (locked != null) {
       locked.close();
@@ -187,9 +192,10 @@ public final class RatisStateMachine extends BaseStateMachine {
    * log, because Ratis deletes a log that ends before the rows, and a replica that lost entries
    * must not vote.
    *
+   * @param rowsDurable whether the rows would survive a crash at their current position
    * @throws IOException with a message for the operator, if the log or the rows are corrupt
    */
-  public void restore(Path log) throws IOException {
+  public void restore(Path log, boolean rowsDurable) throws IOException {
     LogPosition position;
     try {
       position = applier.restore();
@@ -197,7 +203,8 @@ public final class RatisStateMachine extends BaseStateMachine {
       throw new IOException(
           "the rows of group " + lineage + " cannot be restored: " + e.getMessage(), e);
     }
-    LogSegments.in(log).requireIntact(position);
+    VotersFile.recover(log);
+    LogSegments.in(log).requireIntact(position, rowsDurable);
     begin(position);
   }
 
@@ -214,11 +221,13 @@ public final class RatisStateMachine extends BaseStateMachine {
       throws IOException {
     super.initialize(server, groupId, storage);
     this.storage = storage;
+    this.syncs = new LogSyncs(storage.getStorageDir().getCurrentDir().toPath());
+    RaftServer.Division division = server.getDivision(groupId);
+    this.closing = () -> failure != null || !division.getInfo().isAlive();
     getLifeCycle().transition(LifeCycle.State.STARTING);
     getLifeCycle().transition(LifeCycle.State.RUNNING);
     RatisInternals.openLog(
-        server.getDivision(groupId),
-        TermFile.wrap(storage, failed -> writeFailed("its term and vote", failed)));
+        division, TermFile.wrap(storage, failed -> writeFailed("its term and vote", failed)));
   }
 
   @Override
@@ -270,6 +279,9 @@ public final class RatisStateMachine extends BaseStateMachine {
 
   /** Runs one applier action. Returns empty if the replica fails now or has failed earlier. */
   private Optional<Object> step(LogPosition position, Supplier<Object> action) {
+    if (!truncations.awaitDurable(position.index(), closing)) {
+      writeFailed("its log", new IOException("it closed before entry " + position.index()));
+    }
     if (failure != null) {
       return Optional.empty();
     }
@@ -288,6 +300,7 @@ public final class RatisStateMachine extends BaseStateMachine {
   @Override
   public CompletableFuture<@Nullable Void> flush(long logIndex) {
     logWriter = Thread.currentThread();
+    syncingIndex = logIndex;
     truncations.beforeSync();
     try {
       syncHook.beforeSync();
@@ -302,6 +315,23 @@ public final class RatisStateMachine extends BaseStateMachine {
     return logDisk;
   }
 
+  /** Records a successful sync, before Ratis acknowledges its entries. */
+  void afterSync() {
+    // Closing the log syncs it too, on another thread, and proves nothing after a failed write.
+    if (onLogWriter() && failure == null) {
+      syncs().synced(syncingIndex);
+      truncations.afterSync(syncingIndex);
+    }
+  }
+
+  LogSyncs syncs() {
+    return Objects.requireNonNull(syncs);
+  }
+
+  boolean isTruncating() {
+    return truncations.ceiling() != Long.MAX_VALUE;
+  }
+
   void beforeEachSync(LogDisk hook) {
     syncHook = hook;
   }
@@ -314,7 +344,7 @@ public final class RatisStateMachine extends BaseStateMachine {
   /** Registers a truncation from the given index. Ratis calls this in log operation order. */
   @Override
   public CompletableFuture<@Nullable Void> truncate(long logIndex) {
-    return truncations.begin(logIndex);
+    return truncations.begin(logIndex, () -> syncs().truncated(logIndex));
   }
 
   /**
@@ -331,11 +361,14 @@ public final class RatisStateMachine extends BaseStateMachine {
   public void notifyConfigurationChanged(long term, long index, RaftConfigurationProto voters) {
     Path log = Objects.requireNonNull(storage).getStorageDir().getCurrentDir().toPath();
     var expected = VotersFile.in(log, new LogPosition(term, index), voters);
-    if (!expected.isStored()) {
+    try {
+      if (!expected.isStored()) {
+        throw new IOException(expected.file() + " lacks entry " + index + "; check the disk");
+      }
+      expected.copy();
+    } catch (IOException e) {
       unsavedVoters = expected;
-      writeFailed(
-          "its voters",
-          new IOException(expected.file() + " lacks entry " + index + "; check the disk"));
+      writeFailed("its voters", e);
     }
   }
 
@@ -510,6 +543,7 @@ public final class RatisStateMachine extends BaseStateMachine {
   @Override
   public void close() {
     getLifeCycle().checkStateAndClose(() -> {});
+    Optional.ofNullable(syncs).ifPresent(LogSyncs::close);
     submissions.close("stopped");
     applied.stop(
         CapstanException.of(

@@ -20,10 +20,12 @@ import java.nio.channels.WritableByteChannel;
 final class SegmentChannel extends FileChannel {
   private final FileChannel file;
   private final LogDisk disk;
+  private final Runnable afterSync;
   private long size;
   private volatile long position;
 
-  SegmentChannel(FileChannel file, LogDisk disk) throws IOException {
+  SegmentChannel(FileChannel file, LogDisk disk, Runnable afterSync) throws IOException {
+    this.afterSync = afterSync;
     this.disk = disk;
     this.file = file;
     this.size = file.size();
@@ -68,6 +70,7 @@ final class SegmentChannel extends FileChannel {
   @Override
   public void force(boolean metadata) throws IOException {
     disk.sync(file, metadata);
+    afterSync.run();
   }
 
   @Override

@@ -1,5 +1,6 @@
 package io.capstan.server.strong.shard;
 
+import io.capstan.error.CapstanException;
 import io.capstan.server.cluster.metadata.ClusterState;
 import io.capstan.server.cluster.metadata.FoundingVoters;
 import io.capstan.server.coordinator.strong.ShardReplica;
@@ -284,23 +285,28 @@ public final class LocalShards implements AutoCloseable {
                 + shard.getId()
                 + (reason == null ? " is still opening" : " cannot be opened: " + reason));
       }
-      if (hasReadyLeader(local.log().group())) {
-        continue; // The full status reads the log's size from disk.
-      }
-      GroupStatus status = local.status();
-      if (status.failure() != null) {
-        return Optional.of("shard " + shard.getId() + " has failed: " + status.failure());
-      }
-      if (status.leaderNodeId().isEmpty() || (status.leader() && !status.ready())) {
-        return Optional.of("shard " + shard.getId() + " has no leader yet");
+      Optional<String> reason = notReady(local.log().group());
+      if (reason.isPresent()) {
+        return Optional.of("shard " + shard.getId() + " " + reason.get());
       }
     }
     return Optional.empty();
   }
 
-  private boolean hasReadyLeader(GroupReplica group) {
+  /** Returns why an open replica cannot serve, or empty if it can. */
+  static Optional<String> notReady(GroupReplica group) {
     String leader = group.leaderNodeId(); // empty unless the replica is running
-    return leader.equals(self) ? group.leads() : !leader.isEmpty();
+    boolean led = leader.equals(group.nodeId()) ? group.leads() : !leader.isEmpty();
+    String failure = led ? null : group.status().failure(); // reads the log's size from disk
+    if (failure != null) {
+      return Optional.of("has failed: " + failure);
+    }
+    CapstanException behind = group.catchUpError();
+    if (behind == null) {
+      return led ? Optional.empty() : Optional.of("has no leader yet");
+    }
+    return Optional.of(
+        (led ? "is catching up: " : "has no leader yet: ") + behind.error().getMessage());
   }
 
   /** Returns the time of the shard clock, in milliseconds since the epoch. */

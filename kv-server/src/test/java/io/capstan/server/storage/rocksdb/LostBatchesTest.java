@@ -9,6 +9,7 @@ import io.capstan.server.storage.RowStore;
 import io.capstan.server.storage.RowStore.Batch;
 import io.capstan.server.storage.Staging;
 import io.capstan.server.storage.StoreCorruptException;
+import io.capstan.server.storage.SyncMark;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
@@ -17,6 +18,7 @@ import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
 import java.util.Arrays;
+import java.util.Random;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -121,6 +123,36 @@ class LostBatchesTest {
     Files.write(log(), torn, StandardOpenOption.APPEND);
     Files.write(log(), new byte[1000], StandardOpenOption.APPEND);
     assertIntact();
+  }
+
+  /** The store is new, so only the mark that it wrote when it opened has reached the disk. */
+  @Test
+  void anyMissingSectorsOfUnsyncedBatchesLeaveAPrefixOfThem() throws IOException {
+    Path fresh = temporary.resolve("fresh");
+    Path written = temporary.resolve("written");
+    byte[] value = new byte[9000];
+    Arrays.fill(value, (byte) 7);
+    byte[] mark;
+    try (RocksRowStore rows = RocksRowStore.open(fresh, RocksOptions.EVENTUAL)) {
+      mark = Files.readAllBytes(SyncMark.file(fresh));
+      for (int i = 0; i < BATCHES; i++) {
+        rows.write(new Batch().put(key(i), value));
+      }
+      rows.flush();
+      CrashedRocks.copy(fresh, written);
+    }
+    for (int seed = 0; seed < 8; seed++) {
+      store = CrashedRocks.copy(written, temporary.resolve("torn" + seed));
+      Files.write(SyncMark.file(store), mark);
+      Random random = new Random(seed);
+      overwrite(log(), 512L * seed * 20, new byte[512]);
+      overwrite(log(), 512L * random.nextInt(170), new byte[512 << random.nextInt(4)]);
+      try (RocksRowStore rows = open()) {
+        for (int i = 1; i < BATCHES; i++) {
+          assertTrue(rows.get(key(i)) == null || rows.get(key(i - 1)) != null, "seed " + seed);
+        }
+      }
+    }
   }
 
   @Test

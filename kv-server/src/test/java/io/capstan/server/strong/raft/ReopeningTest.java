@@ -8,8 +8,10 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.capstan.server.storage.StoreException;
 import io.capstan.server.strong.log.LogDisk;
+import io.capstan.server.strong.log.LogPosition;
 import io.capstan.server.strong.raft.host.GroupSpec;
 import io.capstan.server.strong.raft.host.RaftHost;
+import io.capstan.server.strong.raft.storage.RaftDirectory;
 import io.capstan.server.testing.Await;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -122,6 +124,24 @@ class ReopeningTest {
           reopen(node);
           return host.group(lineage).orElseThrow().leads();
         });
+  }
+
+  @Test
+  void votersThatAFullDiskEmptiedAreKnownAfterARestart() throws IOException {
+    RaftCluster.Node node = cluster.awaitFollower();
+    Await.until("it has the entry", () -> node.disk.entries().size() == 1);
+    LogPosition applied = node.group().applied();
+    List.of("n1", "n2", "n3").forEach(cluster::stop);
+    Path log = new RaftDirectory(node.storage, RaftCluster.FINGERPRINT).log(RaftCluster.LINEAGE);
+    // As after a snapshot, no entry names the voters.
+    deleteLog(node);
+    Files.writeString(log.resolveSibling("begins-behind"), applied.term() + " " + applied.index());
+    Files.write(log.resolve("raft-meta.conf"), new byte[0]);
+
+    try (RaftHost host = cluster.host(node, cluster.settings(), Disk::counter)) {
+      host.start();
+      assertEquals(3, host.group(RaftCluster.LINEAGE).orElseThrow().peers().size());
+    }
   }
 
   @Test

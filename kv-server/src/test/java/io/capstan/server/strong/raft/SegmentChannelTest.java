@@ -18,7 +18,7 @@ class SegmentChannelTest {
   void appendsPreallocationAndTruncationMatchTheFile(@TempDir Path directory) throws IOException {
     Path path = Files.write(directory.resolve("segment"), new byte[] {1, 0});
     try (FileChannel file = FileChannel.open(path, WRITE);
-        FileChannel segment = new SegmentChannel(file.position(1), LogDisk.SYSTEM)) {
+        FileChannel segment = new SegmentChannel(file.position(1), LogDisk.SYSTEM, () -> {})) {
       segment.write(ByteBuffer.allocate(6), segment.size());
       segment.write(ByteBuffer.wrap(new byte[] {2, 3}));
       segment.write(ByteBuffer.wrap(new byte[] {4}));

@@ -1,12 +1,16 @@
 package io.capstan.server.strong.raft;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.capstan.server.testing.Await;
+import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.nio.file.Path;
+import java.util.Arrays;
 import java.util.List;
+import java.util.concurrent.CompletionException;
 import java.util.concurrent.CountDownLatch;
 import org.apache.ratis.server.raftlog.RaftLog;
 import org.junit.jupiter.api.AfterEach;
@@ -85,5 +89,54 @@ class TruncationTest {
     assertEquals(NEWEST_TERM, log.getLastEntryTermIndex().getTerm());
     append(NEWEST_TERM, first + 3);
     Await.until("the next entry is on disk", () -> machine.flushedIndex(log) == first + 3);
+  }
+
+  @Test
+  void aReplicaNeitherAppliesNorCampaignsUntilItsTruncationIsOnDisk() throws Exception {
+    RaftCluster.Node node = cluster.node("n1");
+    replaceSyncedEntryWhileTheDiskHangs();
+    assertTrue(log.updateCommitIndex(1, NEW_TERM, false), "Ratis commits the replacement");
+    RoundTuning.applierSignal(node.group().division()).signal();
+    Await.until(
+        "the applier waits or has applied both entries",
+        () -> isAwaitingDisk() || node.disk.entries().size() == 2);
+    assertEquals(List.of("e0"), node.disk.entries());
+    try (PlayedVoter leader = new PlayedVoter(cluster.node("n2").spec, node.spec)) {
+      assertThrows(CompletionException.class, leader.startElection()::join);
+    }
+
+    released.countDown();
+    Await.until("the replacement is applied", () -> node.disk.entries().size() == 2);
+    assertTrue(node.group().mayLead());
+  }
+
+  @Test
+  void aTruncationIsNotMistakenForALossAtTheNextStart() throws InterruptedException {
+    replaceSyncedEntryWhileTheDiskHangs();
+    cluster.node("n1").logDisk =
+        () -> {
+          throw new IOException("No space left on device");
+        };
+    released.countDown();
+    Await.until("the replica has closed", () -> cluster.node("n1").group().remedy().isPresent());
+    cluster.stop("n1");
+    assertTrue(cluster.start("n1").group().mayLead());
+  }
+
+  private void replaceSyncedEntryWhileTheDiskHangs() throws InterruptedException {
+    append(OLD_TERM, 0);
+    append(OLD_TERM, 1);
+    Await.until("both are on disk", () -> machine.flushedIndex(log) == 1);
+    hang();
+    append(OLD_TERM, 2);
+    hanging.await();
+    append(NEW_TERM, 1);
+  }
+
+  private static boolean isAwaitingDisk() {
+    return Thread.getAllStackTraces().values().stream()
+        .filter(stack -> stack.length > 0 && stack[0].getMethodName().startsWith("wait"))
+        .flatMap(Arrays::stream)
+        .anyMatch(frame -> frame.getMethodName().equals("awaitDurable"));
   }
 }

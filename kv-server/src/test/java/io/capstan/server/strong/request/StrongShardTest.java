@@ -328,6 +328,28 @@ class StrongShardTest {
   }
 
   @Test
+  void boundedReadsThatALaggingFollowerRefusesCostTheLeaderNoRoundEach() {
+    useOwnCluster();
+    Disk lagging = cluster.node(follower.group().nodeId()).disk;
+    lagging.hold();
+    try {
+      write();
+      probe(follower);
+      probe(leader);
+      Await.until("the leader has a bound", () -> leader.stalenessBoundMillis().isPresent());
+      assertEquals(
+          Failure.BOUND_NOT_MET,
+          Await.code(follower.readPoint(Level.LEVEL_BOUNDED, 0, 600_000, cluster.inSeconds(1))));
+      for (int i = 0; i < 100; i++) {
+        ReadPoint point = Await.result(read(leader, Level.LEVEL_BOUNDED, 0, 600_000));
+        assertEquals(ReadPoint.Path.LOCAL, point.path());
+      }
+    } finally {
+      lagging.release();
+    }
+  }
+
+  @Test
   void aLeadersOwnBoundComesFromItsOwnConfirmation() {
     probe(leader);
     Await.until(

@@ -198,6 +198,9 @@ final class FollowerLog extends LogAppenderBase {
    * @param hint the next index that the follower suggests
    */
   long nextAfterRejection(long first, long hint) {
+    if (Math.max(first, hint) <= getFollower().getMatchIndex()) {
+      return hint; // the follower has lost entries that it acknowledged (raft-log.md R5)
+    }
     long next = Math.min(getNextIndexForInconsistency(first, hint), getRaftLog().getNextIndex());
     if (hint != first - 1) {
       return next; // the preceding entry was not the cause

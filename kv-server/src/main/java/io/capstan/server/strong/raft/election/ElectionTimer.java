@@ -117,7 +117,9 @@ public final class ElectionTimer {
       return timeoutNanos - silence;
     }
     // The random delay separates replicas that are released at the same moment.
-    return group.campaigns().mayCampaign() ? 0 : random.nextLong(1, timeouts.min().toNanos());
+    return group.mayLead() && group.campaigns().mayCampaign()
+        ? 0
+        : random.nextLong(1, timeouts.min().toNanos());
   }
 
   private void campaign() {

@@ -27,7 +27,9 @@ import org.apache.ratis.server.protocol.TermIndex;
  * majority without a leader. This class applies Raft's rule in those cases.
  *
  * <p>It also enforces a rule that Ratis lacks: a replica that once left the group and deleted its
- * log does not vote until its new log is as long as the deleted one. Thread-safe.
+ * log does not vote until its new log is as long as the deleted one. A replica that may have
+ * {@linkplain RaftGroup#lostEntries lost entries} votes only for a candidate that has them.
+ * Thread-safe.
  */
 public final class VoteRequests {
   private VoteRequests() {}
@@ -39,7 +41,7 @@ public final class VoteRequests {
     RaftPeerId candidate = RaftPeerId.valueOf(request.getServerRequest().getRequestorId());
     TermIndex candidateLast = TermIndex.valueOf(request.getCandidateLastEntry());
     synchronized (replica) { // Ratis changes term, vote, role and configuration under this lock
-      if (group.hasFailed()) {
+      if (group.hasFailed() || !group.lostEntries().areCoveredBy(candidateLast)) {
         return Optional.of(reply(group, request, false));
       }
       if (!(group.running() || group.isJoining()) || replica.getInfo().isLeader()) {

@@ -20,6 +20,7 @@ import io.capstan.server.strong.raft.Readers;
 import io.capstan.server.strong.raft.RoundTuning;
 import io.capstan.server.strong.raft.election.EarlyElections;
 import io.capstan.server.strong.raft.election.ElectionTimer;
+import io.capstan.server.strong.raft.election.LostEntrySearch;
 import io.capstan.server.strong.raft.inbound.PeerRequests;
 import io.capstan.server.strong.raft.storage.LogPurge;
 import io.capstan.server.strong.raft.storage.LogSegments;
@@ -171,7 +172,7 @@ final class GroupServer {
     AppliedIndex applied = new AppliedIndex(runtime, settings.waitersMax());
     RatisStateMachine machine =
         new RatisStateMachine(lineage, appliers.open(lineage), applied, runtime);
-    machine.restore(log);
+    machine.restore(log, !serving);
     if (!serving
         && !appliers.keepsLogs()) { // only at startup: later, the restored rows may be unflushed
       LogPurge.beforeStart(log, machine.rows().position(), retention.keptAtStart());
@@ -398,6 +399,7 @@ final class GroupServer {
     RoundTuning.install(group);
     groups.put(lineage, group);
     new ElectionTimer(group, settings.elections(), peers.links(), runtime.random()).start();
+    new LostEntrySearch(group, peers.links()).start();
     return group;
   }
 

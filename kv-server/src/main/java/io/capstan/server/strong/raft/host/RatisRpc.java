@@ -180,7 +180,7 @@ final class RatisRpc implements RaftServerRpc, ServerFactory {
     ElectionGuard.install(group.division());
     group.termGate().announce(group.term()); // later steps see that the replica is a candidate
 
-    if (request.getPreVote() && !group.campaigns().mayCampaign()) {
+    if (!group.mayLead() || (request.getPreVote() && !group.campaigns().mayCampaign())) {
       throw new IOException("the replica does not campaign now");
     }
     int concessions = group.campaigns().concessions();

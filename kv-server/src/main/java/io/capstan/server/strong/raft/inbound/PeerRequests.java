@@ -228,8 +228,8 @@ public final class PeerRequests implements RaftHandler {
         request.getServerRequest(),
         OWN_TERM,
         group -> {
-          if (group.campaigns().standsAside()) {
-            throw new IOException("the disk of this node is stalled");
+          if (group.campaigns().standsAside() || !group.mayLead()) {
+            throw new IOException("the disk of this node is stalled, or its log is incomplete");
           }
           RatisInternals.awaitAllVotes(group.division());
           return CompletableFuture.completedFuture(ratis(group).startLeaderElection(request));

@@ -1,5 +1,6 @@
 package io.capstan.server.strong.raft.storage;
 
+import io.capstan.server.storage.SyncMark;
 import io.capstan.server.strong.log.LogPosition;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -50,12 +51,37 @@ public final class LogSegments {
   /**
    * Verifies that the log is contiguous from the applied entry (or the one after it) onward, and
    * that the applied entry's term matches. Reads the applied entry's segment and the last segment,
-   * truncating a torn final record.
+   * and repairs the log's end as {@link LogTail} decides.
    *
+   * @param rowsDurable whether the rows would survive a crash at the applied position
    * @throws IOException with a message for the operator, if entries are missing, corrupt or
    *     mismatched
    */
-  public void requireIntact(LogPosition applied) throws IOException {
+  public void requireIntact(LogPosition applied, boolean rowsDurable) throws IOException {
+    LogTail tail = tail(requireContiguous(applied));
+    String defect = tail.defect(applied, rowsDurable);
+    if (defect != null) {
+      throw corrupt(defect);
+    }
+    tail.repair(applied);
+    if (tail.next() <= applied.index()) {
+      in(directory).resetTo(applied);
+    }
+  }
+
+  /** Returns the log's tail, without changing a file. */
+  LogTail tail() throws IOException {
+    return tail(end().last().index() + 1);
+  }
+
+  private LogTail tail(long next) throws IOException {
+    Segment last = segments.isEmpty() ? null : segments.get(segments.size() - 1);
+    return LogTail.of(
+        directory, last != null && last.isOpen() ? new SegmentTail(last.path()) : null, next);
+  }
+
+  /** Returns the index after the last valid entry. */
+  private long requireContiguous(LogPosition applied) throws IOException {
     long next = Math.min(start(), applied.index() + 1);
     if (segments.isEmpty() && next < start()) {
       throw corrupt(
@@ -83,15 +109,12 @@ public final class LogSegments {
         finishTruncation(segment, next, mayBeTruncated);
       }
     }
-    if (next <= applied.index()) {
-      throw corrupt(
-          "it ends before entry " + next + ", but the rows are at entry " + applied.index());
-    }
     if (term != applied.term()) {
       throw corrupt(
           "its entry %d has term %d, but the rows were applied up to that entry with term %d"
               .formatted(applied.index(), term, applied.term()));
     }
+    return next;
   }
 
   /** Returns the first index of the log, or the next index if the log is empty. */
@@ -131,6 +154,7 @@ public final class LogSegments {
    * conflicting entry at that index were never committed.
    */
   void resetTo(LogPosition snapshot) throws IOException {
+    SyncMark.write(directory, 0);
     LogStart.of(directory).write(snapshot);
     // Delete newest first, so that a crash leaves a prefix of the log.
     for (int i = segments.size() - 1; i >= 0; i--) {
@@ -163,7 +187,7 @@ public final class LogSegments {
   private void finishTruncation(Segment segment, long next, boolean truncationPossible)
       throws IOException {
     Path file = segment.path();
-    if (!truncationPossible || !SegmentTail.isWhole(file)) {
+    if (!truncationPossible || !new SegmentTail(file).isWhole()) {
       throw corrupt("its segment " + segment.name() + " ends early, before entry " + next);
     }
     Path named = file.resolveSibling("log_" + segment.start() + "-" + (next - 1));
@@ -234,14 +258,25 @@ public final class LogSegments {
   private void read(Segment segment, Consumer<LogEntryProto> entries) throws IOException {
     try {
       if (segment.isOpen()) {
-        SegmentTail.finish(segment.path());
+        readOpen(segment, entries);
+      } else {
+        parse(segment, entries);
       }
-      parse(segment, entries);
     } catch (IOException | RuntimeException e) {
       throw new IOException(
           corrupt("its segment " + segment.name() + " cannot be read: " + e.getMessage())
               .getMessage(),
           e);
+    }
+  }
+
+  /** Reads the entries before the tail, which only {@link #requireIntact} removes. */
+  private void readOpen(Segment segment, Consumer<LogEntryProto> entries) throws IOException {
+    SegmentTail file = new SegmentTail(segment.path());
+    long next = file.forEach(segment.start(), entries);
+    String defect = LogTail.of(directory, file, next).innerDefect(LogPosition.NOTHING);
+    if (defect != null) {
+      throw new IOException(defect);
     }
   }
 

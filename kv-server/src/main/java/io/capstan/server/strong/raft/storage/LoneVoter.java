@@ -67,7 +67,7 @@ public final class LoneVoter {
     if (last[0].index() - end(lineage).last().index() > INDEX_GAP / 2) {
       return last[0]; // An interrupted recovery has moved the rows past this log.
     }
-    LogSegments.in(log).requireIntact(last[0]);
+    LogSegments.in(log).requireIntact(last[0], false);
     LogSegments.in(log) // list again: a segment may have been renamed
         .forEachAfter(
             last[0],
@@ -130,7 +130,7 @@ public final class LoneVoter {
     // Skip the jump if it was already made, so that a retry does not raise the term again.
     long next = term >= position.term() + TERM_GAP ? term : term + TERM_GAP;
     TermFile.beginTerm(log, next);
-    LogStart.force(log);
+    LossMarker.of(log).delete(); // the operator has accepted the loss
     directory.unseal(lineage);
   }
 }

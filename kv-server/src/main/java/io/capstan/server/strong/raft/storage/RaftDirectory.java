@@ -2,6 +2,7 @@ package io.capstan.server.strong.raft.storage;
 
 import static java.nio.charset.StandardCharsets.US_ASCII;
 
+import io.capstan.server.storage.SyncMark;
 import io.capstan.server.storage.files.FileOps;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -110,10 +111,11 @@ public record RaftDirectory(Path root, long clusterFingerprint) {
     }
   }
 
-  /** Returns the last index of a log, or {@code Long.MAX_VALUE} if the log is unreadable. */
+  /** Returns the last index of a log, or {@code Long.MAX_VALUE} if that is unknown. */
   private long end(long lineage) {
     try {
-      return LogSegments.in(log(lineage)).end().last().index();
+      LogTail tail = LogSegments.in(log(lineage)).tail();
+      return tail.admitsLoss() ? Long.MAX_VALUE : tail.next() - 1;
     } catch (IOException unreadable) {
       return Long.MAX_VALUE;
     }
@@ -196,7 +198,8 @@ public record RaftDirectory(Path root, long clusterFingerprint) {
 
   /**
    * Throws if the log is shorter than peers know it to have been. Allows for a group that this node
-   * left and rejoined, where peers may remember the deleted log.
+   * left and rejoined, where peers may remember the deleted log, and for a loss that the log itself
+   * reveals.
    *
    * @param knownIndex the highest index that other nodes know this node to have had
    */
@@ -207,7 +210,9 @@ public record RaftDirectory(Path root, long clusterFingerprint) {
     if (before == Long.MAX_VALUE && knownIndex >= 0 && last >= knownIndex) {
       Files.delete(ended); // the new log has caught up
     }
-    if (last < knownIndex && knownIndex > before) {
+    if (last < knownIndex
+        && knownIndex > before
+        && !LogSegments.in(log(lineage)).tail().admitsLoss()) {
       throw new IOException(
           "the log in %s ends at entry %d, but other nodes know that this node had entry %d. This directory is an outdated copy: restore the latest one, or let the node rejoin with an empty one; see 'A node is lost' in docs/operations/recovery.md"
               .formatted(group(lineage), last, knownIndex));
@@ -252,6 +257,7 @@ public record RaftDirectory(Path root, long clusterFingerprint) {
     files.createDirectories(log(lineage));
     // On a full disk, Ratis would create an empty file that it can never read.
     if (files.list(log(lineage)).stream().allMatch(name -> name.endsWith(".tmp"))) {
+      SyncMark.write(log(lineage), 0);
       TermFile.beginTerm(log(lineage), 0);
     }
   }

@@ -1,5 +1,6 @@
 package io.capstan.server.strong.raft.storage;
 
+import io.capstan.util.DurableFiles;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
@@ -8,21 +9,23 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.Arrays;
+import java.util.function.Consumer;
 import java.util.zip.CRC32C;
+import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Recovery of a torn write at the end of a log's open segment.
+ * A segment file, divided into its leading valid records and the tail that follows them.
  *
  * <p>A segment consists of a header, records, and zeros from preallocation. Each record is a varint
- * length, the entry, and a 4-byte CRC-32C of both. A process killed during a write leaves a partial
- * record followed by zeros. That record was never fsynced and so never acknowledged, and it is
- * truncated (raft-log.md R5). Ratis would report it as corruption. Not thread-safe.
+ * length, the entry, and a 4-byte CRC-32C of both. An interrupted write leaves zeros in the place
+ * of any of its sectors, which Ratis would report as corruption (raft-log.md R5). Immutable.
  */
 final class SegmentTail {
   private static final Logger LOG = LoggerFactory.getLogger(SegmentTail.class);
   private static final byte[] HEADER = "RaftLog1".getBytes(StandardCharsets.UTF_8);
+  private static final int SECTOR_BYTES = 512;
   private static final int CHECKSUM_BYTES = 4;
   private static final int TERM_TAG = 0x08;
   private static final int INDEX_TAG = 0x10;
@@ -30,59 +33,93 @@ final class SegmentTail {
   private final Path file;
   private final byte[] bytes;
 
-  private SegmentTail(Path file, byte[] bytes) {
+  /** The offset of the tail, which is 0 if the header is invalid. */
+  private final int tail;
+
+  /** The offset of the file's trailing zeros. */
+  private final int written;
+
+  SegmentTail(Path file) throws IOException {
     this.file = file;
-    this.bytes = bytes;
+    this.bytes = Files.readAllBytes(file);
+    this.tail = Arrays.equals(HEADER, Arrays.copyOf(bytes, HEADER.length)) ? validRecordsEnd() : 0;
+    this.written = trailingZeros();
+  }
+
+  /** Visits the entries of the leading valid records, and returns the index after them. */
+  long forEach(long firstIndex, Consumer<LogEntryProto> entries) throws IOException {
+    long next = firstIndex;
+    for (int at = HEADER.length; at < tail; at = (int) end(at)) {
+      int body = pastVarint(at);
+      int length = (int) end(at) - CHECKSUM_BYTES - body;
+      LogEntryProto entry = LogEntryProto.parser().parseFrom(bytes, body, length);
+      if (entry.getIndex() != next++) {
+        throw new IOException("entry " + entry.getIndex() + " is out of sequence");
+      }
+      entries.accept(entry);
+    }
+    return next;
+  }
+
+  int offset() {
+    return tail;
+  }
+
+  /** Returns true if the segment consists of a header and valid records, with no trailing bytes. */
+  boolean isWhole() {
+    return tail > 0 && tail == bytes.length;
+  }
+
+  /** Returns true if the tail contains anything but zeros. */
+  boolean isInvalid() {
+    return tail < written;
   }
 
   /**
-   * Truncates a torn final record and saves its bytes in a file next to the log directory. Other
-   * corruption is left untouched. The segment is then rewritten and fsynced, because all of it
-   * counts as durable from now on, and Linux does not retry pages for which an earlier fsync
-   * failed.
-   *
-   * @throws IOException on an I/O error, or if a valid record follows an invalid one
+   * Returns true if an interrupted write explains the first invalid record, because one of its
+   * sectors or its end was never written. A flipped bit does not look like that.
    */
-  static void finish(Path file) throws IOException {
-    try (FileChannel channel = FileChannel.open(file, StandardOpenOption.WRITE)) {
-      SegmentTail tail = new SegmentTail(file, Files.readAllBytes(file));
-      int cut = tail.tornRecordOffset();
-      if (cut >= 0) {
-        tail.saveTornBytes(cut);
-        channel.truncate(cut);
+  boolean isTorn() {
+    int hole = tail;
+    while (hole < written && !isZeroToSectorEnd(hole)) {
+      hole = Math.min(written, sectorEnd(hole));
+    }
+    int next = nextRecord();
+    return hole < (tail == 0 ? HEADER.length : end(tail)) && (next < 0 || next > hole);
+  }
+
+  /** Returns the offset of the first valid record within the tail, or -1 if there is none. */
+  int nextRecord() {
+    for (int next = tail + 1; next < written; next++) {
+      if (beginsLikeEntry(next) && isRecord(next)) {
+        return next;
       }
-      channel.write(ByteBuffer.wrap(tail.bytes, 0, cut >= 0 ? cut : tail.bytes.length), 0);
+    }
+    return -1;
+  }
+
+  /**
+   * Removes the tail, and saves an invalid one in a file next to the log directory. The rest is
+   * rewritten and fsynced, because it counts as durable from now on, and Linux does not retry pages
+   * for which an earlier fsync failed. A segment without a record is deleted.
+   */
+  void finish() throws IOException {
+    if (isInvalid()) {
+      save();
+    }
+    if (tail <= HEADER.length) {
+      DurableFiles.delete(file);
+      return;
+    }
+    try (FileChannel channel = FileChannel.open(file, StandardOpenOption.WRITE)) {
+      channel.truncate(tail);
+      for (ByteBuffer valid = ByteBuffer.wrap(bytes, 0, tail); valid.hasRemaining(); ) {
+        channel.write(valid, valid.position());
+      }
       channel.force(true);
     }
   }
 
-  /** Returns true if the segment consists of a header and valid records, with no trailing bytes. */
-  static boolean isWhole(Path file) throws IOException {
-    SegmentTail tail = new SegmentTail(file, Files.readAllBytes(file));
-    return tail.startsWithHeader() && tail.validRecordsEnd() == tail.bytes.length;
-  }
-
-  /** Returns the offset of the torn final record, or -1 if there is none. */
-  private int tornRecordOffset() throws IOException {
-    if (bytes.length < HEADER.length || !startsWithHeader()) {
-      return -1;
-    }
-    int at = validRecordsEnd();
-    int written = written();
-    if (at >= written) {
-      return -1;
-    }
-    for (int next = at + 1; next < written; next++) {
-      if (beginsLikeEntry(next) && isRecord(next)) {
-        throw new IOException(
-            "the record at byte " + at + " is corrupt, but a valid record follows at byte " + next);
-      }
-    }
-    // A fully written record may have been acknowledged, so it is kept even if it is corrupt.
-    return written < end(at) && end(at) <= bytes.length ? at : -1;
-  }
-
-  /** Returns the offset after the last of the leading valid records. */
   private int validRecordsEnd() {
     int at = HEADER.length;
     while (at < bytes.length && isRecord(at)) {
@@ -91,17 +128,21 @@ final class SegmentTail {
     return at;
   }
 
-  private boolean startsWithHeader() {
-    return Arrays.equals(HEADER, Arrays.copyOf(bytes, HEADER.length));
-  }
-
-  /** Returns the offset of the file's trailing zeros. */
-  private int written() {
+  private int trailingZeros() {
     int end = bytes.length;
     while (end > 0 && bytes[end - 1] == 0) {
       end--;
     }
     return end;
+  }
+
+  private boolean isZeroToSectorEnd(int from) {
+    int to = Math.min(sectorEnd(from), bytes.length);
+    return Arrays.equals(bytes, from, to, new byte[to - from], 0, to - from);
+  }
+
+  private static int sectorEnd(int at) {
+    return (at / SECTOR_BYTES + 1) * SECTOR_BYTES;
   }
 
   private boolean isRecord(int at) {
@@ -152,15 +193,13 @@ final class SegmentTail {
     return -1;
   }
 
-  private void saveTornBytes(int cut) throws IOException {
-    Path aside = file.resolveSibling("../torn-" + file.getFileName() + "-" + cut).normalize();
-    byte[] torn = Arrays.copyOfRange(bytes, cut, Math.max(cut, written()));
-    Files.write(aside, torn);
-    LOG.warn(
-        "{}: truncated a torn record at byte {} ({} bytes, saved in {})",
-        file,
-        cut,
-        torn.length,
-        aside);
+  private void save() {
+    Path aside = file.resolveSibling("../torn-" + file.getFileName() + "-" + tail).normalize();
+    LOG.warn("{}: moving {} invalid bytes from byte {} to {}", file, written - tail, tail, aside);
+    try {
+      Files.write(aside, Arrays.copyOfRange(bytes, tail, written));
+    } catch (IOException e) {
+      LOG.warn("Cannot write {}, which only serves diagnosis: {}", aside, e.toString());
+    }
   }
 }

@@ -25,6 +25,7 @@ public final class SnapshotInstall {
         continues
             && (!logContainsSnapshot || canReplay(appliers, lineage, segments, snapshot.get()));
     if (used) {
+      segments.tail().recordLoss(LogPosition.NOTHING); // a reset would remove the evidence
       appliers.installSnapshot(lineage);
       if (!logContainsSnapshot) {
         segments.resetTo(snapshot.get());

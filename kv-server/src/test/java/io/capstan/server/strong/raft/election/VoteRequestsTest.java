@@ -70,6 +70,24 @@ class VoteRequestsTest {
   }
 
   @Test
+  void anEmptyNodeGetsNoVoteWithItsOldDiskIdOrANewOne() throws IOException {
+    cluster.start("n1");
+    try (PlayedVoter leader = new PlayedVoter(n2, n1)) {
+      assertTrue(Await.result(leader.appendFirst(1)).getServerReply().getSuccess());
+    }
+    cluster.stop("n1");
+    cluster.start("n1");
+
+    long term = 2;
+    for (RaftPeerSpec empty : List.of(n3, new RaftPeerSpec("n3", "d2", n3.raftAddress()))) {
+      try (PlayedVoter candidate = new PlayedVoter(empty, n1)) {
+        assertFalse(Await.result(candidate.stand(term++)).getServerReply().getSuccess());
+      }
+    }
+    assertTrue(votesFor(n2, term, 0));
+  }
+
+  @Test
   void aVoteThatCannotBeStoredIsNotGrantedAndLeavesTheEarlierOne() throws IOException {
     cluster.start("n1");
     assertTrue(votesFor(n2, 2, 5));

@@ -56,9 +56,7 @@ class SegmentTailTest {
     int torn = at("third") + 2;
     Arrays.fill(log, torn, log.length, (byte) 0);
     writeSegment();
-    // A new leader does not assume that this follower already has the entry.
-    cluster.running().map(other -> other.spec.nodeId()).toList().forEach(cluster::stop);
-    cluster.startAll();
+    cluster.start(node.spec.nodeId());
     // The disk rejects gaps, so the entries before the torn one come from the follower's own log.
     Await.until("the follower has caught up", () -> node.disk.entries().equals(ENTRIES));
     String kept = Files.readString(files("torn-log_inprogress_").get(0), ISO_8859_1);
@@ -89,10 +87,14 @@ class SegmentTailTest {
   }
 
   @Test
-  void aCompleteButCorruptLastRecordPreventsStartup() throws IOException {
+  void aCompleteButCorruptLastRecordIsReportedAndFetchedAgain() throws IOException {
     log[at("third")] ^= 4;
     writeSegment();
-    assertRefused("checksum");
+    cluster.running().map(other -> other.spec.nodeId()).toList().forEach(cluster::stop);
+    assertTrue(cluster.start(node.spec.nodeId()).group().lostEntries().areSuspected());
+    cluster.stop(node.spec.nodeId());
+    cluster.startAll();
+    Await.until("the follower has caught up", () -> node.disk.entries().equals(ENTRIES));
   }
 
   private void assertRefused(String words) throws IOException {
