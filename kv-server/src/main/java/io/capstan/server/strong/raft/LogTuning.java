@@ -75,7 +75,9 @@ public final class LogTuning {
             Object buffered = RatisInternals.get(segment, "out");
             var file = (FileChannel) RatisInternals.get(buffered, "fileChannel");
             RatisInternals.set(
-                buffered, "fileChannel", new SegmentChannel(file, machine.logDisk(), machine::afterSync));
+                buffered,
+                "fileChannel",
+                new SegmentChannel(file, machine.logDisk(), machine::afterSync));
             RatisInternals.set(segment, "checksum", new IntrinsicChecksum());
           }
         });
