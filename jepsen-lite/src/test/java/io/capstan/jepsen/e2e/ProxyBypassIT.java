@@ -43,7 +43,7 @@ class ProxyBypassIT {
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {Releases.FIRST, Releases.SECOND, Releases.THIRD})
+  @ValueSource(strings = {Releases.FIRST, Releases.SECOND, Releases.THIRD, Releases.FOURTH})
   @Tag("compatibility")
   void nodesOfEveryReleaseUseTheirProxies(String release) throws Exception {
     ServerJvm jvm = ServerJvm.ofThisProcess().withClasses(Releases.lib(release) + "/*");

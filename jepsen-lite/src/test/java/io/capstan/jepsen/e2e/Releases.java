@@ -11,6 +11,7 @@ final class Releases {
   static final String FIRST = "53c4fc9";
   static final String SECOND = "f4630a2";
   static final String THIRD = "e3133d3";
+  static final String FOURTH = "a5e6105";
 
   private Releases() {}
 

@@ -23,6 +23,7 @@ import io.capstan.jepsen.cluster.NodePlan;
 import io.capstan.jepsen.cluster.ProcessCluster;
 import io.capstan.jepsen.cluster.ServerProcess;
 import io.capstan.session.SessionToken;
+import io.capstan.v1.FeedSettings;
 import io.capstan.v1.Mode;
 import io.grpc.ManagedChannel;
 import java.io.IOException;
@@ -32,6 +33,7 @@ import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HexFormat;
@@ -141,6 +143,73 @@ class StoredFormatIT {
     CapstanClient restored = lab.client(cluster.addresses());
     StoredRelease3.assertBank(restored);
     StoredRelease3.assertCrdts(restored);
+  }
+
+  @Test
+  void theClusterOfRelease4OpensAndItsBackupAndArchiveAreRestored() throws Exception {
+    ProcessCluster cluster = StoredRelease4.CLUSTER.unpack(lab);
+    Path directory = lab.directory(StoredRelease4.CLUSTER.id());
+    cluster.start();
+    CapstanClient client = lab.client(cluster.addresses());
+    String server = cluster.addresses().get(0);
+    theSessionContinues(cluster, Files.readAllBytes(directory.resolve(StoredRelease4.SESSION)));
+    StoredRelease3.assertBank(client);
+    everyReplicaHas(StoredRelease4.ROWS, cluster, client);
+    Map<String, Map<String, String>> backedUp = permanentRows(StoredRelease4.ROWS, client);
+    backedUp.values().forEach(keyspace -> keyspace.remove(MISSED));
+
+    Shell kv = new Shell();
+    assertEquals(
+        0, kv.run("admin", "upgrade", "--finish", "--server", server, "--timeout", "1m"), kv::err);
+    StoredRelease4.assertFeatures(client);
+    if (Instant.now().isBefore(StoredRelease4.FEEDS_END)) {
+      StoredRelease4.assertFeed(server);
+      StoredRelease4.assertConsumerContinues(client, server, directory.resolve("consumer.log"));
+    }
+
+    theBackupIsRestored(cluster, directory.resolve("backup"), StoredRelease4.ROWS, backedUp);
+    CapstanClient restored = lab.client(cluster.addresses());
+    StoredRelease3.assertBank(restored);
+    StoredRelease3.assertCrdts(restored);
+    assertEquals("100", value(restored.keyspace("totals"), "events"));
+    theArchiveOfRelease4IsRestored(cluster, directory.resolve("backup"));
+  }
+
+  private void theArchiveOfRelease4IsRestored(ProcessCluster cluster, Path backup) {
+    Shell kv = new Shell();
+    Object[] restore = {
+      "backup",
+      "restore",
+      backup,
+      "-k=bank",
+      "--as=then",
+      "--at=" + StoredRelease4.ARCHIVED_TIME,
+      "--server=" + cluster.addresses().get(0),
+      "--timeout=5m"
+    };
+    assertEquals(0, kv.run(restore), () -> kv.out() + kv.err());
+    assertEquals(201, keysInShortPages(lab.client(cluster.addresses()).keyspace("then")).size());
+  }
+
+  @Test
+  void theRegionsOfRelease4OpenAndItsRegionalSessionContinues() throws IOException {
+    ProcessCluster cluster = StoredRelease4.REGIONS.unpack(lab);
+    Map<String, String> regions = Map.of("n1", "eu", "n2", "us", "n3", "ap");
+    regions.forEach((id, region) -> cluster.add(cluster.node(id).plan().with("region", region)));
+    cluster.start();
+    Path stored = lab.directory(StoredRelease4.REGIONS.id());
+    var token =
+        SessionToken.parse(Files.readAllBytes(stored.resolve(StoredRelease4.REGIONAL_SESSION)));
+    RequestOptions local = RequestOptions.DEFAULT.withQuorum(Quorum.LOCAL_MAJORITY);
+    regions.forEach(
+        (id, region) -> {
+          CapstanClient client =
+              lab.client(
+                  Lab.clientBuilder().seeds(cluster.addresses()).region(region).session(token));
+          assertEquals(region, get(client.cluster()).regionOf(id));
+          assertEquals("rope", value(client.keyspace("eventual").with(local), "cart"), region);
+        });
+    Lab.awaitAgreement(lab.client(cluster.addresses()));
   }
 
   @Test
@@ -367,9 +436,21 @@ class StoredFormatIT {
 
   private static List<String> keyspaceSettings(CapstanClient client) {
     return get(client.admin().latestCluster()).keyspaces().stream()
-        .map(keyspace -> keyspace.toBuilder().clearIncarnation().build().toString())
+        .map(StoredFormatIT::settings)
         .sorted()
         .toList();
+  }
+
+  /** Omits the numbers that a restore assigns again. */
+  private static String settings(io.capstan.v1.Keyspace keyspace) {
+    var settings = keyspace.toBuilder().clearIncarnation();
+    if (keyspace.hasFeed()) {
+      settings.setFeed(
+          FeedSettings.newBuilder()
+              .setRetentionMillis(keyspace.getFeed().getRetentionMillis())
+              .setMaxBytes(keyspace.getFeed().getMaxBytes()));
+    }
+    return settings.build().toString();
   }
 
   private static Map<String, Map<String, String>> permanentRows(

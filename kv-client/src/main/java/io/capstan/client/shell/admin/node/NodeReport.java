@@ -16,6 +16,9 @@ import org.jspecify.annotations.Nullable;
 record NodeReport(String state, String release, String commit, List<LongOperation> operations) {
   private static final String UNKNOWN = "unknown";
 
+  /** A build of this commit calls itself {@code 4-dev} unless its checkout had the tag. */
+  private static final String RELEASE_4_COMMIT = "a5e6105ba716";
+
   NodeReport(String state, String release, String commit) {
     this(state, release, commit, List.of());
   }
@@ -47,7 +50,8 @@ record NodeReport(String state, String release, String commit, List<LongOperatio
   private static CompletionStage<String> release(
       GetNodeStatusResponse status, Supplier<CompletionStage<?>> askSpace) {
     if (!status.getRelease().isEmpty()) {
-      return CompletableFuture.completedFuture(status.getRelease());
+      boolean untagged4 = status.getCommit().equals(RELEASE_4_COMMIT);
+      return CompletableFuture.completedFuture(untagged4 ? "4" : status.getRelease());
     }
     if (!status.hasUpgradeFinished()) {
       return CompletableFuture.completedFuture("1");

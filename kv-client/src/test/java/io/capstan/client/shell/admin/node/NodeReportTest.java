@@ -26,6 +26,14 @@ class NodeReportTest {
   }
 
   @Test
+  void anUntaggedBuildOfRelease4IsRecognizedByItsCommit() {
+    status.setRelease("4-dev").setCommit("a5e6105ba716");
+    assertEquals("4", report(space).release());
+    status.setCommit("a5e6105ba716-dirty");
+    assertEquals("4-dev", report(space).release());
+  }
+
+  @Test
   void earlierReleasesAreRecognizedByTheFieldsThatTheySet() {
     assertEquals(new NodeReport("ready", "1", "unknown"), report(unsupported));
     status.setUpgradeFinished(false);
