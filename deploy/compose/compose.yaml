@@ -2,6 +2,7 @@
 #
 #   docker compose up -d --wait
 #   docker compose exec n1 kv put greeting hello
+#   docker compose exec n1 kv admin node can-stop n2 --wait 5m && docker compose restart n2
 #
 # --profile monitoring adds Prometheus (http://127.0.0.1:9090) and Grafana with the dashboard
 # (http://127.0.0.1:3000). --profile tracing adds Jaeger (http://127.0.0.1:16686), to which the

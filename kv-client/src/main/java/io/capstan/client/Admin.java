@@ -402,6 +402,14 @@ public final class Admin {
     return readAt(nodeId, address -> calls.nodeStatus(address, deadline));
   }
 
+  /**
+   * Like {@link #nodeStatus}, but the node first tests its links to the other members, and also
+   * reports the voters of the groups that it leads. Releases 1 to 4 return the ordinary status.
+   */
+  public CompletionStage<GetNodeStatusResponse> probe(String nodeId) {
+    return readAt(nodeId, address -> calls.probe(address, deadline));
+  }
+
   /** Returns the keys most requested on one node in the last few seconds, hottest first. */
   public CompletionStage<List<HotKey>> hotKeys(String nodeId) {
     return readAt(nodeId, address -> calls.hotKeys(address, deadline))

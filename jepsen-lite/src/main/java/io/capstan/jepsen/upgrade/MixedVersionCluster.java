@@ -142,9 +142,16 @@ final class MixedVersionCluster implements AutoCloseable {
     bank.ifPresent(BankLoad::awaitProgress);
   }
 
-  /** Stops a node with SIGTERM and restarts it on its data with the current or earlier release. */
+  /**
+   * Stops a node with SIGTERM once the cluster can do without it, and restarts it on its data with
+   * the current or earlier release.
+   */
   void replace(NodePlan plan, boolean useCurrent) {
-    nodes.node(plan.id()).stop();
+    String id = plan.id();
+    String server = nodes.node(id).address();
+    nodes.kv(
+        id, List.of("admin", "node", "can-stop", id, "--wait", "90s", "--server", server), current);
+    nodes.node(id).stop();
     ServerProcess next =
         useCurrent
             ? nodes.add(plan.with("raft-log-flush-bytes", LOG_FLUSH_BYTES), current)

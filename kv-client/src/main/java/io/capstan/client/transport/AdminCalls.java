@@ -104,6 +104,11 @@ public final class AdminCalls {
         stub(address, limit), AdminStub::getNodeStatus, GetNodeStatusRequest.getDefaultInstance());
   }
 
+  public CompletableFuture<GetNodeStatusResponse> probe(String address, Duration limit) {
+    GetNodeStatusRequest request = GetNodeStatusRequest.newBuilder().setProbe(true).build();
+    return call(stub(address, limit), AdminStub::getNodeStatus, request);
+  }
+
   public CompletableFuture<GetNodeStatusResponse> hotKeys(String address, Duration limit) {
     GetNodeStatusRequest request = GetNodeStatusRequest.newBuilder().setHotKeys(true).build();
     return call(stub(address, limit), AdminStub::getNodeStatus, request);

@@ -1,12 +1,16 @@
 package io.capstan.server.node;
 
 import static java.util.concurrent.CompletableFuture.completedFuture;
+import static java.util.concurrent.CompletableFuture.supplyAsync;
 
 import io.capstan.runtime.Ticker;
+import io.capstan.server.cluster.status.NodeStatus;
 import io.capstan.server.frontend.console.AdminHttp;
 import io.capstan.server.frontend.console.AdminPages;
+import io.capstan.server.frontend.console.CanStopRoute;
 import io.capstan.server.frontend.console.ConsoleApi;
 import io.capstan.server.frontend.console.playground.Playground;
+import io.capstan.server.frontend.grpc.ClusterDiscovery;
 import io.capstan.server.frontend.grpc.KeyspaceChanges;
 import io.capstan.server.frontend.http.ServerTls;
 import io.capstan.server.frontend.rest.RestApi;
@@ -14,12 +18,16 @@ import io.capstan.server.frontend.rest.call.Backend;
 import io.capstan.server.node.config.HostPort;
 import io.capstan.server.node.config.ServerConfig;
 import io.capstan.server.security.UserAccounts;
+import io.capstan.stopping.StopSurvey;
+import io.capstan.v1.GetClusterResponse;
+import io.capstan.v1.GetNodeStatusRequest;
 import io.capstan.v1.ReadMergesRequest;
 import io.capstan.v1.ReadMergesResponse;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
+import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -69,6 +77,7 @@ record AdminListener(AdminHttp http) implements AutoCloseable {
         parts.metrics::scrape,
         parts.liveness::notLive,
         parts.management.health()::notReady,
+        new CanStopRoute(parts.self.getId(), stopSurvey(parts)::check),
         new ConsoleApi(
             parts.self.getId(),
             parts.view,
@@ -88,6 +97,27 @@ record AdminListener(AdminHttp http) implements AutoCloseable {
                 parts.access,
                 users,
                 workers)));
+  }
+
+  /** Uses this node's own metadata, because a read through the leader would write to its log. */
+  private static StopSurvey stopSurvey(NodeComponents parts) {
+    String self = parts.self.getId();
+    NodeStatus local = parts.management.status();
+    Executor workers = parts.threads.workers();
+    var probe = GetNodeStatusRequest.newBuilder().setProbe(true).build();
+    Supplier<CompletionStage<GetClusterResponse>> cluster =
+        () ->
+            supplyAsync(
+                () -> ClusterDiscovery.describe(self, parts.view.get(), shard -> "", node -> node),
+                workers);
+    return new StopSurvey(
+        cluster,
+        cluster,
+        node ->
+            node.equals(self)
+                ? local.probe(probe, workers)
+                : parts.cluster.peers().nodeStatus(node, probe),
+        parts.seams.timers());
   }
 
   private static CompletionStage<ReadMergesResponse> merges(

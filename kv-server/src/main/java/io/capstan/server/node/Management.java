@@ -5,6 +5,7 @@ import io.capstan.server.cluster.status.HealthChecks;
 import io.capstan.server.cluster.status.NodeAdministration;
 import io.capstan.server.cluster.status.NodeSpace;
 import io.capstan.server.cluster.status.NodeStatus;
+import io.capstan.server.cluster.status.PeerProbe;
 import io.capstan.server.cluster.status.RegionReport;
 import io.capstan.server.cluster.status.RegionalReadiness;
 import io.capstan.server.cluster.status.ReplicaReport;
@@ -48,6 +49,10 @@ record Management(HealthChecks health, NodeStatus status, NodeAdministration adm
             parts.resharding.policy()::status,
             upgrade,
             parts.readiness,
+            new PeerProbe(
+                () -> parts.view.others(parts.self.getId()),
+                parts.cluster.peers()::clock,
+                seams.timers()),
             seams.ticker()),
         new NodeAdministration(
             parts.view,

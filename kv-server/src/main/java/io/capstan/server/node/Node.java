@@ -213,6 +213,7 @@ public final class Node implements AutoCloseable {
       return;
     }
     LOG.info("Stopping node {}", parts.self.getId());
+    parts.management.health().beginShutdown();
     close(parts.eventual::beginShutdown);
     close(() -> parts.strong.raft().handOver(new LeaderRanks(parts.view.get())::of));
     listeners.close();

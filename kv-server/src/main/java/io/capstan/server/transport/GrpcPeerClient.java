@@ -31,6 +31,7 @@ import io.capstan.runtime.Futures;
 import io.capstan.runtime.Ticker;
 import io.capstan.runtime.Timers;
 import io.capstan.server.node.config.Timeouts;
+import io.capstan.stopping.StopSurvey;
 import io.capstan.transport.ChannelFactory;
 import io.capstan.v1.AdminGrpc;
 import io.capstan.v1.BeginCheckpointResponse;
@@ -144,7 +145,8 @@ public final class GrpcPeerClient implements PeerClient {
   @Override
   public CompletionStage<GetNodeStatusResponse> nodeStatus(
       String nodeId, GetNodeStatusRequest request) {
-    return member(nodeId, AdminGrpc.getGetNodeStatusMethod(), request, STATUS_TIMEOUT);
+    Duration timeout = request.getProbe() ? StopSurvey.PROBE_TIMEOUT : STATUS_TIMEOUT;
+    return member(nodeId, AdminGrpc.getGetNodeStatusMethod(), request, timeout);
   }
 
   @Override

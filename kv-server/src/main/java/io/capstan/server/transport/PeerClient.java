@@ -51,7 +51,7 @@ public interface PeerClient extends AutoCloseable {
   /** Reads a member's wall clock (quorums.md Q1), in milliseconds since the epoch. */
   CompletionStage<Long> clock(String nodeId);
 
-  /** Fetches a member's status, with a one-second timeout for interactive use. */
+  /** Fetches a member's status, with a timeout of one second, or a few for a probe. */
   CompletionStage<GetNodeStatusResponse> nodeStatus(String nodeId, GetNodeStatusRequest request);
 
   /** Reads a page of a member's merge feed (conflicts.md Q12). */

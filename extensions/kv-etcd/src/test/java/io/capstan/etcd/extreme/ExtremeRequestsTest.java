@@ -121,6 +121,7 @@ class ExtremeRequestsTest {
             "/metrics",
             "/health",
             "/ready",
+            "/can-stop",
             "/console/{key}",
             "/api/cluster",
             "/api/requests",

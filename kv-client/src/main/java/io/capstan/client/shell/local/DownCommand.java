@@ -1,10 +1,16 @@
 package io.capstan.client.shell.local;
 
+import io.capstan.client.CapstanClient;
 import io.capstan.client.shell.CommandFailed;
 import io.capstan.client.shell.Exit;
 import io.capstan.client.shell.Terminal;
+import io.capstan.client.shell.admin.node.StopChecks;
+import io.capstan.client.shell.output.Bytes;
 import io.capstan.client.shell.output.ProgressLine;
+import io.capstan.error.CapstanException;
 import io.capstan.runtime.Poll;
+import io.capstan.stopping.StopVerdict;
+import io.capstan.stopping.StopVerdict.Answer;
 import java.io.IOException;
 import java.nio.channels.FileLock;
 import java.time.Duration;
@@ -27,7 +33,8 @@ import picocli.CommandLine.Parameters;
     footer = {
       "%nExamples:",
       "  kv down        all nodes",
-      "  kv down n2     one node; kv up starts it again"
+      "  kv down n2     one node; kv up starts it again",
+      "%nWarns if the other nodes will lack a majority. To ask first: kv admin node can-stop n2"
     })
 public final class DownCommand implements Callable<Integer> {
   private static final Duration STOP_TIMEOUT = Duration.ofSeconds(20);
@@ -82,6 +89,7 @@ public final class DownCommand implements Callable<Integer> {
     for (LocalNode node : chosen) {
       NodeProcess.find(directory, node).ifPresent(process -> running.put(node, process));
     }
+    warnOfOutage(directory, running.keySet());
     running.values().forEach(ProcessHandle::destroy);
     running.values().forEach(NodeProcess::resume);
     if (!awaitEnd(directory, running.keySet(), STOP_TIMEOUT)) {
@@ -103,6 +111,35 @@ public final class DownCommand implements Callable<Integer> {
           .println(nodes.isEmpty() ? "No node runs." : String.join(", ", nodes) + ": not running.");
     }
     return Exit.OK.code();
+  }
+
+  /**
+   * Warns if the nodes that keep running will lack a majority. The stop continues regardless,
+   * because provoking outages is one purpose of a local cluster.
+   */
+  private void warnOfOutage(ClusterDirectory directory, Set<LocalNode> stopping) {
+    List<LocalNode> staying =
+        stillRunning(directory, Set.copyOf(directory.require().nodes())).stream()
+            .filter(node -> !stopping.contains(node))
+            .toList();
+    if (stopping.isEmpty() || staying.isEmpty()) {
+      return;
+    }
+    var builder = CapstanClient.builder().deadline(NodeProbe.DEFAULT_TIMEOUT);
+    builder.seeds(staying.stream().map(LocalNode::address).toList());
+    directory.clusterId().ifPresent(builder::clusterId);
+    directory.administrator().ifPresent(builder::tls);
+    try (CapstanClient client = builder.build()) {
+      StopVerdict verdict = StopChecks.run(client, stopping.stream().map(LocalNode::id).toList());
+      String outage =
+          "without %s, these quorums %s: "
+              .formatted(ids(stopping), verdict.answer() == Answer.UNKNOWN ? "may fail" : "fail");
+      verdict.reasons().forEach(reason -> terminal.warn(outage + Bytes.visible(reason)));
+    } catch (RuntimeException e) {
+      terminal.warn(
+          "cannot tell whether the other nodes keep their majority: "
+              + CapstanException.from(e).getMessage());
+    }
   }
 
   /** Throws if a node still serves from a process that kv cannot find, as in a container. */

@@ -26,6 +26,7 @@ public final class HealthChecks {
   private final long metadataLineage;
   private final Optional<NodeCertificates> certificates;
   private final RegionalReadiness regional;
+  private volatile boolean stopping;
 
   public HealthChecks(
       Node self,
@@ -136,8 +137,13 @@ public final class HealthChecks {
             .count();
   }
 
+  /** Makes the status report the node as not ready while it drains its requests. */
+  public void beginShutdown() {
+    stopping = true;
+  }
+
   void addTo(GetNodeStatusResponse.Builder status) {
-    Optional<String> notReady = notReady();
+    Optional<String> notReady = stopping ? Optional.of("the node is stopping") : notReady();
     status
         .setCertificateExpiresMillis(
             certificates.map(own -> own.expiry().toEpochMilli()).orElse(0L))

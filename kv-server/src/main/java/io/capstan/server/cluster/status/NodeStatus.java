@@ -11,6 +11,7 @@ import io.capstan.v1.GetNodeStatusRequest;
 import io.capstan.v1.GetNodeStatusResponse;
 import io.capstan.v1.Node;
 import java.time.Duration;
+import java.util.List;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Supplier;
 
@@ -29,6 +30,7 @@ public final class NodeStatus implements AdminService.LocalNode {
   private final Supplier<String> shardPolicy;
   private final Upgrade upgrade;
   private final Readiness readiness;
+  private final PeerProbe peers;
   private final Ticker ticker;
   private final long startedNanos;
 
@@ -43,6 +45,7 @@ public final class NodeStatus implements AdminService.LocalNode {
       Supplier<String> shardPolicy,
       Upgrade upgrade,
       Readiness readiness,
+      PeerProbe peers,
       Ticker ticker) {
     this.self = self;
     this.view = view;
@@ -54,6 +57,7 @@ public final class NodeStatus implements AdminService.LocalNode {
     this.shardPolicy = shardPolicy;
     this.upgrade = upgrade;
     this.readiness = readiness;
+    this.peers = peers;
     this.ticker = ticker;
     this.startedNanos = ticker.nanos();
   }
@@ -66,6 +70,11 @@ public final class NodeStatus implements AdminService.LocalNode {
   @Override
   public CompletionStage<Void> awaitReady() {
     return readiness.await(AWAIT_READY_MAX);
+  }
+
+  @Override
+  public CompletionStage<List<String>> unreachablePeers() {
+    return peers.unreachable();
   }
 
   @Override
@@ -86,11 +95,12 @@ public final class NodeStatus implements AdminService.LocalNode {
             .addAllRecoveries(view.get().metadata().getRecoveriesList())
             .addAllOperations(operations.list())
             .setShardPolicyStatus(shardPolicy.get())
+            .setEpoch(view.get().epoch())
             .setUpgradeFinished(upgrade.isFinished())
             .setLatestFormat(Feature.LATEST_FORMAT);
     health.addTo(status);
     usage.addTo(status, request);
-    replicas.addTo(status);
+    replicas.addTo(status, request.getProbe());
     regions.addTo(status);
     return status.build();
   }

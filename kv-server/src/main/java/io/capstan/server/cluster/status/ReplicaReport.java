@@ -3,6 +3,7 @@ package io.capstan.server.cluster.status;
 import io.capstan.server.eventual.slice.EventualStatus;
 import io.capstan.server.strong.migration.Migrations;
 import io.capstan.server.strong.raft.GroupStatus;
+import io.capstan.server.strong.raft.RaftGroup;
 import io.capstan.server.strong.raft.host.RaftHost;
 import io.capstan.server.strong.shard.LocalShards;
 import io.capstan.server.strong.shard.ShardRestore;
@@ -51,16 +52,18 @@ public final class ReplicaReport {
     return shards.leader(shard);
   }
 
-  void addTo(GetNodeStatusResponse.Builder status) {
+  void addTo(GetNodeStatusResponse.Builder status, boolean withVoters) {
     status.setCopiedBytes(copiedBytes()).setDifferingReplicas(differences.getAsLong());
-    addShards(status);
+    addShards(status, withVoters);
     status.setEventualBytes(eventual.diskBytes());
     eventual.hints().forEach((node, rows) -> status.addHintsBuilder().setNode(node).setRows(rows));
     host.group(metadataLineage)
-        .ifPresent(group -> status.setMetadata(toShardStatus(0, group.status(), null, "")));
+        .map(RaftGroup::status)
+        .map(group -> toShardStatus(0, group, null, "").mergeFrom(voters(group, withVoters)))
+        .ifPresent(status::setMetadata);
   }
 
-  private void addShards(GetNodeStatusResponse.Builder status) {
+  private void addShards(GetNodeStatusResponse.Builder status, boolean withVoters) {
     Map<Integer, Long> copied = restore.progress();
     shards
         .statuses()
@@ -68,7 +71,7 @@ public final class ReplicaReport {
             (shard, group) ->
                 status.addShards(
                     toShardStatus(shard, group, copied.get(shard), restore.failure(shard))
-                        .toBuilder()
+                        .mergeFrom(voters(group, withVoters))
                         .setRowBytes(usage.diskBytes(shard))
                         .setUsage(usage.of(shard))
                         .setTimeAheadMillis(shards.timeAheadMillis(shard))));
@@ -77,7 +80,23 @@ public final class ReplicaReport {
         .forEach(shard -> migrations.progress(shard.getShard()).ifPresent(shard::setMigration));
   }
 
-  private static ShardStatus toShardStatus(
+  /** Returns the fields that describe a leader's voters, if they are wanted. */
+  private ShardStatus voters(GroupStatus group, boolean wanted) {
+    var status = ShardStatus.newBuilder();
+    if (wanted && group.leader()) {
+      host.group(group.lineage())
+          .map(RaftGroup::voters)
+          .ifPresent(
+              voters ->
+                  status
+                      .addAllVoters(voters.current())
+                      .addAllPreviousVoters(voters.previous())
+                      .addAllSilentVoters(voters.unresponsive()));
+    }
+    return status.build();
+  }
+
+  private static ShardStatus.Builder toShardStatus(
       int shard, GroupStatus group, @Nullable Long copiedBytes, String copyFailure) {
     var status =
         ShardStatus.newBuilder()
@@ -91,6 +110,6 @@ public final class ReplicaReport {
     if (copiedBytes != null) {
       status.setCopiedBytes(copiedBytes);
     }
-    return group.failure() == null ? status.build() : status.setFailure(group.failure()).build();
+    return group.failure() == null ? status : status.setFailure(group.failure());
   }
 }

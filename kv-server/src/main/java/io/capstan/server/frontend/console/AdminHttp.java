@@ -37,6 +37,7 @@ import org.jspecify.annotations.Nullable;
  *   <li>{@code GET /metrics}: metrics in the Prometheus text format
  *   <li>{@code GET /health}: 200 while the process makes progress, 503 if it should be restarted
  *   <li>{@code GET /ready}: 200 if the node should receive requests, otherwise 503 with the reason
+ *   <li>{@code GET /can-stop}: 200 if the cluster can do without the node; see {@link CanStopRoute}
  *   <li>{@code GET /console}: the web console, with its static files under that path
  *   <li>{@code GET /api/...}: the console's data as JSON; see {@link ConsoleApi}
  *   <li>{@code POST /api/playground...}: the console's actions; see {@code Playground}
@@ -72,6 +73,7 @@ public final class AdminHttp implements AutoCloseable {
         /metrics  for Prometheus
         /health   is the process alive?
         /ready    should it get requests?
+        /can-stop can the cluster do without it?
         /console  the cluster, in a browser
         /v1/openapi.json  the HTTP API, if http-api=true
       """;
@@ -202,6 +204,8 @@ public final class AdminHttp implements AutoCloseable {
     return switch (request.path()) {
       case "/health" -> status(pages.notLive().get());
       case "/ready" -> readinessThread.submit(client, () -> status(notReady()));
+      case "/can-stop" ->
+          pages.canStop().get(request.query()).thenApply(AdminHttp::reply).toCompletableFuture();
       default -> pageThreads.submit(client, () -> get(request));
     };
   }

@@ -17,6 +17,7 @@ public record AdminPages(
     Supplier<String> metrics,
     Supplier<Optional<String>> notLive,
     Supplier<Optional<String>> notReady,
+    CanStopRoute canStop,
     ConsoleApi console,
     Playground playground,
     RestApi api) {}

@@ -95,6 +95,17 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
     /** Returns a stage that completes when the node is ready, or after a short timeout. */
     CompletionStage<Void> awaitReady();
 
+    /** Calls the other members, and returns those that do not answer in a short time. */
+    CompletionStage<List<String>> unreachablePeers();
+
+    /** Tests the links to the other members, and then reads the status on a worker. */
+    default CompletionStage<GetNodeStatusResponse> probe(
+        GetNodeStatusRequest request, Executor workers) {
+      return unreachablePeers()
+          .thenApplyAsync(
+              silent -> status(request).toBuilder().addAllUnreachable(silent).build(), workers);
+    }
+
     /** Returns the member with the latest addresses known to this node. */
     default Node located(Node member) {
       return member;
@@ -166,9 +177,15 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
         request.getHotKeys() ? Need.admin("list hot keys") : Need.KNOWN,
         () ->
             request.getAwaitReady()
-                ? local.awaitReady().thenApplyAsync(done -> local.status(request), workers)
-                : CompletableFuture.completedFuture(local.status(request)),
+                ? local.awaitReady().thenComposeAsync(done -> status(request), workers)
+                : status(request),
         answer);
+  }
+
+  private CompletionStage<GetNodeStatusResponse> status(GetNodeStatusRequest request) {
+    return request.getProbe()
+        ? local.probe(request, workers)
+        : CompletableFuture.completedFuture(local.status(request));
   }
 
   @Override

@@ -51,6 +51,7 @@ class AdminHttpTest {
           () -> "capstan_x 1\n",
           () -> notLive,
           () -> notReady,
+          new CanStopRoute("n1", nodes -> new CompletableFuture<>()),
           console(),
           Playgrounds.on(),
           new Playgrounds().api());
@@ -135,6 +136,7 @@ class AdminHttpTest {
             },
             Optional::empty,
             Optional::empty,
+            new CanStopRoute("n1", nodes -> new CompletableFuture<>()),
             console(),
             Playgrounds.off(),
             new Playgrounds().api());
@@ -197,6 +199,7 @@ class AdminHttpTest {
             metrics::join,
             Optional::empty,
             Optional::empty,
+            new CanStopRoute("n1", nodes -> new CompletableFuture<>()),
             console(),
             Playgrounds.on(),
             new Playgrounds().api());

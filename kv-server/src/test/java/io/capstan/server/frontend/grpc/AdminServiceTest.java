@@ -131,6 +131,11 @@ class AdminServiceTest {
     }
 
     @Override
+    public CompletionStage<List<String>> unreachablePeers() {
+      return CompletableFuture.completedFuture(List.of());
+    }
+
+    @Override
     public CompletionStage<Void> awaitReady() {
       return CompletableFuture.completedFuture(null);
     }

@@ -17,6 +17,7 @@ import io.capstan.server.coordinator.request.OperationRequest;
 import io.capstan.server.coordinator.request.OperationResponse;
 import io.capstan.server.frontend.console.AdminHttp;
 import io.capstan.server.frontend.console.AdminPages;
+import io.capstan.server.frontend.console.CanStopRoute;
 import io.capstan.server.frontend.console.ConsoleApi;
 import io.capstan.server.frontend.console.playground.Playgrounds;
 import io.capstan.server.frontend.rest.ApiClient.Reply;
@@ -231,6 +232,7 @@ class ErrorStatusTest implements LocalOperations {
             () -> "",
             Optional::empty,
             Optional::empty,
+            new CanStopRoute("n1", nodes -> new CompletableFuture<>()),
             console,
             Playgrounds.off(),
             new RestApi(config, backend, new LeaderlessMetadata()));

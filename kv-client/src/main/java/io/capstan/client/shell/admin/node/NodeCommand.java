@@ -19,6 +19,7 @@ import picocli.CommandLine.Command;
     footer = {
       "%nExamples:",
       "  kv admin node list                    who holds what?",
+      "  kv admin node can-stop n2             is it safe to restart n2?",
       "  kv admin node add n4                  gives n4 its share",
       "  kv admin node drain n1 --plan         what would have to move?",
       "  kv admin node rejoin n3               lets n3 rejoin with an empty disk",
@@ -30,6 +31,7 @@ public final class NodeCommand extends CommandGroup {
   public static CommandLine create(Terminal terminal) {
     return new CommandLine(new NodeCommand())
         .addSubcommand(new NodeAddCommand(terminal))
+        .addSubcommand(new NodeCanStopCommand(terminal))
         .addSubcommand(new NodeDrainCommand(terminal))
         .addSubcommand(new NodeListCommand(terminal))
         .addSubcommand(new NodeRegionCommand(terminal))
