@@ -16,7 +16,9 @@ import java.nio.file.StandardOpenOption;
 import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.CompletionException;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Stream;
+import org.apache.ratis.server.protocol.TermIndex;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -95,6 +97,25 @@ class LostEntriesTest {
   }
 
   @Test
+  void noReplicaFindsABoundIfACommittedEntrySurvivesNowhere() throws IOException {
+    loseSecondOnFollower();
+    stop(leader);
+    loseSecond(leader);
+    RaftNetwork network = new RaftNetwork();
+    AtomicInteger questions = new AtomicInteger();
+    network.delay(
+        message -> {
+          questions.addAndGet(message.from().equals(follower.spec.nodeId()) ? 1 : 0);
+          return 0;
+        });
+    leader.transport = network.transport();
+    restartAll();
+    Await.until("the follower has asked repeatedly", () -> questions.get() >= 10);
+    assertFalse(follower.group().lostEntries().areCoveredBy(TermIndex.valueOf(1000, 1000)));
+    assertTrue(cluster.running().allMatch(node -> node.group().leaderNodeId().isEmpty()));
+  }
+
+  @Test
   void aMajorityStartsAloneIfItsLogsAreTorn() throws IOException {
     byte[] endWithoutStart = new byte[1500];
     Arrays.fill(endWithoutStart, 1024, 1500, (byte) 0x21);
@@ -112,10 +133,14 @@ class LostEntriesTest {
     stop(third);
     cluster.submit("second");
     stop(follower);
-    follower.disk.loseAllAfter(1);
-    byte[] log = Files.readAllBytes(openSegment(follower));
+    loseSecond(follower);
+  }
+
+  private static void loseSecond(RaftCluster.Node node) throws IOException {
+    node.disk.loseAllAfter(1);
+    byte[] log = Files.readAllBytes(openSegment(node));
     Arrays.fill(log, new String(log, ISO_8859_1).lastIndexOf("second"), log.length, (byte) 0);
-    Files.write(openSegment(follower), log);
+    Files.write(openSegment(node), log);
   }
 
   private void stop(RaftCluster.Node node) {

@@ -73,7 +73,9 @@ record LogTail(Path log, @Nullable SegmentTail segment, long next, OptionalLong 
   void recordLoss(LogPosition applied) throws IOException {
     long synced = syncedIndex(applied);
     if (next <= synced || isUnexplained()) {
-      LossMarker.of(log).write(synced);
+      // An interrupted truncation leaves whole records, and no replica need have the removed ones.
+      boolean mayBeTruncated = segment == null || segment.isWhole();
+      LossMarker.of(log).write(mayBeTruncated ? applied.index() : synced);
       LOG.error(
           "The log in {} is corrupt or incomplete from entry {} on, and was synced at least up to"
               + " entry {}. The replica will fetch what it lacks from the others; check the disk",

@@ -11,7 +11,7 @@ import java.util.OptionalLong;
 
 /**
  * A file in a group's directory that exists while the log may lack entries that the replica has
- * acknowledged (raft-log.md R5). It holds, in decimal, the last index known to have been synced.
+ * acknowledged (raft-log.md R5). It holds, in decimal, an index that some replica must still have.
  */
 public record LossMarker(Path file) {
   /** Returns the marker of the log whose segments are in the given directory. */

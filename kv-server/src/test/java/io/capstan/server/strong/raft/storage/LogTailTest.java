@@ -126,13 +126,20 @@ class LogTailTest {
     Arrays.fill(zeros, offsets[4] + 50, zeros.length, (byte) 0);
     byte[] length = bytes.clone();
     length[offsets[4] + 1] = 0x7f;
-    for (byte[] corrupt : new byte[][] {zeros, length, Arrays.copyOf(bytes, offsets[4])}) {
+    for (byte[] corrupt : new byte[][] {zeros, length, Arrays.copyOf(bytes, offsets[4] + 1)}) {
       SyncMark.write(log, 5);
       assertEquals(4, recover(corrupt));
       LogSegments.in(log).requireIntact(LogPosition.NOTHING, true);
       assertEquals(OptionalLong.of(4), loss(), "the loss outlives a restart");
       LossMarker.of(log).delete();
     }
+  }
+
+  @Test
+  void aCutAtARecordBoundaryRestrictsTheReplicaButMayBeATruncation() throws IOException {
+    SyncMark.write(log, 5);
+    assertEquals(3, recover(Arrays.copyOf(bytes, offsets[3])));
+    assertEquals(OptionalLong.of(-1), loss());
   }
 
   @Test
