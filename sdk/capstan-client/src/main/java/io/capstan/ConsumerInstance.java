@@ -137,6 +137,7 @@ final class ConsumerInstance {
             .filter(state -> state.isBalanced(id) && state.assignment(id).equals(progress.stored()))
             .isPresent();
     progress.save(); // includes the progress past other keys' changes, which will be trimmed
+    applied.state().ifPresent(settings.store()::deleteHandledBacklog);
     if (settled && progress.isValid()) {
       return;
     }

@@ -2,6 +2,7 @@ package io.capstan;
 
 import com.google.protobuf.ByteString;
 import io.capstan.client.Feed;
+import io.capstan.client.consumer.Backlog;
 import io.capstan.client.consumer.ConsumerFeed;
 import io.capstan.runtime.Futures;
 import io.capstan.v1.FeedBookmark;
@@ -26,22 +27,38 @@ final class ConsumerPages implements Flow.Subscriber<Feed.Page> {
   private final BitSet unread;
   private volatile @Nullable Throwable failure;
 
+  /** The bookmark in a restore's backlog, or the one from which the feed is followed. */
+  private FeedBookmark start;
+
   private ConsumerPages(ConsumerFeed feed, FeedBookmark from, Runnable wake) {
     this.feed = feed;
     this.wake = wake;
     this.unread = ConsumerLag.slices(from);
+    this.start = from;
   }
 
   static ConsumerPages open(ConsumerFeed feed, FeedBookmark from, Runnable wake) {
     ConsumerPages pages = new ConsumerPages(feed, from, wake);
-    feed.follow(from).subscribe(pages);
+    pages.followAfterBacklog();
     return pages;
+  }
+
+  private void followAfterBacklog() {
+    if (!Backlog.isIn(start)) {
+      feed.follow(start).subscribe(this);
+    }
   }
 
   /**
    * Returns the next page, or null if none has arrived. After an exception, close the subscription.
    */
   Feed.@Nullable Page poll(boolean withUnscannedRemovals) {
+    if (Backlog.isIn(start)) {
+      Feed.Page stored = feed.backlogPage(start);
+      start = stored.next();
+      followAfterBacklog();
+      return withUnscannedRemovals ? feed.withUnscannedRemovals(stored) : stored;
+    }
     Throwable failed = failure;
     if (failed != null) {
       throw feed.explain(failed);
@@ -55,9 +72,9 @@ final class ConsumerPages implements Flow.Subscriber<Feed.Page> {
     return withUnscannedRemovals ? feed.withUnscannedRemovals(anchored(page)) : anchored(page);
   }
 
-  /** Returns true once every slice has had a page. */
+  /** Returns true once every slice has had a page, or while a backlog is read. */
   boolean hasReadAllSlices() {
-    return unread.isEmpty();
+    return unread.isEmpty() || Backlog.isIn(start);
   }
 
   /** Returns true at the start of a scan, whose position depends on when it is read. */

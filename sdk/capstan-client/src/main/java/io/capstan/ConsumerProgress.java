@@ -12,9 +12,11 @@ import io.capstan.v1.FeedBookmark;
 import io.capstan.v1.WatchPosition;
 import io.capstan.watch.FeedBookmarks;
 import io.capstan.watch.WatchPositions;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /** One instance's place in the feed, both as stored and as handled. Confined to its thread. */
@@ -31,6 +33,7 @@ final class ConsumerProgress {
 
   private @Nullable ConsumerPages pages;
   private Feed.@Nullable Page page;
+  private final Set<String> effectKeyspaces = new HashSet<>();
   private int handled;
   private long savedNanos = Ticker.system().nanos();
 
@@ -65,6 +68,7 @@ final class ConsumerProgress {
       return false;
     }
     closePages();
+    effectKeyspaces.clear(); // a reset or a restore may have removed their rows
     stored = current;
     position = current.share();
     lag.assign(position);
@@ -158,6 +162,16 @@ final class ConsumerProgress {
   void committed(int changes) {
     advance(changes);
     stored = new Assignment(stored.definition(), position);
+  }
+
+  /** Records the keyspaces that a transaction is about to write, for a later restore. */
+  void willWrite(Set<String> keyspaces) {
+    for (String keyspace : keyspaces) {
+      if (!effectKeyspaces.contains(keyspace)) {
+        settings.store().addEffectKeyspace(settings.id(), keyspace);
+        effectKeyspaces.add(keyspace);
+      }
+    }
   }
 
   /** Stores the position, or invalidates the assignment if that has changed. */

@@ -68,7 +68,7 @@ record ConsumerSettings(
   }
 
   ConsumerFeed feed(ConsumerRecord record) {
-    return new ConsumerFeed(client, id, record);
+    return new ConsumerFeed(client, store, id, record);
   }
 
   static io.capstan.error.CapstanException absent() {

@@ -7,6 +7,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -20,6 +21,7 @@ final class TransactionAdapter {
 
   private final Transactions runner;
   private final Map<EncodedKey, Object> incremented = new ConcurrentHashMap<>();
+  private final Set<String> written = ConcurrentHashMap.newKeySet();
   private volatile @Nullable Throwable failedWrite;
 
   TransactionAdapter(Transactions runner) {
@@ -38,6 +40,7 @@ final class TransactionAdapter {
   <K, V> void write(Keyspace<K, V> keyspace, Consumer<AsyncKeyspace<K, V>> write) {
     try {
       write.accept(admit(keyspace));
+      written.add(keyspace.name());
     } catch (io.capstan.error.CapstanException e) {
       CapstanException failure = translate(e);
       failedWrite = failure;
@@ -46,6 +49,10 @@ final class TransactionAdapter {
       failedWrite = e;
       throw e;
     }
+  }
+
+  Set<String> writtenKeyspaces() {
+    return written;
   }
 
   /** Encodes the key of an increment, and remembers it for an {@link OutOfBoundsException}. */

@@ -7,6 +7,7 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.Supplier;
 
 /**
@@ -142,6 +143,10 @@ public final class TransactionContext {
         rows ->
             raw.increment(
                 rows.name(), adapter.incrementedKey(rows, key), delta, bounds.raw(), ttl));
+  }
+
+  Set<String> writtenKeyspaces() {
+    return adapter.writtenKeyspaces();
   }
 
   private <T> T read(Supplier<T> read) {

@@ -79,6 +79,7 @@ final class TransactionalDelivery<K, V> implements ConsumerDelivery {
       handler.accept(tx, progress.event(source, attempted++));
     } while (attempted < limit && Ticker.system().nanos() - end < 0 && mayContinue.getAsBoolean());
     handlerThrew = false;
+    progress.willWrite(tx.writtenKeyspaces());
     tx.put(store, progress.key(), progress.after(attempted).toByteArray());
     return true;
   }

@@ -38,10 +38,12 @@ public final class ConsumerFeed {
   private final ConsumerId id;
   private final ConsumerRecord record;
   private final Feed feed;
+  private final Backlog backlog;
   private final InstantSource clock;
 
   /** Binds to the record's keyspace. Throws REVISION_COMPACTED if that was in another cluster. */
-  public ConsumerFeed(CapstanClient client, ConsumerId id, ConsumerRecord record) {
+  public ConsumerFeed(
+      CapstanClient client, ConsumerStore store, ConsumerId id, ConsumerRecord record) {
     if (await(client.cluster()).incarnation() != record.getClusterIncarnation()) {
       throw gap(id, REPLACED);
     }
@@ -50,6 +52,7 @@ public final class ConsumerFeed {
     this.id = id;
     this.record = record;
     this.feed = keyspace.feed().boundTo(record.getKeyspaceIncarnation());
+    this.backlog = store.backlog(id, record);
     this.clock = await(keyspace.clusterClock());
   }
 
@@ -108,7 +111,18 @@ public final class ConsumerFeed {
     return anchored;
   }
 
-  /** Returns the pages after a bookmark. Subscribers must not block. */
+  /** Returns the next page of a bookmark that {@linkplain Backlog#isIn is in the backlog}. */
+  public Feed.Page backlogPage(FeedBookmark from) {
+    ChangesResult result = backlog.read(from);
+    FeedBookmark next = result.getFeed().getNext();
+    return new Feed.Page(
+        FeedBookmarks.within(from, FeedBookmarks.span(next)),
+        result,
+        FeedBookmarks.update(from, next),
+        0);
+  }
+
+  /** Returns the pages after a bookmark that has left the backlog. Subscribers must not block. */
   public Flow.Publisher<Feed.Page> follow(FeedBookmark from) {
     return feed.follow(
         request(FeedRead.newBuilder().setFrom(from)).setWaitMillis(WAIT_MILLIS).build(),
@@ -118,6 +132,9 @@ public final class ConsumerFeed {
   /** Returns the age of the oldest change after a bookmark, or the duration of its scan so far. */
   public Duration lag(FeedBookmark bookmark) {
     long oldest = FeedBookmarks.isScanning(bookmark) ? record.getStartedMillis() : Long.MAX_VALUE;
+    if (Backlog.isIn(bookmark)) {
+      var unused = lag(backlog.skip(bookmark)); // fails if a gap follows the backlog
+    }
     FeedBookmark left = anchored(bookmark);
     while (left.getCursorsCount() > 0) {
       ChangesResult page = readKeys(left, 1);
@@ -185,6 +202,9 @@ public final class ConsumerFeed {
   }
 
   private ChangesResult readKeys(FeedBookmark from, int limit) {
+    if (Backlog.isIn(from)) {
+      return backlog.read(from);
+    }
     FeedRead.Builder read = FeedRead.newBuilder().setFrom(from).setKeysOnly(true).setLimit(limit);
     return explained(feed.read(request(read).build()));
   }

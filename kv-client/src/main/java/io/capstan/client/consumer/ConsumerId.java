@@ -2,6 +2,8 @@ package io.capstan.client.consumer;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import java.util.Optional;
+import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /** The identity of a named consumer, and the keys of its rows, which share a hash tag. */
@@ -19,8 +21,21 @@ public record ConsumerId(String keyspace, String name) {
     }
   }
 
+  /** Returns the consumer whose record has a key, or empty for any other key. */
+  public static Optional<ConsumerId> ofRecordKey(byte[] key) {
+    Matcher parts = KEY.matcher(new String(key, UTF_8));
+    return parts.matches() && parts.group(3) == null
+        ? Optional.of(new ConsumerId(parts.group(1), parts.group(2)))
+        : Optional.empty();
+  }
+
+  /** Returns the start of the keys of all consumers of a keyspace. */
+  public static byte[] prefixOf(String keyspace) {
+    return ("{" + keyspace + "/").getBytes(UTF_8);
+  }
+
   /** Returns the key of the record, which is also the prefix of the other rows. */
-  byte[] recordKey() {
+  public byte[] recordKey() {
     return key("");
   }
 

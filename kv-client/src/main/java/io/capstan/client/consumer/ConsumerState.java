@@ -38,9 +38,10 @@ public record ConsumerState(
     List<FailedChange> recorded,
     Map<String, String> errors) {
   static final int FORMAT = 1;
+  static final int FORMAT_WITH_BACKLOG = 2;
 
   /** Decodes a consumer's rows, which are in key order. Returns empty if it has no record. */
-  static Optional<ConsumerState> decode(ConsumerId id, Iterator<Row> rows) {
+  public static Optional<ConsumerState> decode(ConsumerId id, Iterator<Row> rows) {
     ConsumerRecord record = null;
     Map<String, FeedBookmark> shares = new TreeMap<>();
     List<String> alive = new ArrayList<>();
@@ -70,7 +71,7 @@ public record ConsumerState(
 
   static ConsumerRecord decodeRecord(ConsumerId id, byte[] value) {
     ConsumerRecord record = parse(id, ConsumerRecord.parser(), value);
-    if (record.getFormat() != FORMAT) {
+    if (record.getFormat() != (record.hasBacklog() ? FORMAT_WITH_BACKLOG : FORMAT)) {
       throw unreadable(id);
     }
     return record;
@@ -89,6 +90,11 @@ public record ConsumerState(
         Failure.INVALID_ARGUMENT,
         "the state of %s was overwritten, or comes from a later release; upgrade this client, or delete the consumer"
             .formatted(id));
+  }
+
+  /** Returns the same state for the consumer of a copy of the keyspace. */
+  public ConsumerState withId(ConsumerId other) {
+    return new ConsumerState(other, record, shares, alive, recorded, errors);
   }
 
   /** Returns the bookmark of all slices. */

@@ -1,7 +1,5 @@
 package io.capstan.client.consumer;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-
 import io.capstan.client.CapstanClient;
 import io.capstan.client.Expected;
 import io.capstan.client.Keyspace;
@@ -10,6 +8,7 @@ import io.capstan.client.RequestOptions;
 import io.capstan.client.Row;
 import io.capstan.client.ScanRange;
 import io.capstan.client.TransactionContext;
+import io.capstan.client.Value;
 import io.capstan.error.CapstanException;
 import io.capstan.ring.SliceRanges;
 import io.capstan.ring.Token;
@@ -24,7 +23,6 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Function;
-import java.util.regex.Matcher;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -57,6 +55,10 @@ public final class ConsumerStore {
     return new FailureStore(client, this, id);
   }
 
+  Keyspace rows() {
+    return rows;
+  }
+
   public boolean exists() {
     return ConsumerFeed.await(client.cluster()).keyspace(keyspace()).isPresent();
   }
@@ -65,13 +67,7 @@ public final class ConsumerStore {
   public List<ConsumerId> list() {
     List<ConsumerId> ids = new ArrayList<>();
     rows.scan(ScanRange.prefix(new byte[] {'{'}).keysOnly(true))
-        .forEachRemaining(
-            row -> {
-              Matcher key = ConsumerId.KEY.matcher(new String(row.key(), UTF_8));
-              if (key.matches() && key.group(3) == null) {
-                ids.add(new ConsumerId(key.group(1), key.group(2)));
-              }
-            });
+        .forEachRemaining(row -> ConsumerId.ofRecordKey(row.key()).ifPresent(ids::add));
     return ids;
   }
 
@@ -115,7 +111,11 @@ public final class ConsumerStore {
   public void reset(ConsumerId id, KeyRange keys, StartPosition start) {
     ConsumerRecord record = ConsumerFeed.newRecord(client, id, keys, start);
     client.transact(
-        tx -> replace(tx, id, start == StartPosition.NOW ? withoutRewind(tx, id, record) : record));
+        tx -> {
+          replace(tx, id, start == StartPosition.NOW ? withoutRewind(tx, id, record) : record);
+          deletePrefix(tx, EffectKeyspaces.key(id, ""));
+        });
+    rows.deleteRange(ScanRange.prefix(Backlog.prefix(id)));
   }
 
   /** Advances a new record past the changes that instances have handled since it was made. */
@@ -133,25 +133,59 @@ public final class ConsumerStore {
 
   /** Deletes a consumer, and returns false if it did not exist. Heartbeats are left to expire. */
   public boolean delete(ConsumerId id) {
-    return client.transactAndGet(
-        tx -> {
-          boolean existed = tx.get(keyspace(), id.recordKey()).isPresent();
-          deleteProgress(tx, id);
-          tx.delete(keyspace(), id.recordKey());
-          return existed;
-        });
+    boolean deleted =
+        client.transactAndGet(
+            tx -> {
+              boolean existed = tx.get(keyspace(), id.recordKey()).isPresent();
+              deleteProgress(tx, id);
+              deletePrefix(tx, EffectKeyspaces.key(id, ""));
+              tx.delete(keyspace(), id.recordKey());
+              return existed;
+            });
+    rows.deleteRange(ScanRange.prefix(Backlog.prefix(id)));
+    return deleted;
   }
 
-  private void replace(TransactionContext tx, ConsumerId id, ConsumerRecord record) {
+  /** Returns the backlog of a record, which is empty unless the consumer was restored. */
+  Backlog backlog(ConsumerId id, ConsumerRecord record) {
+    return new Backlog(id, record.getBacklog(), key -> rows.get(key).value().map(Value::bytes));
+  }
+
+  /** Deletes a consumer's backlog if all its slices have left it. */
+  public void deleteHandledBacklog(ConsumerState seen) {
+    if (!seen.record().hasBacklog() || Backlog.isIn(seen.bookmark())) {
+      return;
+    }
+    ConsumerId id = seen.id();
+    long backlog = seen.record().getBacklog().getId();
+    rows.deleteRange(ScanRange.prefix(Backlog.prefix(id, backlog)));
+    client.transact(
+        tx ->
+            tx.get(keyspace(), id.recordKey())
+                .map(stored -> ConsumerState.decodeRecord(id, stored))
+                .filter(record -> record.getBacklog().getId() == backlog)
+                .ifPresent(
+                    record ->
+                        write(tx, id.recordKey(), Backlog.withoutBacklog(record).toByteArray())));
+  }
+
+  /** Records that a consumer's transactions write a keyspace. */
+  public void addEffectKeyspace(ConsumerId id, String keyspace) {
+    rows.put(EffectKeyspaces.key(id, keyspace), new byte[0]);
+  }
+
+  void replace(TransactionContext tx, ConsumerId id, ConsumerRecord record) {
     deleteProgress(tx, id);
     tx.put(keyspace(), id.recordKey(), record.toByteArray());
   }
 
   private void deleteProgress(TransactionContext tx, ConsumerId id) {
-    for (byte[] prefix : List.of(id.shareKey(""), id.failurePrefix())) {
-      tx.scan(keyspace(), ScanRange.prefix(prefix))
-          .forEach(row -> tx.delete(keyspace(), row.key()));
-    }
+    deletePrefix(tx, id.shareKey(""));
+    deletePrefix(tx, id.failurePrefix());
+  }
+
+  private void deletePrefix(TransactionContext tx, byte[] prefix) {
+    tx.scan(keyspace(), ScanRange.prefix(prefix)).forEach(row -> tx.delete(keyspace(), row.key()));
   }
 
   public void heartbeat(ConsumerId id, String instance, Duration ttl) {

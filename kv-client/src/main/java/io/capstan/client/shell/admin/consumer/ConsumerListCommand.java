@@ -73,7 +73,7 @@ final class ConsumerListCommand implements Callable<Integer> {
     Optional<ConsumerState> stored = Optional.empty();
     try {
       stored = store.read(id);
-      return stored.map(state -> measure(client, state));
+      return stored.map(state -> measure(client, store, state));
     } catch (CapstanException e) {
       return Optional.of(
           new Status(
@@ -86,8 +86,9 @@ final class ConsumerListCommand implements Callable<Integer> {
     }
   }
 
-  private static Status measure(CapstanClient client, ConsumerState state) {
-    Duration lag = new ConsumerFeed(client, state.id(), state.record()).lag(state.bookmark());
+  private static Status measure(CapstanClient client, ConsumerStore store, ConsumerState state) {
+    Duration lag =
+        new ConsumerFeed(client, store, state.id(), state.record()).lag(state.bookmark());
     String error =
         state.alive().stream()
             .map(state.errors()::get)

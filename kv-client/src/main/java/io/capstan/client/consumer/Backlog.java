@@ -1,0 +1,147 @@
+package io.capstan.client.consumer;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import com.google.protobuf.ByteString;
+import io.capstan.ring.SliceRanges;
+import io.capstan.v1.Change;
+import io.capstan.v1.ChangesResult;
+import io.capstan.v1.ConsumerBacklog;
+import io.capstan.v1.ConsumerRecord;
+import io.capstan.v1.FeedBookmark;
+import io.capstan.v1.FeedCursor;
+import io.capstan.watch.FeedBookmarks;
+import java.nio.ByteBuffer;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Function;
+
+/**
+ * The changes that a consumer had yet to handle when its source was restored, in the format of
+ * {@link ConsumerBacklog} (protocols/consumers.md R33). Their positions are negative, so they
+ * precede all of the new feed's, and no node accepts one. Immutable; calls block.
+ */
+public final class Backlog {
+  /** The position of the first change. */
+  static final long FIRST = Long.MIN_VALUE;
+
+  private static final int ORDINAL_BITS = 16;
+
+  private final ConsumerId id;
+  private final ConsumerBacklog backlog;
+  private final Function<byte[], Optional<byte[]>> rows;
+
+  /** Creates a backlog whose rows a function returns by key, from a cluster or a backup. */
+  public Backlog(ConsumerId id, ConsumerBacklog backlog, Function<byte[], Optional<byte[]>> rows) {
+    this.id = id;
+    this.backlog = backlog;
+    this.rows = rows;
+  }
+
+  /** Returns true if some slices of a bookmark have not reached the end of the backlog. */
+  public static boolean isIn(FeedBookmark bookmark) {
+    return bookmark.getCursorsList().stream().anyMatch(Backlog::isIn);
+  }
+
+  private static boolean isIn(FeedCursor cursor) {
+    return cursor.getPosition() < 0;
+  }
+
+  /** Returns false for an initial scan that has delivered nothing, and so needs no changes. */
+  public static boolean hasStarted(FeedCursor cursor) {
+    return !cursor.hasScanFrom() || !cursor.getScanFrom().isEmpty();
+  }
+
+  static ConsumerRecord withoutBacklog(ConsumerRecord record) {
+    return record.toBuilder().setFormat(ConsumerState.FORMAT).clearBacklog().build();
+  }
+
+  static long position(long page, int ordinal) {
+    return FIRST + (page << ORDINAL_BITS) + ordinal;
+  }
+
+  /** Returns the start of the keys of all backlogs of a consumer. */
+  static byte[] prefix(ConsumerId id) {
+    return text(id).getBytes(UTF_8);
+  }
+
+  static byte[] prefix(ConsumerId id, long backlog) {
+    return (text(id) + Long.toHexString(backlog) + "/").getBytes(UTF_8);
+  }
+
+  static byte[] key(ConsumerId id, long backlog, long page, int part) {
+    return (new String(prefix(id, backlog), UTF_8) + page + "/" + part).getBytes(UTF_8);
+  }
+
+  private static String text(ConsumerId id) {
+    return "backlog/" + id.keyspace() + "/" + id.name() + "/";
+  }
+
+  /** Returns the next page for the first adjacent slices of a bookmark that are in the backlog. */
+  public ChangesResult read(FeedBookmark bookmark) {
+    FeedBookmark from = firstAdjacent(bookmark);
+    long first =
+        from.getCursorsList().stream().mapToLong(FeedCursor::getPosition).min().orElseThrow();
+    long page = (first - FIRST) >> ORDINAL_BITS;
+    ChangesResult.Builder result = ChangesResult.newBuilder();
+    changes(page).stream()
+        .filter(change -> FeedBookmarks.wants(from, change))
+        .forEach(result::addChanges);
+    result
+        .getFeedBuilder()
+        .setNext(
+            page + 1 < backlog.getPages()
+                ? FeedBookmarks.advance(from, position(page + 1, 0))
+                : skip(from));
+    return result.build();
+  }
+
+  private static FeedBookmark firstAdjacent(FeedBookmark bookmark) {
+    FeedBookmark.Builder part = bookmark.toBuilder().clearCursors();
+    int end = 0;
+    for (FeedCursor cursor : bookmark.getCursorsList()) {
+      if (isIn(cursor) && (part.getCursorsCount() == 0 || cursor.getFirstSlice() == end)) {
+        part.addCursors(cursor);
+        end = SliceRanges.end(FeedBookmarks.slices(cursor));
+      }
+    }
+    return part.build();
+  }
+
+  /** Returns a bookmark whose slices have all left the backlog. Their scans keep their keys. */
+  public FeedBookmark skip(FeedBookmark bookmark) {
+    FeedBookmark after = bookmark;
+    for (FeedCursor cursor : bookmark.getCursorsList()) {
+      if (isIn(cursor)) {
+        after = FeedBookmarks.update(after, moved(cursor, backlog.getResume()));
+      }
+    }
+    return after;
+  }
+
+  /** Returns a cursor's slices and scan, at the positions of another bookmark. */
+  static FeedBookmark moved(FeedCursor cursor, FeedBookmark positions) {
+    FeedBookmark.Builder moved =
+        FeedBookmarks.within(positions, FeedBookmarks.slices(cursor)).toBuilder();
+    if (cursor.hasScanFrom()) {
+      moved.getCursorsBuilderList().forEach(each -> each.setScanFrom(cursor.getScanFrom()));
+    }
+    return moved.build();
+  }
+
+  private List<Change> changes(long page) {
+    ByteBuffer first = ByteBuffer.wrap(part(page, 0));
+    int size = first.remaining() < Integer.BYTES ? Integer.MAX_VALUE : first.getInt();
+    ByteString bytes = ByteString.copyFrom(first);
+    for (int part = 1; bytes.size() < size; part++) {
+      bytes = bytes.concat(ByteString.copyFrom(part(page, part)));
+    }
+    return ConsumerState.parse(id, ChangesResult.parser(), bytes.toByteArray()).getChangesList();
+  }
+
+  private byte[] part(long page, int part) {
+    return rows.apply(key(id, backlog.getId(), page, part))
+        .orElseThrow(
+            () -> ConsumerFeed.gap(id, "the changes that a restore stored for it were deleted"));
+  }
+}
