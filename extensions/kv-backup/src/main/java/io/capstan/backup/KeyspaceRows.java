@@ -112,6 +112,16 @@ final class KeyspaceRows implements RowLoad.Rows {
     return null;
   }
 
+  /** Returns the next row of a STRONG keyspace, even if it has expired. */
+  @Nullable Row nextStored() {
+    for (Merged next = merged(); next != null; next = merged()) {
+      if (!next.row().isDeleted()) {
+        return toClientRow(next.key(), next.time().withWallExpiry(next.row()));
+      }
+    }
+    return null;
+  }
+
   private @Nullable Live nextPart(CrdtParts parts) {
     while (true) {
       Part part = parts.poll();

@@ -4,14 +4,17 @@ import com.google.protobuf.ByteString;
 import io.capstan.backup.archive.Archive;
 import io.capstan.backup.archive.Overlay;
 import io.capstan.backup.archive.Window;
+import io.capstan.backup.consumer.RestoredKeyspace;
 import io.capstan.backup.storage.BackupStorage;
 import io.capstan.backup.storage.ScratchDirectory;
 import io.capstan.backup.v1.BackupManifest;
 import io.capstan.backup.v1.StoredCheckpoint;
 import io.capstan.backup.v1.StoredFile;
+import io.capstan.client.Row;
 import io.capstan.client.shell.output.FileErrors;
 import io.capstan.log.v1.AppliedRecord;
 import io.capstan.ring.ShardLayout;
+import io.capstan.server.core.feed.FeedView;
 import io.capstan.server.core.history.HistoryView;
 import io.capstan.server.storage.RowKey;
 import io.capstan.server.storage.RowStore;
@@ -29,17 +32,20 @@ import java.nio.file.Path;
 import java.time.Instant;
 import java.time.InstantSource;
 import java.util.ArrayList;
+import java.util.Iterator;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
  * The stores of a backup, opened for reading. They are assembled in a temporary directory, with
  * symbolic links to the immutable data files. Thread-safe until closed.
  */
-final class OpenBackup implements AutoCloseable {
+final class OpenBackup implements AutoCloseable, RestoredKeyspace.Contents {
   private final ScratchDirectory temporary;
   private final BackupManifest manifest;
   private final ShardLayout layout;
@@ -148,6 +154,25 @@ final class OpenBackup implements AutoCloseable {
       }
     }
     return new KeyspaceRows(keyspace, sources, clock, true);
+  }
+
+  @Override
+  public Iterator<Row> storedRows(Keyspace keyspace, byte[] start) {
+    KeyspaceRows rows =
+        rowsFrom(keyspace, ByteString.copyFrom(start), InstantSource.fixed(Instant.EPOCH));
+    return Stream.iterate(rows.nextStored(), Objects::nonNull, last -> rows.nextStored())
+        .iterator();
+  }
+
+  @Override
+  public FeedView feed(Keyspace keyspace, int shard) {
+    OpenStore holder =
+        storesOf(keyspace).stream()
+            .filter(open -> open.checkpoint().getShardsList().contains(shard))
+            .findFirst()
+            .orElseThrow();
+    return FeedView.of(
+        new StoredRecords(holder.view(), new ShardKeys(shard).feed(keyspace.getIncarnation())));
   }
 
   /** Returns the live rows in one slice of an EVENTUAL keyspace. */

@@ -1,6 +1,8 @@
 package io.capstan.backup;
 
 import io.capstan.backup.archive.Window;
+import io.capstan.backup.consumer.ConsumerRestore;
+import io.capstan.backup.consumer.RestoredKeyspace;
 import io.capstan.v1.Keyspace;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -47,6 +49,22 @@ final class OpenSources implements AutoCloseable {
 
   OpenBackup of(Keyspace source) {
     return Objects.requireNonNull(byIncarnation.get(source.getIncarnation()));
+  }
+
+  /** Returns the keyspaces of a plan that consumers can read, write or be stored in. */
+  List<RestoredKeyspace> withConsumers(RestorePlan plan) {
+    return plan.sources().stream()
+        .filter(source -> ConsumerRestore.mayStoreConsumers(source.keyspace()))
+        .map(
+            source ->
+                new RestoredKeyspace(
+                    source.keyspace(),
+                    plan.target(source),
+                    source.backup(),
+                    source.window(),
+                    source.millis(),
+                    of(source.keyspace())))
+        .toList();
   }
 
   @Override

@@ -1,5 +1,6 @@
 package io.capstan.backup;
 
+import io.capstan.backup.consumer.ConsumerRestore;
 import io.capstan.client.routing.ClusterView;
 import io.capstan.client.shell.output.ByteSizes;
 import io.capstan.client.shell.output.Table;
@@ -18,7 +19,12 @@ import java.util.Map;
  * @param live the cluster to which the plan restores
  */
 record PlanOutput(
-    RestorePlan plan, OpenSources open, UserRestore.Plan users, ClusterView live, boolean replace) {
+    RestorePlan plan,
+    OpenSources open,
+    UserRestore.Plan users,
+    ConsumerRestore consumers,
+    ClusterView live,
+    boolean replace) {
   /** A larger keyspace gets an estimate, so that the plan does not read all of it. */
   private static final int COUNTED_ROWS_MAX = 100_000;
 
@@ -59,6 +65,7 @@ record PlanOutput(
           "users left out: %s (to create those that the cluster lacks, add --users)"
               .formatted(String.join(", ", users.leftOut())));
     }
+    consumers.printText(out);
     out.flush();
   }
 
@@ -79,6 +86,7 @@ record PlanOutput(
                       }
                       json.array("left_out", texts);
                     }));
+    consumers.printJson(out);
     JsonWriter.print(
         out,
         json ->

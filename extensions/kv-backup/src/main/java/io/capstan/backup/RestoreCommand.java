@@ -2,6 +2,7 @@ package io.capstan.backup;
 
 import static io.capstan.backup.Calls.await;
 
+import io.capstan.backup.consumer.ConsumerRestore;
 import io.capstan.backup.storage.BackupStorage;
 import io.capstan.backup.v1.BackupManifest;
 import io.capstan.client.CapstanClient;
@@ -180,7 +181,12 @@ final class RestoreCommand implements Callable<Integer> {
           checks.requireIntact(progress, stop::asked);
           open.open(plan.sources(), backups, location.temporary(), progress, stop::asked);
         }
-        print(new PlanOutput(plan, open, userPlan, cluster, replace));
+        var consumers =
+            new ConsumerRestore(client, terminal, retries, method(), open.withConsumers(plan));
+        consumers.plan(
+            backups.archive(),
+            cluster.keyspaces().stream().filter(TargetKeyspaces::isOpen).toList());
+        print(new PlanOutput(plan, open, userPlan, consumers, cluster, replace));
         if (planOnly) {
           checkTargets.run();
           return Exit.OK.code();
@@ -190,7 +196,7 @@ final class RestoreCommand implements Callable<Integer> {
             new FileRestore(calls, open::of, location.uploads(), terminal, startNanos)) {
           boolean sameCluster = isOf(cluster, plan);
           applySettings(client, plan, sameCluster, retries);
-          var rows = new RowRestore(client, plan, open, files, retries, json);
+          var rows = new RowRestore(client, plan, open, files, consumers, retries, json);
           if (!(replace ? rows.replace() : rows.merge(sameCluster, overwrite))) {
             return Exit.UNAVAILABLE.code();
           }
@@ -263,6 +269,13 @@ final class RestoreCommand implements Callable<Integer> {
   }
 
   /** A restore prints its plan to standard error, because programs parse its results. */
+  private ConsumerRestore.Method method() {
+    if (replace) {
+      return ConsumerRestore.Method.REPLACE;
+    }
+    return overwrite ? ConsumerRestore.Method.OVERWRITE : ConsumerRestore.Method.FILL;
+  }
+
   private void print(PlanOutput plan) {
     if (planOnly && json) {
       plan.printJson(terminal.out());

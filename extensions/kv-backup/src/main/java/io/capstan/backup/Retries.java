@@ -1,5 +1,6 @@
 package io.capstan.backup;
 
+import io.capstan.backup.consumer.ConsumerRestore;
 import io.capstan.client.shell.Terminal;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
@@ -15,10 +16,12 @@ import java.util.function.Supplier;
  *
  * @param timeout how long to repeat a step after its first transient failure
  */
-record Retries(Duration timeout, Terminal terminal, BooleanSupplier stopped) {
+record Retries(Duration timeout, Terminal terminal, BooleanSupplier stopped)
+    implements ConsumerRestore.Retrying {
   private static final Duration PAUSE = Duration.ofMillis(250);
 
-  void run(Runnable step) {
+  @Override
+  public void run(Runnable step) {
     var unused =
         get(
             () -> {
@@ -28,7 +31,8 @@ record Retries(Duration timeout, Terminal terminal, BooleanSupplier stopped) {
   }
 
   /** Returns the step's result, or throws its last failure. */
-  <T> T get(Supplier<T> step) {
+  @Override
+  public <T> T get(Supplier<T> step) {
     Ticker ticker = Ticker.system();
     long deadline = 0;
     for (boolean first = true; ; first = false) {

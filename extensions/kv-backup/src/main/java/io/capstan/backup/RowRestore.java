@@ -2,6 +2,7 @@ package io.capstan.backup;
 
 import static io.capstan.backup.Calls.await;
 
+import io.capstan.backup.consumer.ConsumerRestore;
 import io.capstan.client.CapstanClient;
 import io.capstan.client.routing.ClusterView;
 import io.capstan.client.shell.CommandFailed;
@@ -33,6 +34,7 @@ final class RowRestore {
   private final RestorePlan plan;
   private final OpenSources open;
   private final FileRestore files;
+  private final ConsumerRestore consumers;
   private final VersionRestore versions;
   private final Terminal terminal;
   private final Retries retries;
@@ -49,12 +51,14 @@ final class RowRestore {
       RestorePlan plan,
       OpenSources open,
       FileRestore files,
+      ConsumerRestore consumers,
       Retries retries,
       boolean json) {
     this.client = client;
     this.plan = plan;
     this.open = open;
     this.files = files;
+    this.consumers = consumers;
     this.terminal = retries.terminal();
     this.retries = retries;
     this.json = json;
@@ -82,6 +86,22 @@ final class RowRestore {
       }
       throw failure;
     }
+  }
+
+  /** Throws if this run was interrupted, or another one has taken over. */
+  private void requireCurrent() {
+    if (retries.stopped().getAsBoolean()) {
+      throw CommandFailed.unavailable(
+          "interrupted before the consumers were restored",
+          "run the same command again; unless it has --replace, add --overwrite");
+    }
+    ClusterView cluster = await(client.admin().latestCluster());
+    bound.values().stream()
+        .filter(
+            target ->
+                cluster.keyspace(target.getName()).map(Keyspace::getIncarnation).orElse(0)
+                    != target.getIncarnation())
+        .forEach(target -> TargetKeyspaces.requireUnchanged(client, target));
   }
 
   private Keyspace bind(String name) {
@@ -126,6 +146,7 @@ final class RowRestore {
       }
     }
     files.finish();
+    consumers.apply(name -> name, this::requireCurrent);
     ingested.forEach(this::print);
     return true;
   }
@@ -217,6 +238,9 @@ final class RowRestore {
       replacements.add(filled.get());
     }
     files.finish();
+    Map<String, String> filled = new HashMap<>();
+    replacements.forEach(each -> filled.put(each.name(), each.staging().getName()));
+    consumers.apply(name -> Objects.requireNonNull(filled.get(name)), this::requireCurrent);
     swap(replacements);
     return true;
   }

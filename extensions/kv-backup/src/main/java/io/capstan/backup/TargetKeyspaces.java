@@ -142,6 +142,11 @@ final class TargetKeyspaces {
     return fixed.substring(0, fixed.length() - RUN_DIGITS);
   }
 
+  /** Returns false for a keyspace that a restore has closed, or has yet to swap in. */
+  static boolean isOpen(Keyspace keyspace) {
+    return !keyspace.hasLoad() && !isTemporary(keyspace.getName());
+  }
+
   static boolean isTemporary(String name) {
     return name.matches("restoring-\\p{XDigit}{16}");
   }
