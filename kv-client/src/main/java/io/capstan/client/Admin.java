@@ -54,6 +54,8 @@ import io.capstan.v1.ShardMark;
 import io.capstan.v1.Store;
 import io.capstan.v1.TakeCutResponse;
 import io.capstan.v1.User;
+import io.capstan.v1.WatchDropsRequest;
+import io.capstan.v1.WatchDropsResponse;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.List;
@@ -78,6 +80,9 @@ public final class Admin {
 
   /** Long, because the node must flush its memory and may be busy with another checkpoint. */
   private static final Duration CHECKPOINT_DEADLINE = Duration.ofMinutes(1);
+
+  /** Independent of the client's deadline, because a node holds the call for a second. */
+  private static final Duration WATCH_DROPS_DEADLINE = Duration.ofSeconds(5);
 
   private final AdminCalls calls;
   private final BackupCalls backupCalls;
@@ -652,6 +657,14 @@ public final class Admin {
             .addAllShards(shards)
             .setEpoch(view.epoch());
     return checkpoint(address(view, nodeId), request.setAdvances(true).build());
+  }
+
+  /**
+   * Polls a node for the drops that wait for an archiver of change feeds. Releases 1 to 4 fail with
+   * VERSION_UNSUPPORTED.
+   */
+  public CompletionStage<WatchDropsResponse> watchDrops(String nodeId, WatchDropsRequest request) {
+    return readAt(nodeId, address -> calls.watchDrops(address, request, WATCH_DROPS_DEADLINE));
   }
 
   /** Asks a node for the log positions of all STRONG shards at one instant during this call. */

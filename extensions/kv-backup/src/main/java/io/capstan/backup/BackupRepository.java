@@ -3,6 +3,7 @@ package io.capstan.backup;
 import io.capstan.backup.archive.Archive;
 import io.capstan.backup.archive.Window;
 import io.capstan.backup.storage.BackupStorage;
+import io.capstan.backup.storage.LockMode;
 import io.capstan.backup.v1.BackupManifest;
 import io.capstan.backup.v1.StoredFile;
 import io.capstan.client.routing.ClusterView;
@@ -18,6 +19,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.Consumer;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
@@ -36,6 +38,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class BackupRepository {
   private static final Duration LOCK_WAIT = Duration.ofMinutes(1);
+  private static final Duration BRIEF_LOCK_WAIT = Duration.ofSeconds(3);
   private static final String SUFFIX = ".backup";
   private static final String BASES = "bases/";
   private static final Pattern MANIFEST = Pattern.compile("\\d{8}T\\d{6}Z\\.backup");
@@ -65,6 +68,7 @@ final class BackupRepository {
     Set<String> names = storage.list(BackupStorage.ROOT).keySet();
     if (!names.isEmpty()
         && !names.contains(BackupStorage.FILES)
+        && !names.equals(Set.of(BASES))
         && (!names.contains(Archive.FOLDER) || new Archive(storage).chainNames("").isEmpty())
         && names.stream().noneMatch(MANIFEST.asMatchPredicate())) {
       throw CommandFailed.usage(
@@ -88,38 +92,57 @@ final class BackupRepository {
     return new Archive(storage);
   }
 
-  /** Acquires the exclusive lock until the storage is closed. */
-  void lock(Terminal terminal) throws IOException {
-    acquire(storage::lock, terminal);
+  /**
+   * Acquires a lock until the storage is closed. Waits up to a minute if the holder is likely to be
+   * a deletion, or a follower, which can start a backup at any time.
+   */
+  void lock(LockMode mode, Terminal terminal) throws IOException {
+    boolean waits = mode == LockMode.READ || !archive().chainNames("").isEmpty();
+    acquire(
+        mode,
+        waits ? LOCK_WAIT : Duration.ZERO,
+        refusal -> terminal.say(refusal.getMessage() + "; waiting up to a minute"));
   }
 
   void lockToRead(Terminal terminal) throws IOException {
-    acquire(storage::lockToRead, terminal);
+    lock(LockMode.READ, terminal);
   }
 
-  /** Waits in a location with an archive, where a follower can start a backup at any time. */
-  private void acquire(Workers.Task attempt, Terminal terminal) throws IOException {
-    long deadline = Ticker.system().nanos() + LOCK_WAIT.toNanos();
+  /** Exchanges the current lock for the exclusive one. Returns false, with no lock, if refused. */
+  boolean tryLockToDelete() throws IOException {
+    try {
+      acquire(LockMode.DELETE, BRIEF_LOCK_WAIT, refusal -> {});
+      return true;
+    } catch (CommandFailed e) {
+      if (!storage.isInUse(e)) {
+        throw e;
+      }
+      return false;
+    }
+  }
+
+  private void acquire(LockMode mode, Duration limit, Consumer<CommandFailed> waits)
+      throws IOException {
+    long deadline = Ticker.system().nanos() + limit.toNanos();
     for (boolean first = true; ; first = false) {
       try {
-        attempt.run();
+        storage.lock(mode);
         return;
       } catch (CommandFailed e) {
         if (!storage.isInUse(e)
-            || archive().chainNames("").isEmpty()
             || Ticker.system().nanos() - deadline >= 0
             || !Poll.system().pause()) {
           throw e;
         }
         if (first) {
-          terminal.say(e.getMessage() + "; waiting up to a minute");
+          waits.accept(e);
         }
       }
     }
   }
 
-  /** Returns the complete backups that have change feeds and all their files, oldest first. */
-  List<BackupManifest> bases() throws IOException {
+  /** Returns the backups that can start a window, whether scheduled or bases, oldest first. */
+  List<BackupManifest> starts() throws IOException {
     List<BackupManifest> marked =
         readable().stream()
             .filter(backup -> !backup.getEnded().isEmpty() && backup.getFeedsCount() > 0)
@@ -129,7 +152,7 @@ final class BackupRepository {
 
   /** Returns the windows of all keyspaces, including empty ones. */
   List<Window> windows() throws IOException {
-    return archive().chainNames("").isEmpty() ? List.of() : archive().windows(bases());
+    return archive().chainNames("").isEmpty() ? List.of() : archive().windows(starts());
   }
 
   /** Rejects a location that belongs to a cluster with another name. */
@@ -177,6 +200,11 @@ final class BackupRepository {
     } catch (IOException e) {
       throw storage.failure(e);
     }
+  }
+
+  /** Returns true if a new backup cannot have this ID. */
+  boolean isTaken(String id) throws IOException {
+    return ids().contains(id) || storage.list(BASES).containsKey(id);
   }
 
   /** Marks a backup as a base. This must precede the first version of its manifest. */
@@ -243,7 +271,8 @@ final class BackupRepository {
   }
 
   /**
-   * Removes backups and all files that no other backup references.
+   * Removes backups and all files that no other backup references. The caller holds {@link
+   * LockMode#DELETE}, or {@link LockMode#ADD} if the backups are unfinished.
    *
    * @return the backups whose manifests are unreadable; if there are any, no files are removed,
    *     because those backups may reference them
@@ -252,9 +281,11 @@ final class BackupRepository {
     for (String id : ids) {
       storage.delete(id + SUFFIX);
     }
+    List<String> remaining = ids();
+    removeMarkersExcept(remaining);
     Set<String> used = new HashSet<>();
     List<String> unreadable = new ArrayList<>();
-    for (String id : ids()) {
+    for (String id : remaining) {
       try {
         read(id).getCheckpointsList().stream()
             .flatMap(checkpoint -> checkpoint.getFilesList().stream())
@@ -267,6 +298,15 @@ final class BackupRepository {
       removeAllBut(used);
     }
     return unreadable;
+  }
+
+  /** Also removes the markers of bases that release 4 has removed. */
+  private void removeMarkersExcept(List<String> ids) throws IOException {
+    for (String id : storage.list(BASES).keySet()) {
+      if (!ids.contains(id) && MANIFEST.matcher(id + SUFFIX).matches()) {
+        storage.delete(BASES + id);
+      }
+    }
   }
 
   private void removeAllBut(Set<String> used) throws IOException {

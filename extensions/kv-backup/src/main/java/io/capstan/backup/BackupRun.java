@@ -15,6 +15,7 @@ import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.protocol.Feature;
 import io.capstan.protocol.FeedOptions;
+import io.capstan.runtime.Poll;
 import io.capstan.runtime.Ticker;
 import io.capstan.server.storage.StoreException;
 import io.capstan.v1.CheckpointFile;
@@ -45,7 +46,7 @@ import java.util.function.IntPredicate;
 /**
  * The creation of one backup. It checkpoints the nodes and copies the files that the repository
  * lacks. The manifest is written as the copy progresses, so that the next backup can reuse the
- * files of an interrupted one. Not thread-safe.
+ * files of an interrupted one. The caller holds the lock to add. An instance runs only once.
  */
 final class BackupRun {
   private static final int ATTEMPTS = 10;
@@ -54,9 +55,6 @@ final class BackupRun {
   // The time for which all shards stay paused in the first pass, and in later ones.
   private static final Duration FIRST_PAUSE = Duration.ofSeconds(2);
   private static final Duration LATER_PAUSE = Duration.ofSeconds(5);
-
-  /** Progress is saved after copying this many bytes per byte of the manifest. */
-  private static final long SAVE_RATIO = 100;
 
   private final CapstanClient client;
   private final BackupRepository repository;
@@ -76,11 +74,9 @@ final class BackupRun {
   /** The limit exceeds the first pause, because a change of source prevents the reuse of files. */
   private final SlowNodes slow = new SlowNodes(Ticker.system(), LATER_PAUSE.dividedBy(2));
 
-  private final List<Keyspace> omitted = new ArrayList<>();
-
+  private final ProgressSaves saves = new ProgressSaves(Ticker.system());
   private long newBytes;
-  private long savedBytes;
-  private long manifestBytes;
+  private boolean base;
 
   interface Watcher {
     /** Called when the copy of one store of a node starts. */
@@ -110,15 +106,21 @@ final class BackupRun {
       Watcher watcher) {
     this.client = client;
     this.repository = repository;
-    this.without = without;
+    this.without = new TreeSet<>(without);
     this.skipped = new HashSet<>(without);
     this.clock = clock;
     this.stop = stop;
     this.watcher = watcher;
   }
 
+  /** Takes a follower's base. It skips nodes that fail, because windows need no EVENTUAL rows. */
+  BackupManifest runAsBase() throws IOException {
+    base = true;
+    return run();
+  }
+
   BackupManifest run() throws IOException {
-    Instant start = clock.instant();
+    Instant start = awaitUnusedId();
     // Connect first: on a busy machine, the first contact can use up a request's whole deadline.
     var unusedView = await(client.cluster());
     ClusterView cluster = await(client.admin().latestCluster());
@@ -129,15 +131,14 @@ final class BackupRun {
         .setId(BackupIds.of(start))
         .setBegun(start.toString())
         .setCluster(withoutLoads(cluster))
-        .addAllWithout(new TreeSet<>(without));
-    if (repository.ids().contains(manifest.getId())) {
-      throw CommandFailed.unavailable(
-          "a backup was already started in this second", "run the same command again");
-    }
+        .addAllWithout(without);
     manifest.addAllUsers(users());
     BackupManifest done;
     try {
       repository.storage().removePartialFiles();
+      if (base) {
+        repository.markAsBase(manifest.getId());
+      }
       done = copyAll(cluster);
     } catch (IOException e) {
       // With a bucket, only the temporary directory has failed, and the uploads can be reused.
@@ -151,17 +152,24 @@ final class BackupRun {
     return done;
   }
 
-  /** Returns true if this run has seen an unfinished restore from the backup. */
-  boolean sawRestoreFrom(BackupManifest backup) {
-    return omitted.stream().anyMatch(keyspace -> FileRestore.isSourceOf(backup, keyspace));
+  /** Returns the start time. IDs count seconds, and the last backup can have begun in this one. */
+  private Instant awaitUnusedId() throws IOException {
+    for (int attempt = 1; attempt <= ATTEMPTS; attempt++) {
+      Instant start = clock.instant();
+      if (!repository.isTaken(BackupIds.of(start))) {
+        return start;
+      }
+      var unused = new Poll(Ticker.system(), Duration.ofMillis(250)).pause();
+    }
+    throw CommandFailed.unavailable(
+        "a backup was already started in this second", "run the same command again");
   }
 
   /** Omits the keyspaces that a restore has only partially filled. */
   private GetClusterResponse withoutLoads(ClusterView cluster) {
     var complete = cluster.toProto().toBuilder().clearKeyspaces();
     for (Keyspace keyspace : cluster.toProto().getKeyspacesList()) {
-      if (keyspace.hasLoad()) {
-        omitted.add(keyspace);
+      if (keyspace.hasLoad() || TargetKeyspaces.isTemporary(keyspace.getName())) {
         watcher.warn(
             "keyspace \"%s\" is being restored, so this backup omits it"
                 .formatted(keyspace.getName()));
@@ -179,8 +187,9 @@ final class BackupRun {
       copyStrong(cluster);
     }
     if (has(new ClusterView(manifest.getCluster()), Mode.MODE_EVENTUAL)) {
-      OmittedRegions.warnings(cluster, without).forEach(watcher::warn);
       copyEventual();
+      OmittedRegions.warnings(cluster, without).forEach(watcher::warn);
+      omitDroppedKeyspaces();
     }
     BackupManifest done =
         manifest.setEnded(clock.instant().toString()).setNewBytes(newBytes).build();
@@ -191,6 +200,25 @@ final class BackupRun {
     }
     repository.write(done);
     return done;
+  }
+
+  /** Omits the EVENTUAL keyspaces whose rows the nodes may have deleted during the copy. */
+  private void omitDroppedKeyspaces() {
+    List<Integer> live =
+        await(client.admin().latestCluster()).keyspaces().stream()
+            .map(Keyspace::getIncarnation)
+            .toList();
+    var remaining = manifest.getCluster().toBuilder().clearKeyspaces();
+    for (Keyspace keyspace : manifest.getCluster().getKeyspacesList()) {
+      if (keyspace.getMode() == Mode.MODE_EVENTUAL && !live.contains(keyspace.getIncarnation())) {
+        watcher.warn(
+            "keyspace \"%s\" was dropped or replaced during the copy, so this backup omits it"
+                .formatted(keyspace.getName()));
+      } else {
+        remaining.addKeyspaces(keyspace);
+      }
+    }
+    manifest.setCluster(remaining);
   }
 
   /** Removes everything that this run has written, so that a full volume does not stay full. */
@@ -338,12 +366,7 @@ final class BackupRun {
       }
       Set<Integer> moved = new HashSet<>();
       for (Map.Entry<String, List<Integer>> node : wanted.entrySet()) {
-        StoredCheckpoint.Builder checkpoint = copyEventual(cluster, node.getKey(), node.getValue());
-        Set<Integer> provided = Set.copyOf(checkpoint.getShardsList());
-        node.getValue().stream().filter(slice -> !provided.contains(slice)).forEach(moved::add);
-        // Keep the slices that moved too: this node may have had the only copy of a row, and a
-        // restore merges replicas.
-        keep(checkpoint.clearShards().addAllShards(node.getValue()).build());
+        moved.addAll(copyEventual(cluster, node.getKey(), node.getValue()));
       }
       left.retainAll(moved);
     }
@@ -366,29 +389,29 @@ final class BackupRun {
     return holders;
   }
 
-  private StoredCheckpoint.Builder copyEventual(
-      ClusterView cluster, String node, List<Integer> slices) throws IOException {
+  /** Copies a node's slices, and returns those that have moved. */
+  private List<Integer> copyEventual(ClusterView cluster, String node, List<Integer> slices)
+      throws IOException {
     try {
-      return copySlices(cluster, node, slices);
-    } catch (CapstanException e) {
-      throw unreadable(cluster, node, e);
-    }
-  }
-
-  /** Fails early if a node with EVENTUAL rows is down. Needs no lock. */
-  void requireReplicas() {
-    ClusterView cluster = await(client.admin().latestCluster());
-    if (!has(cluster, Mode.MODE_EVENTUAL)) {
-      return;
-    }
-    for (String node : holders(cluster, slice -> true).keySet()) {
-      try {
-        var unused = await(client.admin().nodeStatus(node));
-      } catch (CapstanException e) {
-        if (isUnreachable(e)) {
-          throw unreadable(cluster, node, e);
-        }
+      if (base) {
+        var unused = await(client.admin().nodeStatus(node)); // fails sooner than a checkpoint
       }
+      StoredCheckpoint.Builder checkpoint = copySlices(cluster, node, slices);
+      Set<Integer> provided = Set.copyOf(checkpoint.getShardsList());
+      // Keep the slices that moved too: this node may have had the only copy of a row, and a
+      // restore merges replicas.
+      keep(checkpoint.clearShards().addAllShards(slices).build());
+      return slices.stream().filter(slice -> !provided.contains(slice)).toList();
+    } catch (CapstanException e) {
+      if (!base || stop.asked()) {
+        throw unreadable(cluster, node, e);
+      }
+      watcher.warn(
+          "this base omits the rows of EVENTUAL keyspaces that only node %s has: %s"
+              .formatted(node, e.getMessage()));
+      without.add(node);
+      manifest.clearWithout().addAllWithout(without);
+      return List.of();
     }
   }
 
@@ -466,6 +489,7 @@ final class BackupRun {
     }
     String node = to.getNode();
     watcher.copies(node, to.getStore(), missing.keySet().stream().mapToLong(FileId::size).sum());
+    boolean complete = false;
     try (Copy copy = new Copy(from, repository.storage(), watcher::copied)) {
       // SST files come first, because the next backup can reuse only those.
       for (boolean mutable : List.of(false, true)) {
@@ -475,8 +499,12 @@ final class BackupRun {
                 .toList(),
             file -> add(file.getKey(), copyFile(copy, file.getValue(), node), to));
       }
+      complete = true;
     } finally {
-      saveProgress(to);
+      // The next node can take long to answer, so this save does not wait until it is due.
+      if (!complete || saves.isWorthwhile()) {
+        saveProgress(to);
+      }
     }
   }
 
@@ -488,7 +516,8 @@ final class BackupRun {
     }
     to.addFiles(stored);
     newBytes += stored.getSize();
-    if (newBytes - savedBytes > SAVE_RATIO * manifestBytes) {
+    saves.copied(stored.getSize());
+    if (saves.isDue()) {
       saveProgress(to);
     }
   }
@@ -496,9 +525,12 @@ final class BackupRun {
   /** Writes the partial manifest, so that the next backup can reuse an interrupted one's files. */
   private void saveProgress(StoredCheckpoint.Builder inFlight) throws IOException {
     BackupManifest partial = manifest.clone().addCheckpoints(inFlight).build();
+    Duration delay = saves.delay();
+    if (!repository.storage().isLocal() && !delay.isZero()) {
+      var unused = new Poll(Ticker.system(), delay).pause();
+    }
     repository.writeProgress(partial);
-    manifestBytes = partial.getSerializedSize();
-    savedBytes = newBytes;
+    saves.saved(partial.getSerializedSize());
   }
 
   private StoredFile copyFile(Copy copy, CheckpointFile file, String node) throws IOException {

@@ -1,8 +1,7 @@
 package io.capstan.backup;
 
-import io.capstan.backup.archive.Window;
-import io.capstan.backup.archive.WindowRetention;
 import io.capstan.backup.storage.BackupStorage;
+import io.capstan.backup.storage.LockMode;
 import io.capstan.backup.v1.BackupManifest;
 import io.capstan.client.CapstanClient;
 import io.capstan.client.shell.CommandFailed;
@@ -18,16 +17,10 @@ import io.capstan.runtime.Ticker;
 import io.capstan.util.JsonWriter;
 import java.io.IOException;
 import java.time.Duration;
-import java.time.Instant;
-import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.LinkedHashSet;
-import java.util.List;
 import java.util.Locale;
-import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.Callable;
-import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.ITypeConverter;
@@ -60,7 +53,7 @@ final class CreateCommand implements Callable<Integer> {
       names = "--keep",
       paramLabel = "N",
       description =
-          "Afterward, removes all but this cluster's latest N backups, and those that --keep-window needs.")
+          "Afterward, removes all but this cluster's latest N backups, and those that --keep-window needs. A follower's bases do not count.")
   private @Nullable Integer keep;
 
   @Option(
@@ -68,7 +61,7 @@ final class CreateCommand implements Callable<Integer> {
       paramLabel = "TIME",
       converter = WindowLength.class,
       description =
-          "With --keep, how far back restore --at must still reach; default: each feed's retention.")
+          "With --keep, how long archived changes and the last backup of a dropped keyspace are kept; default: each feed's retention, and 7d.")
   private @Nullable Duration keepWindow;
 
   static final class WindowLength implements ITypeConverter<Duration> {
@@ -105,7 +98,7 @@ final class CreateCommand implements Callable<Integer> {
     try (StopSignal stop = new StopSignal();
         storage) {
       BackupRepository backups = BackupRepository.openOrMake(storage);
-      backups.lock(terminal);
+      backups.lock(LockMode.ADD, terminal);
       return create(backups, stop);
     } catch (IOException e) {
       throw storage.failure(e);
@@ -117,10 +110,15 @@ final class CreateCommand implements Callable<Integer> {
     long start = ticker.nanos();
     try (CapstanClient client = connection.open(terminal);
         Progress progress = new Progress(terminal)) {
-      var run = new BackupRun(client, backups, without, Clocks.system(), stop, progress);
       BackupManifest done;
       try {
-        done = backups.storage().whileLocked(run::run);
+        done =
+            backups
+                .storage()
+                .whileLocked(
+                    () ->
+                        new BackupRun(client, backups, without, Clocks.system(), stop, progress)
+                            .run());
       } catch (CommandFailed | CapstanException e) {
         if (!stop.asked()) {
           throw e;
@@ -132,14 +130,18 @@ final class CreateCommand implements Callable<Integer> {
       }
       progress.close();
       print(done, (ticker.nanos() - start) / 1e9);
-      removeOldest(backups, done, run);
+      var retention = new RetentionRun(backups, done, client, terminal);
+      retention.warnOfPermanentBackups(location);
+      if (keep != null) {
+        retention.apply(new RetentionPolicy(keep, keepWindow));
+      }
     }
     return Exit.OK.code();
   }
 
   private void print(BackupManifest done, double seconds) {
     if (json) {
-      JsonWriter.print(terminal.out(), fields -> ListCommand.write(done, fields));
+      JsonWriter.print(terminal.out(), fields -> ListCommand.write(done, false, fields));
       return;
     }
     terminal
@@ -153,86 +155,5 @@ final class CreateCommand implements Callable<Integer> {
                 ByteSizes.text(Sizes.of(done)),
                 ByteSizes.text(done.getNewBytes()),
                 seconds));
-  }
-
-  /**
-   * Applies {@code --keep} to one cluster's backups. Backups that cannot be restored do not count.
-   * Backups of an earlier cluster with the same name are kept, because they may be the only copy of
-   * its data.
-   */
-  private void removeOldest(BackupRepository backups, BackupManifest created, BackupRun run)
-      throws IOException {
-    String cluster = Manifests.cluster(created);
-    List<BackupManifest> all = backups.readable();
-    BackupRepository.Inventory inventory = backups.inventory();
-    List<String> complete =
-        all.stream()
-            .filter(backup -> Manifests.cluster(backup).equals(cluster))
-            .filter(backup -> !backup.getEnded().isEmpty() && inventory.hasAllFiles(backup))
-            .map(BackupManifest::getId)
-            .toList();
-    long others = all.stream().filter(backup -> !Manifests.cluster(backup).equals(cluster)).count();
-    if (others > 0) {
-      terminal.warn(
-          "backups of another cluster with the same name stay until you remove them (%d); see: kv backup list %s"
-              .formatted(others, location));
-    }
-    for (BackupManifest backup : all) {
-      if (backup.getFeedsCount() > 0
-          && !backup.getEnded().isEmpty()
-          && !inventory.hasAllFiles(backup)) {
-        terminal.warn(
-            "backup %s lacks files, and keeps all later changes in the archive until you run: kv backup remove %s %s"
-                .formatted(backup.getId(), location, backup.getId()));
-      }
-    }
-    warnOfFutureDates(BackupIds.after(complete, created.getId()));
-    List<String> expired =
-        new ArrayList<>(
-            keep == null ? List.of() : BackupIds.expired(complete, created.getId(), keep));
-    for (BackupManifest backup : all) {
-      if (run.sawRestoreFrom(backup) && expired.remove(backup.getId())) {
-        terminal.warn(
-            "backup %s is kept, because an unfinished restore needs it".formatted(backup.getId()));
-      }
-    }
-    if (!expired.isEmpty()) {
-      keepWindows(backups, created, expired);
-    }
-    if (!expired.isEmpty()) {
-      RemoveCommand.remove(terminal, backups, expired);
-    }
-  }
-
-  /** Takes the backups that the retained part of a window needs out of {@code expired}. */
-  private void keepWindows(BackupRepository backups, BackupManifest created, List<String> expired)
-      throws IOException {
-    long now = Instant.parse(created.getEnded()).toEpochMilli();
-    List<Window> windows = backups.windows();
-    Map<String, Long> retention = new HashMap<>();
-    windows.forEach(
-        window ->
-            retention.merge(
-                window.feed(), window.keyspace().getFeed().getRetentionMillis(), Math::max));
-    ToLongFunction<Window> horizon =
-        window ->
-            now
-                - (keepWindow != null
-                    ? keepWindow.toMillis()
-                    : retention.getOrDefault(window.feed(), 0L));
-    for (Window window : WindowRetention.needed(windows, expired, horizon)) {
-      expired.remove(window.backup().getId());
-      terminal.say(
-          "backup %s is kept for the restorable window of keyspace %s"
-              .formatted(window.backup().getId(), window.keyspace().getName()));
-    }
-  }
-
-  private void warnOfFutureDates(List<String> ids) {
-    if (!ids.isEmpty()) {
-      terminal.warn(
-          "some backups are dated in the future: %s. --keep neither counts nor removes them. Check this machine's clock; if it is correct, remove them: kv backup remove %s BACKUP"
-              .formatted(String.join(", ", ids), location));
-    }
   }
 }

@@ -30,10 +30,13 @@ import org.jspecify.annotations.Nullable;
 
 /** The archiving of one keyspace's change feed, in a new chain after each gap. Not thread-safe. */
 final class FeedArchiver {
-  /** The interval between ticks of an idle feed. It bounds the restorable time lost in a drop. */
+  /** The interval between ticks of an idle feed. A window ends at the last one. */
   private static final long TICK_NANOS = Duration.ofMillis(750).toNanos();
 
   private static final long CHECK_NANOS = Duration.ofMinutes(10).toNanos();
+
+  /** How long after opening a chain each flush looks for another follower's chain. */
+  private static final long RIVAL_NANOS = Duration.ofMinutes(1).toNanos();
 
   /** The number of pages after which the other keyspaces get their turn. */
   private static final int PAGES_MAX = 256;
@@ -49,10 +52,16 @@ final class FeedArchiver {
   private long advancedNanos = ticker.nanos();
   private long flushedNanos = advancedNanos;
   private long checkDueNanos = advancedNanos;
+  private long openedNanos = advancedNanos;
   private int pages;
 
-  /** The commit clock when the chain was opened. */
-  private long openedMillis;
+  /** The names of the feed's chains at the last check. */
+  private List<String> checkedChains = List.of();
+
+  /** The commit clock when the chain was opened, or after the last {@link #hurry}. */
+  private long targetMillis;
+
+  private boolean hurried;
 
   /** The highest commit time of a change so far. */
   private long changedMillis;
@@ -102,15 +111,29 @@ final class FeedArchiver {
     return until >= fromMillis.orElse(Long.MAX_VALUE) ? until : 0;
   }
 
-  /** Returns true if the stored window includes the time at which the chain was opened. */
+  /** Returns true if the stored window includes the target time. */
   boolean hasCaughtUp() {
-    return restorableMillis() > openedMillis;
+    return !hurried && restorableMillis() > targetMillis;
+  }
+
+  /** Makes the next steps store all changes so far, without waiting for the interval. */
+  void hurry() {
+    hurried = true;
+  }
+
+  boolean hasWindow() {
+    return writer != null && fromMillis.isPresent();
   }
 
   /** Reads the new changes, and stores them when due. Returns true if more are waiting. */
   boolean step(Duration interval, long bufferBytes) throws IOException {
     ChainWriter chain = writer == null ? open() : writer;
+    if (hurried) {
+      targetMillis = source.end().clockMillis();
+      hurried = false;
+    }
     if (ticker.nanos() - checkDueNanos >= 0) {
+      chain = joinBestChain(chain);
       findWindow(chain);
     }
     flushIfFull(chain, bufferBytes); // nothing more is read while the storage fails
@@ -130,7 +153,7 @@ final class FeedArchiver {
 
   private void read(ChainWriter chain, long bufferBytes) throws IOException {
     ChainState before = chain.state();
-    long wanted = Math.max(changedMillis, Math.max(openedMillis + 1, fromMillis.orElse(0)));
+    long wanted = Math.max(changedMillis, Math.max(targetMillis + 1, fromMillis.orElse(0)));
     boolean tick =
         before.getCompleteMillis() <= wanted || ticker.nanos() - advancedNanos >= TICK_NANOS;
     pages = 0;
@@ -162,6 +185,10 @@ final class FeedArchiver {
     } else if (ticker.nanos() - flushedNanos >= interval.toNanos()
         || (fromMillis.isPresent() && !hasCaughtUp())) {
       flush();
+      if (ticker.nanos() - openedNanos < RIVAL_NANOS
+          && !backups.archive().chainNames(prefix).equals(checkedChains)) {
+        recheck();
+      }
     }
     if (!announced && hasCaughtUp()) {
       announced = true;
@@ -184,14 +211,48 @@ final class FeedArchiver {
     flushedNanos = ticker.nanos();
   }
 
+  /**
+   * Returns the writer to continue with. Followers that start together each begin a chain, and then
+   * all continue the one with the earliest window, or else with the lowest name.
+   */
+  private ChainWriter joinBestChain(ChainWriter own) throws IOException {
+    checkedChains = backups.archive().chainNames(prefix);
+    if (checkedChains.size() < 2) {
+      return own;
+    }
+    flush();
+    List<BackupManifest> starts = backups.starts();
+    List<Chain> chains = new ArrayList<>(backups.archive().chains(prefix));
+    chains.sort(
+        Comparator.comparingLong((Chain chain) -> windowStart(chain, starts).orElse(Long.MAX_VALUE))
+            .thenComparing(Chain::name));
+    for (Chain chain : chains) {
+      if (chain.name().equals(own.chain())) {
+        break;
+      }
+      if (!chain.state().hasAmbiguousMillis() && canResume(chain, marks(starts))) {
+        writer = new ChainWriter(backups.archive(), chain);
+        return writer;
+      }
+    }
+    return own;
+  }
+
+  private OptionalLong windowStart(Chain chain, List<BackupManifest> starts) {
+    return chain.windows(starts).stream()
+        .filter(window -> window.unbroken() && !isAhead(window.fromMillis()))
+        .mapToLong(Window::fromMillis)
+        .min();
+  }
+
   private void findWindow(ChainWriter chain) throws IOException {
-    List<BackupManifest> bases = backups.bases();
+    List<BackupManifest> starts = backups.starts();
     fromMillis =
-        backups.archive().chain(chain.chain()).stream()
-            .flatMap(listed -> listed.windows(bases).stream())
-            .filter(window -> window.unbroken() && !isAhead(window.fromMillis()))
-            .mapToLong(Window::fromMillis)
-            .min();
+        backups
+            .archive()
+            .chain(chain.chain())
+            .map(listed -> windowStart(listed, starts))
+            .orElse(OptionalLong.empty());
     checkedResets = chain.stored().getResetMillisCount();
     announced &= fromMillis.isPresent();
     checkDueNanos = ticker.nanos() + CHECK_NANOS;
@@ -210,7 +271,8 @@ final class FeedArchiver {
     }
     ChainWriter opened = resumeOrStart(end.bookmark());
     writer = opened;
-    openedMillis = end.clockMillis();
+    targetMillis = end.clockMillis();
+    openedNanos = ticker.nanos();
     changedMillis = 0;
     fromMillis = OptionalLong.empty();
     announced = false;
@@ -218,20 +280,27 @@ final class FeedArchiver {
     return opened;
   }
 
+  private List<FeedMark> marks(List<BackupManifest> starts) {
+    return starts.stream().flatMap(backup -> Chain.mark(backup, prefix).stream()).toList();
+  }
+
+  private boolean canResume(Chain chain, List<FeedMark> marks) throws IOException {
+    // A chain that has lost its last segments must not issue their numbers again.
+    long issued =
+        marks.stream()
+            .mapToLong(mark -> mark.getSequencesOrDefault(chain.name(), 0))
+            .reduce(0, Math::max);
+    return issued <= chain.lastSequence() && source.retains(chain.state().getNext());
+  }
+
   private ChainWriter resumeOrStart(FeedBookmark now) throws IOException {
     Archive archive = backups.archive();
-    List<FeedMark> marks =
-        backups.bases().stream().flatMap(backup -> Chain.mark(backup, prefix).stream()).toList();
+    List<FeedMark> marks = marks(backups.starts());
     List<Chain> chains = new ArrayList<>(archive.chains(prefix));
     boolean hadWrongClock = chains.removeIf(chain -> chain.state().hasAmbiguousMillis());
     chains.sort(Comparator.comparingLong(chain -> -chain.state().getCompleteMillis()));
     for (Chain chain : chains) {
-      // A chain that has lost its last segments must not issue their numbers again.
-      long issued =
-          marks.stream()
-              .mapToLong(mark -> mark.getSequencesOrDefault(chain.name(), 0))
-              .reduce(0, Math::max);
-      if (issued <= chain.lastSequence() && source.retains(chain.state().getNext())) {
+      if (canResume(chain, marks)) {
         return new ChainWriter(archive, chain);
       }
     }

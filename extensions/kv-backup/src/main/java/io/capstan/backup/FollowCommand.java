@@ -3,6 +3,7 @@ package io.capstan.backup;
 import static io.capstan.backup.Calls.await;
 
 import io.capstan.backup.storage.BackupStorage;
+import io.capstan.backup.storage.LockMode;
 import io.capstan.backup.v1.BackupManifest;
 import io.capstan.client.CapstanClient;
 import io.capstan.client.routing.ClusterView;
@@ -35,9 +36,9 @@ import picocli.CommandLine.Option;
     description = {
       "Archives the change feeds of keyspaces, so that restore --at can return them to any time.",
       "",
-      "Runs until it is stopped, and resumes where the archive ends. It takes a backup whenever a",
-      "keyspace has none to start from. Schedule kv backup create --keep too, which shortens",
-      "restores and removes old changes."
+      "Runs until it is stopped, and resumes where the archive ends. It takes a backup, called a",
+      "base, whenever a keyspace has none to start from. Schedule kv backup create --keep too,",
+      "which shortens restores, and removes old changes and bases."
     },
     footer = {
       "%nExamples:",
@@ -46,8 +47,10 @@ import picocli.CommandLine.Option;
       "  kv backup follow s3://backups/prod -k orders --metrics 127.0.0.1:7690"
     })
 final class FollowCommand implements Callable<Integer> {
-  private static final Poll IDLE = new Poll(Ticker.system(), Duration.ofMillis(200));
-  private static final Poll FAILING = new Poll(Ticker.system(), Duration.ofSeconds(1));
+  // The pauses between steps: the shortest, with nothing to read, and after a failure.
+  private static final Poll PAUSE = new Poll(Ticker.system(), Duration.ofMillis(25));
+  private static final Duration IDLE = Duration.ofMillis(200);
+  private static final Duration FAILING = Duration.ofSeconds(1);
 
   // The limits of --once on the time without progress, and on backups.
   private static final long STALL_NANOS_MAX = Duration.ofMinutes(1).toNanos();
@@ -83,7 +86,7 @@ final class FollowCommand implements Callable<Integer> {
   @Option(
       names = "--without",
       paramLabel = "NODE",
-      description = "Skips this node in backups, as kv backup create does.")
+      description = "Skips this node in bases even if it is up.")
   private Set<String> without = new LinkedHashSet<>();
 
   private final Terminal terminal;
@@ -115,6 +118,7 @@ final class FollowCommand implements Callable<Integer> {
   /** Returns false if the cluster has a new identity, which needs a new client. */
   private boolean follow(BackupRepository backups, ArchiveLag lag, StopSignal stop, boolean first) {
     try (CapstanClient client = connection.open(terminal);
+        var drops = new DropWatch(client.admin(), wanted);
         var background = new FollowerBackups(() -> backUp(client, stop), terminal)) {
       var retries = new Retries(first ? Duration.ZERO : Duration.ofDays(1), terminal, stop::asked);
       var unused = retries.get(() -> await(client.cluster()));
@@ -124,7 +128,10 @@ final class FollowCommand implements Callable<Integer> {
         requireFeeds(cluster);
         requireRole(client);
       }
-      var follower = new Follower(backups, wanted, interval, lag, terminal);
+      if (once) {
+        drops.close(); // drops would keep waiting for this command after it has exited
+      }
+      var follower = new Follower(backups, drops, wanted, interval, lag, terminal);
       try {
         run(client, follower, background, stop);
         return true;
@@ -149,13 +156,20 @@ final class FollowCommand implements Callable<Integer> {
       progressNanos = busy || background.isRunning() ? ticker.nanos() : progressNanos;
       boolean stalled =
           ticker.nanos() - progressNanos > STALL_NANOS_MAX || background.attempts() > BACKUPS_MAX;
-      more = !(once && stalled) && (busy || (follower.isFailing() ? FAILING : IDLE).pause());
+      more = !(once && stalled) && (busy || pause(follower));
     }
     if (once) {
       throw CommandFailed.unavailable(
           "the archive has not reached the current time",
           "fix any cause above, then run the same command again");
     }
+  }
+
+  /** Waits for the next step, but only briefly while a drop waits. Returns false if interrupted. */
+  private static boolean pause(Follower follower) {
+    var unused =
+        PAUSE.pause() && PAUSE.until(follower.isFailing() ? FAILING : IDLE, follower::isAwaited);
+    return !Thread.currentThread().isInterrupted();
   }
 
   private void requireFeeds(ClusterView cluster) {
@@ -207,17 +221,26 @@ final class FollowCommand implements Callable<Integer> {
     }
   }
 
-  /** Takes a backup through a separate storage instance, whose lock ends with the backup. */
+  /**
+   * Takes a base through a separate storage instance, whose lock ends with the backup. If another
+   * command completes a backup during the wait for the lock, returns that one instead.
+   */
   private BackupManifest backUp(CapstanClient client, StopSignal stop) {
     BackupStorage storage = location.open(terminal);
     try (storage;
         Progress progress = new Progress(terminal)) {
       BackupRepository backups = BackupRepository.openOrMake(storage);
-      var run = new BackupRun(client, backups, without, Clocks.system(), stop, progress);
-      run.requireReplicas(); // repeated attempts must not keep a restore from the lock
-      backups.lock(terminal);
+      List<String> known = backups.starts().stream().map(BackupManifest::getId).toList();
+      backups.lock(LockMode.ADD, terminal);
+      for (BackupManifest backup : backups.starts()) {
+        if (!known.contains(backup.getId())) {
+          return backup;
+        }
+      }
       removeFailedAttempts(backups, await(client.cluster()));
-      return storage.whileLocked(run::run);
+      return storage.whileLocked(
+          () ->
+              new BackupRun(client, backups, without, Clocks.system(), stop, progress).runAsBase());
     } catch (IOException e) {
       throw storage.failure(e);
     }

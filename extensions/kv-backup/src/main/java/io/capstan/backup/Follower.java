@@ -18,8 +18,10 @@ import java.time.Duration;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import org.jspecify.annotations.Nullable;
 
 /** The archiving of a cluster's change feeds as its keyspaces come and go. Not thread-safe. */
 final class Follower {
@@ -29,7 +31,11 @@ final class Follower {
   private static final long REFRESH_NANOS = Duration.ofSeconds(1).toNanos();
   private static final long WARNING_NANOS = Duration.ofMinutes(1).toNanos();
 
+  /** The steps of a keyspace that a drop waits for, before the others get their turn. */
+  private static final int URGENT_STEPS = 3;
+
   private final BackupRepository backups;
+  private final DropWatch watch;
   private final Set<String> wanted;
   private final Duration interval;
   private final ArchiveLag lag;
@@ -42,17 +48,25 @@ final class Follower {
   /** The time of the last warning about each task that is failing. */
   private final Map<String, Long> warned = new HashMap<>();
 
+  /** The waiting drops for which the archivers were hurried, and whether each was released. */
+  private final Map<DropWatch.Drop, Boolean> drops = new HashMap<>();
+
+  /** The keyspaces that existed when dropped ones were last marked. */
+  private @Nullable List<String> markedFor;
+
   private long refreshDueNanos = ticker.nanos();
   private boolean busy;
 
   /** Creates a follower of the {@code wanted} keyspaces, or of all if there are none. */
   Follower(
       BackupRepository backups,
+      DropWatch watch,
       Set<String> wanted,
       Duration interval,
       ArchiveLag lag,
       Terminal terminal) {
     this.backups = backups;
+    this.watch = watch;
     this.wanted = wanted;
     this.interval = interval;
     this.lag = lag;
@@ -81,18 +95,65 @@ final class Follower {
    */
   boolean step(CapstanClient client) {
     busy = false;
-    if (ticker.nanos() - refreshDueNanos >= 0) {
+    List<DropWatch.Drop> waiting = watch.drops();
+    drops.keySet().retainAll(waiting);
+    boolean hasNewDrop = !drops.keySet().containsAll(waiting);
+    if (hasNewDrop || ticker.nanos() - refreshDueNanos >= 0) {
       attempt("update the list of keyspaces", () -> refresh(client));
     }
-    long bufferBytes = Math.min(Archive.FULL_BYTES, BUFFER_BYTES / Math.max(1, archivers.size()));
+    if (hasNewDrop) {
+      // All keyspaces hurry, because a restore of several ends at the earliest of their windows.
+      archivers.values().forEach(FeedArchiver::hurry);
+      waiting.forEach(drop -> drops.putIfAbsent(drop, false));
+    }
     for (FeedArchiver archiver : archivers.values()) {
-      attempt(task(archiver), () -> busy |= archiver.step(interval, bufferBytes));
-      lag.record(archiver.name(), archiver.restorableMillis());
-      if (archiver.isInterrupted()) {
-        refreshDueNanos = ticker.nanos();
+      for (int i = 0; i < URGENT_STEPS && isUrgent(archiver); i++) {
+        step(archiver);
       }
     }
+    archivers.values().forEach(this::step);
+    releaseDrops();
     return busy;
+  }
+
+  private void step(FeedArchiver archiver) {
+    long bufferBytes = Math.min(Archive.FULL_BYTES, BUFFER_BYTES / archivers.size());
+    attempt(task(archiver), () -> busy |= archiver.step(interval, bufferBytes));
+    lag.record(archiver.name(), archiver.restorableMillis());
+    if (archiver.isInterrupted()) {
+      refreshDueNanos = ticker.nanos();
+    }
+  }
+
+  private boolean isUrgent(FeedArchiver archiver) {
+    return isBehind(archiver)
+        && drops.keySet().stream().anyMatch(drop -> drop.keyspaces().contains(archiver.name()));
+  }
+
+  /** Returns true if further steps will complete an archiver's window. */
+  private boolean isBehind(FeedArchiver archiver) {
+    return archiver.hasWindow() && !archiver.hasCaughtUp() && !warned.containsKey(task(archiver));
+  }
+
+  /** Releases each drop whose keyspaces can be restored, which can first need a base. */
+  private void releaseDrops() {
+    if (archivers.values().stream().anyMatch(this::isBehind)) {
+      return;
+    }
+    for (Map.Entry<DropWatch.Drop, Boolean> drop : drops.entrySet()) {
+      if (!drop.getValue()
+          && archivers.values().stream()
+              .filter(archiver -> drop.getKey().keyspaces().contains(archiver.name()))
+              .allMatch(FeedArchiver::hasCaughtUp)) {
+        drop.setValue(true);
+        watch.release(drop.getKey());
+      }
+    }
+  }
+
+  /** Returns true if a drop is waiting for further steps. */
+  boolean isAwaited() {
+    return watch.drops().stream().anyMatch(drop -> !drops.getOrDefault(drop, false));
   }
 
   private static String task(FeedArchiver archiver) {
@@ -101,6 +162,7 @@ final class Follower {
 
   private void refresh(CapstanClient client) throws IOException {
     ClusterView cluster = await(client.admin().latestCluster());
+    watch.track(cluster);
     Map<String, Keyspace> feeds = new LinkedHashMap<>();
     for (Keyspace keyspace : cluster.keyspaces()) {
       if (FeedSource.isReadable(keyspace)
@@ -121,6 +183,28 @@ final class Follower {
                 prefix, unused -> new FeedArchiver(client, keyspace, prefix, backups, terminal)));
     lag.track(wanted.isEmpty() ? feeds.values().stream().map(Keyspace::getName).toList() : wanted);
     refreshDueNanos = ticker.nanos() + REFRESH_NANOS;
+    if (!prefixes(cluster).equals(markedFor)) {
+      markDropped(client, cluster);
+    }
+  }
+
+  /** Marks the chains of the keyspaces that no longer exist, also those from before this run. */
+  private void markDropped(CapstanClient client, ClusterView seen) throws IOException {
+    // The chains are listed first, so that none can be of a keyspace that is newer than the view.
+    List<String> chains = backups.archive().chainNames(Chain.prefix(seen));
+    List<String> live = prefixes(await(client.admin().latestCluster()));
+    for (String chain : chains) {
+      if (live.stream().noneMatch(chain::startsWith)) {
+        backups.archive().markAsDropped(chain);
+      }
+    }
+    markedFor = live;
+  }
+
+  private static List<String> prefixes(ClusterView cluster) {
+    return cluster.keyspaces().stream()
+        .map(keyspace -> Chain.prefix(cluster, keyspace.getIncarnation()))
+        .toList();
   }
 
   private void retire(FeedArchiver archiver, ClusterView cluster) throws IOException {

@@ -12,6 +12,7 @@ import io.capstan.client.shell.output.Table;
 import io.capstan.util.JsonWriter;
 import io.capstan.v1.Keyspace;
 import java.io.IOException;
+import java.nio.file.NoSuchFileException;
 import java.time.Instant;
 import java.util.List;
 import java.util.concurrent.Callable;
@@ -23,8 +24,11 @@ import picocli.CommandLine.Option;
 /** The {@code kv backup list} command. */
 @Command(
     name = "list",
-    description =
-        "Lists the backups in a directory or bucket, the oldest first, and the times that restore --at accepts.",
+    description = {
+      "Lists the backups in a directory or bucket, the oldest first, and the times that restore --at accepts.",
+      "",
+      "A scheduled backup is one of kv backup create. A base is one that kv backup follow took."
+    },
     footer = {"%nExamples:", "  kv backup list /mnt/backups"})
 final class ListCommand implements Callable<Integer> {
   @Mixin private Location location = new Location();
@@ -52,12 +56,13 @@ final class ListCommand implements Callable<Integer> {
   }
 
   private void print(BackupRepository backups) {
-    var table = new Table("BACKUP", "BEGUN", "SIZE", "NEW", "STATE", "CLUSTER", "KEYSPACES");
+    var table =
+        new Table("BACKUP", "BEGUN", "SIZE", "NEW", "STATE", "KIND", "CLUSTER", "KEYSPACES");
     for (String id : backups.ids()) {
       try {
         BackupManifest backup = backups.read(id);
         if (json) {
-          JsonWriter.print(terminal.out(), fields -> write(backup, fields));
+          JsonWriter.print(terminal.out(), fields -> write(backup, backups.isBase(backup), fields));
         } else {
           table.row(
               id,
@@ -65,9 +70,12 @@ final class ListCommand implements Callable<Integer> {
               ByteSizes.text(Sizes.of(backup)),
               ByteSizes.text(backup.getNewBytes()),
               state(backup),
+              kind(backups.isBase(backup)),
               Manifests.cluster(backup),
               keyspaces(backup));
         }
+      } catch (NoSuchFileException removed) {
+        // Another command has just removed it.
       } catch (IOException e) {
         terminal.warn("backup " + id + " cannot be read: " + FileErrors.reason(e));
       }
@@ -112,13 +120,17 @@ final class ListCommand implements Callable<Integer> {
         : "without " + String.join(", ", backup.getWithoutList());
   }
 
+  private static String kind(boolean base) {
+    return base ? "base" : "scheduled";
+  }
+
   private static String keyspaces(BackupManifest backup) {
     return backup.getCluster().getKeyspacesList().stream()
         .map(Keyspace::getName)
         .collect(Collectors.joining(" "));
   }
 
-  static void write(BackupManifest backup, JsonWriter json) {
+  static void write(BackupManifest backup, boolean base, JsonWriter json) {
     json.field("backup", backup.getId())
         .field("cluster", backup.getCluster().getClusterId())
         .field(
@@ -127,6 +139,7 @@ final class ListCommand implements Callable<Integer> {
         .field("begun", backup.getBegun())
         .field("ended", backup.getEnded())
         .field("state", state(backup))
+        .field("kind", kind(base))
         .field("bytes", Sizes.of(backup))
         .field("new_bytes", backup.getNewBytes())
         .field("users", backup.getUsersCount())

@@ -3,12 +3,14 @@ package io.capstan.backup;
 import io.capstan.backup.archive.Window;
 import io.capstan.backup.archive.WindowRetention;
 import io.capstan.backup.storage.BackupStorage;
+import io.capstan.backup.storage.LockMode;
 import io.capstan.client.shell.CommandFailed;
 import io.capstan.client.shell.Exit;
 import io.capstan.client.shell.Terminal;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -47,11 +49,16 @@ final class RemoveCommand implements Callable<Integer> {
     try (storage) {
       BackupRepository backups = BackupRepository.open(storage);
       chosen.forEach(backups::requireId);
-      backups.lock(terminal);
-      if (!force) {
-        requireUnneeded(backups);
-      }
-      remove(terminal, backups, chosen);
+      backups.lock(LockMode.DELETE, terminal);
+      var unused =
+          storage.whileLocked(
+              () -> {
+                if (!force) {
+                  requireUnneeded(backups);
+                }
+                remove(terminal, backups, chosen);
+                return true;
+              });
     } catch (IOException e) {
       throw storage.failure(e);
     }
@@ -59,7 +66,7 @@ final class RemoveCommand implements Callable<Integer> {
   }
 
   private void requireUnneeded(BackupRepository backups) throws IOException {
-    List<Window> needed = WindowRetention.needed(backups.windows(), chosen, window -> 0);
+    List<Window> needed = WindowRetention.needed(backups.windows(), chosen, Set.of(), window -> 0);
     if (!needed.isEmpty()) {
       Window window = needed.get(0);
       throw CommandFailed.refused(
@@ -69,18 +76,11 @@ final class RemoveCommand implements Callable<Integer> {
     }
   }
 
-  /** Removes backups and reports the result on the terminal. */
+  /** Removes backups and reports the result. The caller holds {@link LockMode#DELETE}. */
   static void remove(Terminal terminal, BackupRepository backups, List<String> ids)
       throws IOException {
-    List<String> unreadable =
-        backups
-            .storage()
-            .whileLocked(
-                () -> {
-                  List<String> corrupt = backups.remove(ids);
-                  backups.pruneArchive();
-                  return corrupt;
-                });
+    List<String> unreadable = backups.remove(ids);
+    backups.pruneArchive();
     if (!ids.isEmpty()) {
       terminal.say("removed: " + String.join(", ", ids));
     }

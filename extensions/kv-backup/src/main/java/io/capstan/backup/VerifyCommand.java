@@ -71,6 +71,9 @@ final class VerifyCommand implements Callable<Integer> {
       for (String id : chosen.isEmpty() ? backups.ids() : chosen) {
         Findings findings = inspect(backups, id, verification);
         progress.close();
+        if (chosen.isEmpty() && !findings.problems().isEmpty() && !backups.ids().contains(id)) {
+          continue; // a backup that has just ended has removed this interrupted one
+        }
         print("backup", id, findings.problems());
         boolean counts = !findings.interrupted() || !chosen.isEmpty();
         corrupt |= counts && !findings.problems().isEmpty();
@@ -86,9 +89,9 @@ final class VerifyCommand implements Callable<Integer> {
 
   private boolean verifyArchive(BackupRepository backups) throws IOException {
     boolean intact = true;
-    List<BackupManifest> bases = backups.bases();
+    List<BackupManifest> starts = backups.starts();
     for (String chain : backups.archive().chainNames("")) {
-      List<String> problems = new ChainCheck(backups.archive(), chain).problems(bases);
+      List<String> problems = new ChainCheck(backups.archive(), chain).problems(starts);
       print("archive", chain, problems);
       intact &= problems.isEmpty();
     }
@@ -108,7 +111,8 @@ final class VerifyCommand implements Callable<Integer> {
     }
     return backup.getEnded().isEmpty()
         ? new Findings(
-            true, List.of("it was interrupted and is incomplete; the next backup reuses its files"))
+            true,
+            List.of("it was interrupted or is still running; the next backup reuses its files"))
         : new Findings(false, verification.problems(backup));
   }
 

@@ -6,6 +6,8 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.capstan.backup.archive.Chain;
+import io.capstan.backup.archive.ChainWriter;
 import io.capstan.backup.storage.DirectoryStorage;
 import io.capstan.client.Feed;
 import io.capstan.ring.SliceRanges;
@@ -13,7 +15,9 @@ import io.capstan.server.node.Seams;
 import io.capstan.server.node.Substitutes;
 import io.capstan.server.testing.Await;
 import io.capstan.server.testing.TestNode;
+import io.capstan.v1.ChangesResult;
 import io.capstan.v1.FeedBookmark;
+import io.capstan.v1.FeedPage;
 import io.capstan.v1.FeedRead;
 import io.capstan.v1.FeedSettings;
 import io.capstan.v1.KeyspaceOptions;
@@ -22,7 +26,11 @@ import io.capstan.v1.Retention;
 import io.capstan.watch.FeedBookmarks;
 import java.io.IOException;
 import java.io.InputStream;
+import java.io.UncheckedIOException;
 import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse.BodyHandlers;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -30,6 +38,7 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Random;
 import java.util.Set;
 import java.util.stream.IntStream;
@@ -211,6 +220,107 @@ class PointInTimeTest {
   }
 
   @Test
+  void twoFollowersThatHaveEachBegunAChainContinueTheSameOne() throws IOException {
+    backup(0, "create");
+    var archive = backups().archive();
+    try (var follower = new FollowerProcess(bank, location, "--interval", "100ms")) {
+      follower.awaitOutput("orders can be restored");
+      Chain own = archive.chains("").get(0);
+      String joined = own.feed() + "-0000000000000000";
+      FeedBookmark origin = own.state().getOrigin();
+      var rival =
+          new ChainWriter(
+              archive,
+              new Chain(
+                  joined,
+                  List.of(),
+                  own.state().toBuilder().setNext(origin).setCompleteMillis(0).build()));
+      rival.add(
+          ChangesResult.newBuilder()
+              .setFeed(FeedPage.newBuilder().setNext(origin).setCompleteMillis(1))
+              .build(),
+          0);
+      rival.flush();
+
+      Await.untilPollingSlowly("the follower has joined", () -> completeMillis(joined) > 1);
+      long abandoned = completeMillis(own.name());
+      put("orders", "b", "2");
+      backup(0, "restore -k orders --as copy --at now");
+
+      assertEquals(Map.of("a", "1", "b", "2"), bank.rows("copy"));
+      assertEquals(abandoned, completeMillis(own.name()));
+      backup(0, "verify");
+    }
+  }
+
+  private long completeMillis(String chain) {
+    try {
+      return backups().archive().chain(chain).orElseThrow().state().getCompleteMillis();
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
+
+  @Test
+  void aLaterFollowerMarksTheChainOfADroppedKeyspace() throws IOException {
+    bank.run(0, "keyspace", "create", "carts", "--feed", "1h");
+    backup(0, "follow --once");
+    await(bank.admin().dropKeyspace("carts"));
+    backup(0, "follow --once");
+
+    assertEquals(2, backups().windows().size());
+    for (var window : backups().windows()) {
+      assertEquals(
+          window.keyspace().getName().equals("carts"),
+          backups().archive().isDropped(window.chain().name()));
+    }
+  }
+
+  @Test
+  void theLastWriteBeforeADropASwapOrTheEndOfAFeedCanBeRestored() throws Exception {
+    bank.close();
+    bank = new Bank(root.resolve("three"), 3, Seams.system());
+    List<String> names = List.of("other", "dropped", "deleted", "replaced", "unfed");
+    names.forEach(name -> bank.run(0, "keyspace", "create", name, "--feed", "1h"));
+    String admin = bank.cluster().node("n2").orElseThrow().getAdminAddress();
+    var delete =
+        HttpRequest.newBuilder(
+                URI.create("http://" + admin + "/v1/keyspaces/deleted?confirm=deleted"))
+            .DELETE()
+            .build();
+    Map<String, Runnable> accidents =
+        Map.of(
+            "dropped", () -> bank.run(0, "keyspace", "drop", "dropped", "--yes"),
+            "deleted",
+                () ->
+                    assertEquals(
+                        200,
+                        await(
+                                HttpClient.newHttpClient()
+                                    .sendAsync(delete, BodyHandlers.discarding()))
+                            .statusCode()),
+            "replaced", () -> backup(0, "restore -k replaced --replace " + backups().ids().get(0)),
+            "unfed", () -> bank.run(0, "keyspace", "alter", "unfed", "--feed", "off"));
+    try (var follower = new FollowerProcess(bank, location, "--interval", "1h")) {
+      names.forEach(name -> follower.awaitOutput(name + " can be restored"));
+      for (String name : names.subList(1, names.size())) {
+        put(name, "last", name);
+        put("other", "last", name);
+        String time = now();
+
+        Objects.requireNonNull(accidents.get(name)).run();
+
+        backup(
+            0,
+            "restore --patience 1s -k %1$s --as %1$s-a -k other --as %1$s-b --at %2$s"
+                .formatted(name, time));
+        assertEquals(Map.of("last", name), bank.rows(name + "-a"));
+        assertEquals(Map.of("last", name), bank.rows(name + "-b"));
+      }
+    }
+  }
+
+  @Test
   void aClockResetThatNoFollowerSawEndsTheWindowEvenAfterAMerge() {
     backup(0, "follow --once");
     String before = now();
@@ -243,15 +353,19 @@ class PointInTimeTest {
   }
 
   @Test
-  void aFollowerStartsNoBackupThatAStoppedNodeWouldFail() throws IOException {
+  void aFollowerTakesABaseWhileANodeIsDown() throws IOException {
     bank.close();
     bank = new Bank(root.resolve("three"), 3, Seams.system());
     bank.run(0, "keyspace", "create", "orders", "--feed", "1h");
     bank.stop("n2");
 
-    assertContains("--without n2", backup(5, "follow --once"));
-    assertEquals(List.of(), backups().ids());
-    assertContains("orders can be restored", backup(0, "follow --once --without n2"));
+    put("orders", "a", "1");
+
+    assertContains("orders can be restored", backup(0, "follow --once"));
+    assertContains("\"state\":\"without n2\",\"kind\":\"base\"", backup(0, "list --json"));
+    backup(0, "restore -k orders --as copy --at latest");
+    assertEquals(Map.of("a", "1"), bank.rows("copy"));
+    assertContains("--without n2", backup(5, "create"));
   }
 
   private void assertEmptyFeed(String keyspace, Duration retention) {

@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.capstan.backup.storage.DirectoryStorage;
+import io.capstan.backup.storage.LockMode;
 import io.capstan.backup.v1.BackupManifest;
 import io.capstan.client.CapstanClient;
 import io.capstan.client.shell.StopSignal;
@@ -71,14 +72,9 @@ final class SteppedBackup implements ChannelFactory, ClientInterceptor {
         var storage = new DirectoryStorage(directory);
         var stop = new StopSignal();
         var progress = new Progress(Bank.terminal(output))) {
-      return new BackupRun(
-              client,
-              BackupRepository.openOrMake(storage),
-              Set.of(),
-              Clocks.system(),
-              stop,
-              progress)
-          .run();
+      BackupRepository backups = BackupRepository.openOrMake(storage);
+      storage.lock(LockMode.ADD);
+      return new BackupRun(client, backups, Set.of(), Clocks.system(), stop, progress).run();
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }

@@ -52,6 +52,8 @@ import io.capstan.v1.SetReplicationRequest;
 import io.capstan.v1.SetUserRequest;
 import io.capstan.v1.SetUserResponse;
 import io.capstan.v1.User;
+import io.capstan.v1.WatchDropsRequest;
+import io.capstan.v1.WatchDropsResponse;
 import io.grpc.Channel;
 import java.time.Duration;
 import java.util.Collection;
@@ -139,6 +141,11 @@ public final class AdminCalls {
   public CompletableFuture<Void> dropKeyspace(
       String address, DropKeyspaceRequest request, Duration limit) {
     return call(stub(address, limit), AdminStub::dropKeyspace, request).thenAccept(dropped -> {});
+  }
+
+  public CompletableFuture<WatchDropsResponse> watchDrops(
+      String address, WatchDropsRequest request, Duration limit) {
+    return call(stub(address, limit), AdminStub::watchDrops, request);
   }
 
   public CompletableFuture<Keyspace> replaceKeyspace(

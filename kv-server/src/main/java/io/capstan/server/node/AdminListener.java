@@ -96,6 +96,7 @@ record AdminListener(AdminHttp http) implements AutoCloseable {
                 parts.rollout,
                 parts.access,
                 users,
+                parts.backups.drops(),
                 workers)));
   }
 

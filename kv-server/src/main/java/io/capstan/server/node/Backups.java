@@ -7,6 +7,7 @@ import io.capstan.server.cluster.backup.ClusterPauses;
 import io.capstan.server.cluster.backup.Release2Backups;
 import io.capstan.server.cluster.backup.StoreCheckpoints;
 import io.capstan.server.eventual.ingest.DeferredRows;
+import io.capstan.server.frontend.grpc.DropWaits;
 import io.capstan.server.storage.StoreClosedException;
 import io.capstan.server.storage.StoreException;
 import io.capstan.server.strong.shard.LocalShards;
@@ -14,10 +15,11 @@ import java.util.HashSet;
 import java.util.Set;
 
 /**
- * The wiring of a node's part in backups: cuts, pauses of transactions, and checkpoints of its
- * stores.
+ * The wiring of a node's part in backups: cuts, pauses of transactions, checkpoints of its stores,
+ * and waits for followers.
  */
-record Backups(BackupCuts cuts, ClusterPauses pauses, Release2Backups checkpoints) {
+record Backups(
+    BackupCuts cuts, ClusterPauses pauses, Release2Backups checkpoints, DropWaits drops) {
   static Backups of(
       Seams seams,
       NodeStorage storage,
@@ -60,7 +62,8 @@ record Backups(BackupCuts cuts, ClusterPauses pauses, Release2Backups checkpoint
             strong.snapshots().holds(),
             strong.states().sideloaded(),
             seams.ticker());
-    return new Backups(cuts, pauses, checkpoints);
+    return new Backups(
+        cuts, pauses, checkpoints, new DropWaits(seams.ticker(), seams.timers(), seams.random()));
   }
 
   /** Ignores the writes that a rebuild defers, because they are not acknowledged. */

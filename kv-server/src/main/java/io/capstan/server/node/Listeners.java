@@ -146,6 +146,7 @@ final class Listeners {
             parts.management.administration(),
             parts.access,
             users,
+            parts.backups.drops(),
             parts.threads.workers()),
         new BackupService(
             parts.backups.checkpoints(),

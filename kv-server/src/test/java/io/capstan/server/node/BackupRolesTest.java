@@ -20,6 +20,7 @@ import io.capstan.v1.RecoverShardsRequest;
 import io.capstan.v1.Role;
 import io.capstan.v1.SetUserRequest;
 import io.capstan.v1.TakeCutRequest;
+import io.capstan.v1.WatchDropsRequest;
 import io.grpc.StatusRuntimeException;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -66,6 +67,9 @@ class BackupRolesTest {
       for (Executable call :
           List.<Executable>of(
               () -> backup.takeCut(cut),
+              () ->
+                  AdminGrpc.newBlockingStub(backup.getChannel())
+                      .watchDrops(WatchDropsRequest.getDefaultInstance()),
               () -> backup.advanceCheckpoint(AdvanceCheckpointRequest.getDefaultInstance()))) {
         assertEquals(
             Failure.PERMISSION_DENIED,
@@ -73,6 +77,11 @@ class BackupRolesTest {
       }
       grant(admin, Role.ROLE_BACKUP);
       assertEquals(1, backup.takeCut(cut).getShardsCount());
+      assertEquals(
+          0,
+          AdminGrpc.newBlockingStub(backup.getChannel())
+              .watchDrops(WatchDropsRequest.getDefaultInstance())
+              .getDropsCount());
       var recover = RecoverShardsRequest.newBuilder().addLost("n1").setPlanOnly(true).build();
       var denied =
           assertThrows(

@@ -1,5 +1,6 @@
 package io.capstan.backup.s3;
 
+import io.capstan.backup.storage.Bucket;
 import java.io.ByteArrayInputStream;
 import java.io.DataInputStream;
 import java.io.IOException;
@@ -41,15 +42,41 @@ record Uploads(S3Client client, String bucket) {
         body(content));
   }
 
-  /** Uploads a file. The parts of a failed upload remain until {@link #abortAll}. */
+  /**
+   * Uploads a file. A failed upload is aborted at once, because {@link #abortAll} finds nothing in
+   * MinIO, which lists uploads only by their whole key.
+   */
   void upload(String key, Path file) throws IOException {
     long size = Files.size(file);
     if (size <= PART_BYTES) {
       put(key, Files.readAllBytes(file));
       return;
     }
-    int partBytes = Math.toIntExact(Math.max(PART_BYTES, size / PARTS_MAX + 1));
     String id = client.createMultipartUpload(create -> create.bucket(bucket).key(key)).uploadId();
+    try {
+      uploadParts(key, id, file, size);
+    } catch (IOException | RuntimeException e) {
+      abort(key, id, e);
+      throw e;
+    }
+  }
+
+  private void abort(String key, String id, Exception cause) {
+    try {
+      client.abortMultipartUpload(
+          abort ->
+              abort
+                  .bucket(bucket)
+                  .key(key)
+                  .uploadId(id)
+                  .overrideConfiguration(config -> config.apiCallTimeout(Bucket.SHORT_TIMEOUT)));
+    } catch (RuntimeException e) {
+      cause.addSuppressed(e);
+    }
+  }
+
+  private void uploadParts(String key, String id, Path file, long size) throws IOException {
+    int partBytes = Math.toIntExact(Math.max(PART_BYTES, size / PARTS_MAX + 1));
     List<CompletedPart> parts = new ArrayList<>();
     try (var content = new DataInputStream(Files.newInputStream(file))) {
       for (long offset = 0; offset < size; offset += partBytes) {

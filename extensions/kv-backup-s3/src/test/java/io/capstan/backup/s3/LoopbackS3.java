@@ -105,6 +105,8 @@ final class LoopbackS3 implements AutoCloseable {
   private String change(String method, String key, Map<String, String> query, byte[] body) {
     if (query.containsKey("partNumber")) {
       parts.put(Integer.valueOf(query.get("partNumber")), body);
+    } else if (query.containsKey("uploadId") && method.equals("DELETE")) {
+      parts.clear();
     } else if (query.containsKey("uploadId")) {
       var whole = new ByteArrayOutputStream();
       parts.values().forEach(whole::writeBytes);

@@ -99,7 +99,9 @@ class S3BackupTest {
     backup(0, "create", BUCKET);
     String manifest = manifests().get(0);
     assertEquals(1, server.requests.stream().filter(("PUT " + manifest)::equals).count());
-    assertTrue(server.requests.contains("PUT " + manifest + ".partial"));
+    // Some services accept only one write per second to a key.
+    assertEquals(
+        1, server.requests.stream().filter(("PUT " + manifest + ".partial")::equals).count());
     server.objects.put(manifest + ".partial", "outdated".getBytes(UTF_8));
 
     backup(0, "verify", BUCKET);

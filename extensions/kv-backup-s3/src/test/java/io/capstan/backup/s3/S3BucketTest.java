@@ -82,6 +82,20 @@ class S3BucketTest {
   }
 
   @Test
+  void aFailedUploadInPartsIsAborted() throws IOException {
+    Path file = Files.write(temporary.resolve("large"), new byte[Uploads.PART_BYTES + 1]);
+    server.fail(
+        request -> request.startsWith("PUT") && !server.parts.isEmpty(),
+        403,
+        LoopbackS3.error("AccessDenied"));
+
+    assertThrows(CommandFailed.class, () -> bucket.upload("large", file));
+
+    assertEquals(Map.of(), server.parts);
+    assertEquals(Map.of(), server.objects);
+  }
+
+  @Test
   void aDownloadThatEndsEarlyIsRetried() throws IOException {
     byte[] content = new byte[100_000];
     bucket.write("file", content);

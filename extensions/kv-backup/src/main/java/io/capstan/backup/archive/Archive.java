@@ -32,6 +32,7 @@ public record Archive(BackupStorage storage) {
 
   private static final int FORMAT = 1;
   private static final String RECENT = "recent/";
+  private static final String DROPPED = "dropped";
   private static final Pattern CHAIN =
       Pattern.compile("\\p{XDigit}{16}-\\d+-\\d+-\\p{XDigit}{16}/");
 
@@ -57,6 +58,20 @@ public record Archive(BackupStorage storage) {
       chain(name).ifPresent(chains::add);
     }
     return chains;
+  }
+
+  /**
+   * Returns true if a follower has seen that a chain's keyspace was dropped or replaced. The empty
+   * file {@code archive/CHAIN/dropped} records that.
+   */
+  public boolean isDropped(String chain) throws IOException {
+    return storage.list(folder(chain)).containsKey(DROPPED);
+  }
+
+  public void markAsDropped(String chain) throws IOException {
+    if (!isDropped(chain)) {
+      storage.publish(folder(chain) + DROPPED, new byte[0]);
+    }
   }
 
   /** Returns the windows of some complete backups, including empty ones. */
@@ -178,6 +193,9 @@ public record Archive(BackupStorage storage) {
               .mapToLong(window -> Math.min(window.skipped(), window.chain().lastSequence() - 1))
               .min()
               .orElse(Long.MAX_VALUE);
+      if (unneeded == Long.MAX_VALUE && isDropped(name)) {
+        storage.delete(folder(name) + DROPPED);
+      }
       for (String folder : List.of(folder(name) + RECENT, folder(name))) {
         deleteUpTo(folder, unneeded);
         if (unneeded == Long.MAX_VALUE) {

@@ -23,7 +23,12 @@ public record Chain(String name, List<Segment> segments, ChainState state) {
 
   /** Returns the start of the names of a keyspace's chains. */
   public static String prefix(ClusterView cluster, int keyspace) {
-    return "%016x-%s-".formatted(cluster.incarnation(), Integer.toUnsignedString(keyspace));
+    return prefix(cluster) + Integer.toUnsignedString(keyspace) + "-";
+  }
+
+  /** Returns the start of the names of a cluster's chains. */
+  public static String prefix(ClusterView cluster) {
+    return "%016x-".formatted(cluster.incarnation());
   }
 
   /** Returns a backup's mark in the feed of a chain, or of a {@link #prefix}. */

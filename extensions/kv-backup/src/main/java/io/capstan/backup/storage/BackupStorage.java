@@ -83,13 +83,16 @@ public interface BackupStorage extends AutoCloseable {
   /** Renames a corrupt file with the suffix {@link #DAMAGED}, unless the storage is read-only. */
   void quarantine(String name, String expectedSha256);
 
-  /** Deletes the partial files of a killed process. The caller holds the exclusive lock. */
+  /** Deletes the partial files of a killed process. The caller holds {@link LockMode#ADD}. */
   void removePartialFiles() throws IOException;
 
-  /** Acquires the exclusive lock, which is held until this storage is closed. */
-  void lock() throws IOException;
+  /**
+   * Acquires a lock, which is held until the next call or until this storage is closed. A read-only
+   * storage takes no {@link LockMode#READ} lock.
+   */
+  void lock(LockMode mode) throws IOException;
 
-  /** Work that needs the exclusive lock, and that can start over. */
+  /** Work that needs a lock, and that can start over. */
   interface LockedWork<T> {
     T run() throws IOException;
   }
@@ -98,9 +101,6 @@ public interface BackupStorage extends AutoCloseable {
   default <T> T whileLocked(LockedWork<T> work) throws IOException {
     return work.run();
   }
-
-  /** Acquires a shared lock until this storage is closed, unless the storage is read-only. */
-  void lockToRead() throws IOException;
 
   /** Returns true if a lock was refused because another command holds it. */
   default boolean isInUse(CommandFailed refusal) {

@@ -21,12 +21,15 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A read-write lock on a bucket prefix, held as a lease so that a killed process cannot keep it.
+ * A lock on a bucket prefix, held as a lease so that a killed process cannot keep it.
  *
  * <p>A process writes its own object to {@code locks/} and then lists that folder. It has the lock
  * if it sees no conflicting object; of two contenders, at least one sees the other. The holder
  * rewrites its object periodically. Ages are differences between the service's timestamps, so the
- * clocks of the clients need not agree. Thread-safe once acquired.
+ * clocks of the clients need not agree.
+ *
+ * <p>{@link LockMode#ADD} has two objects, because earlier releases ignore the name "adding".
+ * Thread-safe once acquired.
  */
 final class BucketLock implements AutoCloseable {
   static final String FOLDER = "locks/";
@@ -43,13 +46,13 @@ final class BucketLock implements AutoCloseable {
   private static final long RENEWAL_SECONDS = 5;
   private static final int PAUSE_MILLIS = 1_000;
   private static final int ATTEMPTS = 60;
-  private static final Pattern NAME = Pattern.compile("(shared|exclusive)-\\p{XDigit}{16}");
+  private static final Pattern NAME = Pattern.compile("(shared|adding|exclusive)-\\p{XDigit}{16}");
 
   private final Bucket bucket;
   private final Time time;
   private final RandomGenerator random = Randoms.system();
   private final ScheduledExecutorService renewer = Threads.scheduler("backup-lock");
-  private String name = "";
+  private List<String> names = List.of();
 
   /** The start of the last successful write of the lock object; null unless the lock is held. */
   private volatile @Nullable Moment renewed;
@@ -77,10 +80,10 @@ final class BucketLock implements AutoCloseable {
    * Acquires the lock, waiting for abandoned locks to expire. Returns false as soon as a
    * conflicting lock is renewed, because its holder is alive.
    */
-  boolean acquire(boolean shared, Consumer<String> notices) {
+  boolean acquire(LockMode mode, Consumer<String> notices) {
     Map<String, Instant> firstSeen = new HashMap<>();
     for (int attempt = 1; attempt <= ATTEMPTS; attempt++) {
-      List<Bucket.Entry> conflicts = tryAcquire(shared);
+      List<Bucket.Entry> conflicts = tryAcquire(mode);
       if (conflicts.isEmpty()) {
         return true;
       }
@@ -100,17 +103,18 @@ final class BucketLock implements AutoCloseable {
   }
 
   /** Returns the locks that conflict, or an empty list if this lock is now held. */
-  private synchronized List<Bucket.Entry> tryAcquire(boolean shared) {
+  private synchronized List<Bucket.Entry> tryAcquire(LockMode mode) {
     // Each attempt has a new name, so that other contenders do not take it for a renewal.
-    String candidate = "%s-%016x".formatted(shared ? "shared" : "exclusive", random.nextLong());
+    String suffix = "-%016x".formatted(random.nextLong());
+    List<String> candidates = kinds(mode).stream().map(kind -> kind + suffix).toList();
     Moment start = now();
-    bucket.touch(FOLDER + candidate);
-    release(); // a lapsed lease, or an attempt that an outage interrupted
-    name = candidate;
+    release(); // another mode, a lapsed lease, or an attempt that an outage interrupted
+    for (int i = 0; i < candidates.size(); i++) {
+      bucket.touch(FOLDER + candidates.get(i));
+      names = candidates.subList(0, i + 1);
+    }
     List<Bucket.Entry> conflicts =
-        otherLiveLocks().stream()
-            .filter(other -> !shared || other.name().startsWith("exclusive"))
-            .toList();
+        otherLiveLocks().stream().filter(other -> mode.conflictsWith(modeOf(other))).toList();
     if (conflicts.isEmpty()) {
       renewed = start;
     } else {
@@ -119,17 +123,32 @@ final class BucketLock implements AutoCloseable {
     return conflicts;
   }
 
+  private static List<String> kinds(LockMode mode) {
+    return switch (mode) {
+      case READ -> List.of("shared");
+      case ADD -> List.of("shared", "adding");
+      case DELETE -> List.of("exclusive");
+    };
+  }
+
+  private static LockMode modeOf(Bucket.Entry lock) {
+    if (lock.name().startsWith("shared")) {
+      return LockMode.READ;
+    }
+    return lock.name().startsWith("adding") ? LockMode.ADD : LockMode.DELETE;
+  }
+
   /** Lists the unexpired locks of other processes, and removes the expired ones. */
   private List<Bucket.Entry> otherLiveLocks() {
     List<Bucket.Entry> all = bucket.list(FOLDER);
     Bucket.Entry own =
         all.stream()
-            .filter(entry -> entry.name().equals(name))
+            .filter(entry -> entry.name().equals(names.get(names.size() - 1)))
             .findFirst()
             .orElseThrow(this::notListed);
     List<Bucket.Entry> live = new ArrayList<>();
     for (Bucket.Entry other : all) {
-      if (other.equals(own) || !NAME.matcher(other.name()).matches()) {
+      if (names.contains(other.name()) || !NAME.matcher(other.name()).matches()) {
         continue;
       }
       if (other.modified().plus(EXPIRY).isAfter(own.modified())) {
@@ -153,8 +172,10 @@ final class BucketLock implements AutoCloseable {
   synchronized void renew() {
     Moment start = now();
     try {
-      if (isHeld()) {
-        bucket.touch(FOLDER + name);
+      for (String name : names) {
+        if (isHeld()) {
+          bucket.touch(FOLDER + name);
+        }
       }
       renewed = isHeld() ? start : null;
     } catch (CommandFailed | OutageException e) {
@@ -200,9 +221,7 @@ final class BucketLock implements AutoCloseable {
 
   private void release() {
     renewed = null;
-    if (!name.isEmpty()) {
-      remove(name);
-      name = "";
-    }
+    names.forEach(this::remove);
+    names = List.of();
   }
 }

@@ -41,6 +41,7 @@ public final class BucketStorage implements BackupStorage {
   private final Map<String, Path> fetched = new ConcurrentHashMap<>();
   private final AtomicLong localFiles = new AtomicLong();
   private @Nullable ScratchDirectory scratch;
+  private LockMode mode = LockMode.READ;
 
   /** Creates a storage that owns {@code bucket}, and reports waits to {@code notices}. */
   public BucketStorage(Bucket bucket, Path temporary, Consumer<String> notices) {
@@ -91,7 +92,11 @@ public final class BucketStorage implements BackupStorage {
       if (!isManifest(name)) {
         throw missing;
       }
+    }
+    try {
       return retries.get(() -> bucket.read(name + PARTIAL, reader));
+    } catch (NoSuchFileException justCompleted) {
+      return retries.get(() -> bucket.read(name, reader));
     }
   }
 
@@ -204,8 +209,11 @@ public final class BucketStorage implements BackupStorage {
   }
 
   @Override
-  public void lock() {
-    if (!retries.get(() -> lock.acquire(false, notices))) {
+  public void lock(LockMode mode) {
+    this.mode = mode;
+    if (mode == LockMode.READ) {
+      lockToRead();
+    } else if (!retries.get(() -> lock.acquire(mode, notices))) {
       throw DirectoryStorage.inUse(toString());
     }
   }
@@ -220,7 +228,7 @@ public final class BucketStorage implements BackupStorage {
           throw e;
         }
         notices.accept(e.getMessage() + "; starting over with a new lock");
-        lock();
+        lock(mode);
       }
     }
   }
@@ -233,10 +241,9 @@ public final class BucketStorage implements BackupStorage {
         });
   }
 
-  @Override
-  public void lockToRead() {
+  private void lockToRead() {
     try {
-      if (lock.acquire(true, notices)) {
+      if (lock.acquire(LockMode.READ, notices)) {
         return;
       }
     } catch (CommandFailed | OutageException cannotWrite) {

@@ -7,8 +7,6 @@ import io.capstan.server.storage.files.PrivateFiles;
 import io.capstan.util.DurableFiles;
 import java.io.IOException;
 import java.io.InputStream;
-import java.nio.channels.FileChannel;
-import java.nio.channels.OverlappingFileLockException;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.DirectoryNotEmptyException;
 import java.nio.file.DirectoryStream;
@@ -17,7 +15,6 @@ import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
-import java.nio.file.StandardOpenOption;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Objects;
@@ -25,7 +22,7 @@ import java.util.Set;
 import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
-/** Backup storage in a directory, with an operating system lock on the file {@code lock}. */
+/** Backup storage in a directory, with a {@link DirectoryLock}. */
 public final class DirectoryStorage implements BackupStorage {
   /** The entries of a location that are not content, whichever kind of storage created them. */
   static final Set<String> HOUSEKEEPING = Set.of("lock", BucketLock.FOLDER, "lost+found/");
@@ -34,7 +31,7 @@ public final class DirectoryStorage implements BackupStorage {
 
   private final Path root;
   private final AtomicLong incomingFiles = new AtomicLong();
-  private @Nullable FileChannel lockFile;
+  private DirectoryLock.@Nullable Held lock;
 
   public DirectoryStorage(Path root) {
     this.root = root;
@@ -173,29 +170,13 @@ public final class DirectoryStorage implements BackupStorage {
   }
 
   @Override
-  public void lock() throws IOException {
-    acquire(false);
-  }
-
-  @Override
-  public void lockToRead() throws IOException {
-    if (Files.isWritable(root)) {
-      acquire(true);
-    }
-  }
-
-  private void acquire(boolean shared) throws IOException {
-    close(); // the file of a refused attempt
-    lockFile =
-        PrivateFiles.open(
-            root.resolve("lock"),
-            Set.of(StandardOpenOption.CREATE, StandardOpenOption.READ, StandardOpenOption.WRITE));
-    try {
-      if (lockFile.tryLock(0, Long.MAX_VALUE, shared) == null) {
+  public void lock(LockMode mode) throws IOException {
+    close();
+    if (mode != LockMode.READ || Files.isWritable(root)) {
+      lock = DirectoryLock.tryAcquire(root, mode);
+      if (lock == null) {
         throw inUse(toString());
       }
-    } catch (OverlappingFileLockException e) {
-      throw inUse(toString());
     }
   }
 
@@ -226,8 +207,10 @@ public final class DirectoryStorage implements BackupStorage {
 
   @Override
   public void close() throws IOException {
-    if (lockFile != null) {
-      lockFile.close();
+    DirectoryLock.Held held = lock;
+    lock = null;
+    if (held != null) {
+      held.release();
     }
   }
 

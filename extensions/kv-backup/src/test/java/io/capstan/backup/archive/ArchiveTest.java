@@ -135,7 +135,8 @@ class ArchiveTest {
     List<BackupManifest> backups = List.of(first, backUp(10), backUp(20));
     append(30, 1);
     var needed =
-        WindowRetention.needed(chain().windows(backups), List.of("001", "010"), any -> horizon);
+        WindowRetention.needed(
+            chain().windows(backups), List.of("001", "010"), Set.of(), any -> horizon);
     assertEquals(kept, needed.stream().map(window -> window.backup().getId()).toList().toString());
   }
 
@@ -147,7 +148,7 @@ class ArchiveTest {
       List<String> expired = new ArrayList<>(backups.stream().map(BackupManifest::getId).toList());
       append(now, 1);
       backups.add(backUp(now));
-      WindowRetention.needed(chain().windows(backups), expired, any -> horizon)
+      WindowRetention.needed(chain().windows(backups), expired, Set.of(), any -> horizon)
           .forEach(window -> expired.remove(window.backup().getId()));
       backups.removeIf(backup -> expired.contains(backup.getId()));
 

@@ -37,28 +37,41 @@ class BucketLockTest {
   @TempDir private Path temporary;
 
   @ParameterizedTest
-  @CsvSource({"false,false", "false,true", "true,false"})
-  void aLiveHolderExcludesOthers(boolean holderShares, boolean contenderShares) {
+  @CsvSource({"DELETE,DELETE", "DELETE,READ", "READ,DELETE", "ADD,ADD", "ADD,DELETE", "DELETE,ADD"})
+  void aLiveHolderExcludesOthers(LockMode held, LockMode wanted) {
     try (var holder = new BucketLock(bucket, time);
         var contender = new BucketLock(bucket, time)) {
-      assertTrue(holder.acquire(holderShares, notices::add));
+      assertTrue(holder.acquire(held, notices::add));
       whileWaiting = holder::renew;
       IntStream.range(0, 100).forEach(i -> pass(Duration.ofSeconds(5)));
 
-      assertFalse(contender.acquire(contenderShares, notices::add));
+      assertFalse(contender.acquire(wanted, notices::add));
       assertThrows(CommandFailed.class, contender::requireHeld);
       holder.requireHeld();
     }
     assertEquals(Map.of(), bucket.objects);
   }
 
-  @Test
-  void readersDoNotWaitForEachOther() {
+  @ParameterizedTest
+  @CsvSource({"READ,READ", "READ,ADD", "ADD,READ"})
+  void aReaderSharesTheLocationWithOtherReadersAndABackup(LockMode held, LockMode wanted) {
     try (var first = new BucketLock(bucket, time);
         var second = new BucketLock(bucket, time)) {
-      assertTrue(first.acquire(true, notices::add));
-      assertTrue(second.acquire(true, notices::add));
+      assertTrue(first.acquire(held, notices::add));
+      assertTrue(second.acquire(wanted, notices::add));
       assertEquals(List.of(), notices);
+    }
+  }
+
+  @Test
+  void aBackupHoldsALockThatEarlierReleasesKnow() {
+    try (var lock = new BucketLock(bucket, time)) {
+      assertTrue(lock.acquire(LockMode.ADD, notices::add));
+      assertTrue(
+          bucket.objects.keySet().stream()
+              .anyMatch(name -> name.matches("locks/shared-\\p{XDigit}{16}")));
+      assertTrue(lock.acquire(LockMode.DELETE, notices::add));
+      assertEquals(1, bucket.objects.size());
     }
   }
 
@@ -68,7 +81,7 @@ class BucketLockTest {
     bucket.touch("locks/unrelated");
     Instant expiry = bucket.now.plus(BucketLock.EXPIRY);
     try (var lock = new BucketLock(bucket, time)) {
-      assertTrue(lock.acquire(false, notices::add));
+      assertTrue(lock.acquire(LockMode.DELETE, notices::add));
       assertFalse(bucket.now.isBefore(expiry));
     }
     assertEquals(Set.of("locks/unrelated"), bucket.objects.keySet());
@@ -78,7 +91,7 @@ class BucketLockTest {
   void aLapsedLeaseIsNotRenewedEvenIfTheMonotonicClockStoodStill() {
     try (var lock =
         new BucketLock(bucket, new BucketLock.Time(() -> 0, time.clock(), this::pass))) {
-      assertTrue(lock.acquire(false, notices::add));
+      assertTrue(lock.acquire(LockMode.DELETE, notices::add));
       pass(BucketLock.VALIDITY);
       lock.renew();
       assertThrows(CommandFailed.class, lock::requireHeld);
@@ -89,7 +102,7 @@ class BucketLockTest {
   void aProcessThatWasPausedChangesNothing() throws IOException {
     bucket.touch("files/needed");
     try (var storage = new BucketStorage(bucket, temporary, notices::add, time)) {
-      storage.lock();
+      storage.lock(LockMode.DELETE);
       pass(BucketLock.VALIDITY);
 
       assertThrows(CommandFailed.class, () -> storage.delete("files/needed"));
@@ -104,7 +117,7 @@ class BucketLockTest {
   void workStartsOverAfterAnOutageThatOutlastsTheLease() throws IOException {
     List.of("files/reused", "files/unused").forEach(bucket::touch);
     try (var storage = new BucketStorage(bucket, temporary, notices::add, time)) {
-      storage.lock();
+      storage.lock(LockMode.DELETE);
       bucket.outageEnd = bucket.now.plusSeconds(100);
       // Another command may start to use a file while the lock is lost.
       var garbage = List.of("files/reused", "files/unused").iterator();
@@ -122,7 +135,7 @@ class BucketLockTest {
   @Test
   void aLastingOutageIsWaitedForOnlyOnce() throws IOException {
     try (var storage = new BucketStorage(bucket, temporary, notices::add, time)) {
-      storage.lock();
+      storage.lock(LockMode.DELETE);
       Instant start = bucket.now;
       bucket.outageEnd = Instant.MAX;
 
@@ -140,7 +153,8 @@ class BucketLockTest {
       List<BucketLock> locks =
           Stream.generate(() -> new BucketLock(bucket, frozen)).limit(4).toList();
       assertTrue(
-          locks.parallelStream().filter(lock -> lock.acquire(false, notices::add)).count() <= 1);
+          locks.parallelStream().filter(lock -> lock.acquire(LockMode.DELETE, notices::add)).count()
+              <= 1);
       locks.forEach(BucketLock::close);
     }
   }

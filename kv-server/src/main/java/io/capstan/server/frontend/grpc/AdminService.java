@@ -75,6 +75,8 @@ import io.capstan.v1.SetLeaderRegionsResponse;
 import io.capstan.v1.SetReplicationRequest;
 import io.capstan.v1.SetUserRequest;
 import io.capstan.v1.SetUserResponse;
+import io.capstan.v1.WatchDropsRequest;
+import io.capstan.v1.WatchDropsResponse;
 import io.grpc.stub.StreamObserver;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -139,12 +141,13 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
       LocalAdministration admin,
       Access access,
       UserAccounts users,
+      DropWaits drops,
       Executor workers) {
     this.discovery = new ClusterDiscovery(self, cluster, metadata, local, earlierClients);
     this.digests = new DigestStreams(admin, access, workers);
     this.cluster = cluster;
     this.metadata = metadata;
-    this.keyspaces = new KeyspaceChanges(cluster, metadata, rollout, access, users, workers);
+    this.keyspaces = new KeyspaceChanges(cluster, metadata, rollout, access, users, drops, workers);
     this.members = members;
     this.shardChanges = shardChanges;
     this.recovery = recovery;
@@ -244,6 +247,14 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
                 .replaceAll(Caller.current(), request)
                 .thenApply(
                     all -> ReplaceKeyspacesResponse.newBuilder().addAllKeyspaces(all).build()),
+        answer);
+  }
+
+  @Override
+  public void watchDrops(WatchDropsRequest request, StreamObserver<WatchDropsResponse> answer) {
+    onWorker(
+        Need.of(Role.ROLE_BACKUP, ""),
+        () -> keyspaces.drops().poll(request).thenApplyAsync(drops -> drops, workers),
         answer);
   }
 

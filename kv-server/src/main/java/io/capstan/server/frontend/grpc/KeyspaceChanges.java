@@ -8,6 +8,7 @@ import io.capstan.limits.Limits;
 import io.capstan.log.v1.MetadataCommand;
 import io.capstan.log.v1.MetadataResult;
 import io.capstan.protocol.Feature;
+import io.capstan.protocol.FeedOptions;
 import io.capstan.server.cluster.metadata.ClusterState;
 import io.capstan.server.cluster.metadata.KeyspaceRollout;
 import io.capstan.server.cluster.metadata.MetadataGroup;
@@ -37,6 +38,7 @@ public record KeyspaceChanges(
     KeyspaceRollout rollout,
     Access access,
     UserAccounts users,
+    DropWaits drops,
     Executor workers)
     implements KeyspaceAdministration {
   @Override
@@ -53,24 +55,51 @@ public record KeyspaceChanges(
   @Override
   public CompletionStage<Keyspace> alter(Caller caller, AlterKeyspaceRequest request) {
     Need need = new Need(Role.ROLE_ADMIN, request.getName(), "alter keyspace " + request.getName());
-    return perform(caller, need.withDetails(AuditDetails.fields(request)), () -> propose(request));
+    boolean endsFeed = request.hasFeedRetentionMillis() && request.getFeedRetentionMillis() == 0;
+    List<String> discarded = endsFeed ? List.of(request.getName()) : List.of();
+    return perform(
+        caller,
+        need.withDetails(AuditDetails.fields(request)),
+        () -> afterFollowers(discarded, () -> propose(request)));
   }
 
   @Override
   public CompletionStage<Void> drop(Caller caller, DropKeyspaceRequest request) {
     Need need = new Need(Role.ROLE_ADMIN, request.getName(), "drop keyspace " + request.getName());
     String revoked = AuditDetails.dropKeyspace(request.getName(), cluster.get());
-    return perform(caller, need.withDetails(revoked), () -> users.dropKeyspace(request));
+    return perform(
+        caller,
+        need.withDetails(revoked),
+        () -> afterFollowers(List.of(request.getName()), () -> users.dropKeyspace(request)));
   }
 
   CompletionStage<Keyspace> replace(Caller caller, ReplaceKeyspaceRequest request) {
     Need need = Need.admin("replace keyspace " + request.getName());
-    return perform(caller, need.withDetails(AuditDetails.fields(request)), () -> propose(request));
+    return perform(
+        caller,
+        need.withDetails(AuditDetails.fields(request)),
+        () -> afterFollowers(List.of(request.getName()), () -> propose(request)));
   }
 
   CompletionStage<List<Keyspace>> replaceAll(Caller caller, ReplaceKeyspacesRequest request) {
     Need need = Need.admin("replace keyspaces").withDetails(AuditDetails.replaceKeyspaces(request));
-    return perform(caller, need, () -> propose(request));
+    List<String> names =
+        request.getReplacementsList().stream().map(ReplaceKeyspaceRequest::getName).toList();
+    return perform(caller, need, () -> afterFollowers(names, () -> propose(request)));
+  }
+
+  /** Makes a change that discards keyspaces' change feeds, once followers have archived them. */
+  private <R> CompletionStage<R> afterFollowers(
+      List<String> names, Supplier<CompletionStage<R>> change) {
+    List<String> feeds =
+        cluster.get().metadata().getKeyspacesList().stream()
+            .filter(FeedOptions::isOn)
+            .map(Keyspace::getName)
+            .filter(names::contains)
+            .toList();
+    return feeds.isEmpty()
+        ? change.get()
+        : drops.awaitFollowers(feeds).thenComposeAsync(archived -> change.get(), workers);
   }
 
   private <R> CompletionStage<R> perform(

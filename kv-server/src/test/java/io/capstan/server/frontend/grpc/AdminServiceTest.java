@@ -9,7 +9,9 @@ import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.error.GrpcErrors;
 import io.capstan.log.v1.ClusterMetadata;
+import io.capstan.runtime.Randoms;
 import io.capstan.runtime.RoundTrips;
+import io.capstan.runtime.Ticker;
 import io.capstan.runtime.Timers;
 import io.capstan.server.cluster.metadata.FakePeers;
 import io.capstan.server.cluster.metadata.KeyspaceRollout;
@@ -105,6 +107,7 @@ class AdminServiceTest {
         local,
         new Access(view, InstantSource.system()),
         new UserAccounts(view, metadata, peers, InstantSource.system()),
+        new DropWaits(Ticker.system(), Timers.system(), Randoms.seeded(1)),
         work::add);
   }
 
