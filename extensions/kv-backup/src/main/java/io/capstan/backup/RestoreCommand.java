@@ -268,7 +268,6 @@ final class RestoreCommand implements Callable<Integer> {
         : UserRestore.plan(client, stored, users == null);
   }
 
-  /** A restore prints its plan to standard error, because programs parse its results. */
   private ConsumerRestore.Method method() {
     if (replace) {
       return ConsumerRestore.Method.REPLACE;
@@ -276,6 +275,7 @@ final class RestoreCommand implements Callable<Integer> {
     return overwrite ? ConsumerRestore.Method.OVERWRITE : ConsumerRestore.Method.FILL;
   }
 
+  /** A restore prints its plan to standard error, because programs parse its results. */
   private void print(PlanOutput plan) {
     if (planOnly && json) {
       plan.printJson(terminal.out());

@@ -134,21 +134,27 @@ final class SourceChoice {
    * Returns the keyspaces that were followed until the archive's end. One that was dropped earlier
    * must not hold them back.
    */
-  private List<String> followed(List<String> archived, RestorePoints points) {
-    List<String> existing =
-        archived.stream()
-            .filter(name -> points.windowsOf(name).noneMatch(this::isDropped))
-            .toList();
+  private List<String> followed(List<String> archived, RestorePoints points) throws IOException {
+    List<String> existing = new ArrayList<>();
+    for (String name : archived) {
+      // Earlier windows can be of a keyspace that the current one has replaced.
+      Optional<Window> last =
+          points.windowsOf(name).max(Comparator.comparingLong(Window::untilMillis));
+      if (!isDropped(last.orElseThrow())) {
+        existing.add(name);
+      }
+    }
     long end = existing.stream().mapToLong(points::endOf).max().orElse(0);
     return existing.stream()
         .filter(name -> points.endOf(name) >= end - RestorePoints.FRESH.toMillis())
         .toList();
   }
 
-  private boolean isDropped(Window window) {
+  private boolean isDropped(Window window) throws IOException {
+    int incarnation = window.keyspace().getIncarnation();
     return isOfLiveCluster(window.backup())
-        && live.keyspaces().stream()
-            .noneMatch(keyspace -> keyspace.getIncarnation() == window.keyspace().getIncarnation());
+        ? live.keyspaces().stream().noneMatch(keyspace -> keyspace.getIncarnation() == incarnation)
+        : repository.archive().isDropped(window.chain().name());
   }
 
   /** Advances keyspaces to the last time that all have reached, unless their backup is newer. */
