@@ -56,7 +56,14 @@ record Omissions(BackupCatalog backups, List<Window> windows, boolean usesArchiv
         .where(backup -> !isSame(source, backup))
         .latest()
         .ifPresent(
-            backup -> omitted.add("another keyspace of this name, in backup " + backup.getId()));
+            backup ->
+                omitted.add(
+                    "the state %s a replacement or drop, in backup %s"
+                        .formatted(
+                            backup.getId().compareTo(source.backup().getId()) < 0
+                                ? "before"
+                                : "after",
+                            backup.getId())));
     return omitted;
   }
 

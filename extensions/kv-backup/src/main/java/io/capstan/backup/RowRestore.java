@@ -92,7 +92,7 @@ final class RowRestore {
   private void requireCurrent() {
     if (retries.stopped().getAsBoolean()) {
       throw CommandFailed.unavailable(
-          "interrupted before the consumers were restored",
+          "interrupted before the restore was complete",
           "run the same command again; unless it has --replace, add --overwrite");
     }
     ClusterView cluster = await(client.admin().latestCluster());
@@ -241,6 +241,7 @@ final class RowRestore {
     Map<String, String> filled = new HashMap<>();
     replacements.forEach(each -> filled.put(each.name(), each.staging().getName()));
     consumers.apply(name -> Objects.requireNonNull(filled.get(name)), this::requireCurrent);
+    retries.run(this::requireCurrent);
     swap(replacements);
     return true;
   }
