@@ -279,7 +279,7 @@ class PointInTimeTest {
   @Test
   void theLastWriteBeforeADropASwapOrTheEndOfAFeedCanBeRestored() throws Exception {
     bank.close();
-    bank = new Bank(root.resolve("three"), 3, Seams.system());
+    bank = new Bank(root.resolve("three"), 3, Seams.system(), "--http-api=true");
     List<String> names = List.of("other", "dropped", "deleted", "replaced", "unfed");
     names.forEach(name -> bank.run(0, "keyspace", "create", name, "--feed", "1h"));
     String admin = bank.cluster().node("n2").orElseThrow().getAdminAddress();
