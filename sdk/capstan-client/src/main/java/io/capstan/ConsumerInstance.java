@@ -148,6 +148,7 @@ final class ConsumerInstance {
     } else if (!current.get().definition().getKeys().equals(settings.keys())) {
       fatal = ConsumerSettings.otherKeys();
     } else if (progress.assign(current.get())) {
+      backoffNanos = 0; // the failing change may have been skipped
       retryNanos = ticker.nanos();
     }
   }
