@@ -142,7 +142,9 @@ public final class ChangeEvent<K, V> {
 
   /**
    * Returns the bookmark from which to resume after this event. In a change feed it is exact.
-   * Elsewhere it advances by pages, so a watch that resumes from it may repeat some changes.
+   * Elsewhere it advances by pages, so a watch that resumes from it may repeat some changes. A
+   * watch refuses the bookmark of an event that a {@link NamedConsumer} receives from before a
+   * restore.
    */
   public Bookmark bookmark() {
     return new Bookmark(after.get());

@@ -26,7 +26,7 @@ import java.util.function.Supplier;
  * reports it}, and retries with a backoff of up to 30 seconds. A change is skipped only by {@code
  * kv consumer skip}, or if the consumer has {@linkplain #deadLetters dead letters}. {@link
  * Failure#REVISION_COMPACTED} persists until a {@link #reset}: the consumer has fallen behind the
- * feed's retention, or its bookmark predates a restore or recovery.
+ * feed's retention, or its source was recovered, or was restored without its bookmark and effects.
  *
  * @param <K> the type of keys
  * @param <V> the type of values
