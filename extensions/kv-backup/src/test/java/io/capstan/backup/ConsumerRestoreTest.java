@@ -239,6 +239,16 @@ class ConsumerRestoreTest {
   }
 
   @Test
+  void effectsThatBeganAfterTheBackupAreNotRepeated() {
+    write(5);
+    backup("b", "create");
+    lister.rows().addEffectKeyspace(lister.id(), "lists");
+    lister.catchUp();
+
+    assertNeedsReset("add: -k lists", backup("b", "restore --replace -k orders -k " + STORE));
+  }
+
+  @Test
   void aConsumerThatHadFallenBehindNeedsAReset() {
     bank.run(0, "keyspace", "alter", "orders", "--feed-bytes", "1KiB");
     write(60);

@@ -84,7 +84,12 @@ final class ConsumerPlan {
             .filter(found -> store.isCopy() || !found.isCopy())
             .orElse(null);
     StoredConsumer consumer = source == null ? stored : following(source.target(), stored);
-    Optional<String> problem = effects.problem(stored).or(() -> obstacle(consumer, live));
+    Optional<StoredConsumer> current =
+        live.stream().filter(other -> isSame(consumer, other)).findFirst();
+    Optional<String> problem =
+        effects
+            .problem(stored, current.map(StoredConsumer::effects).orElse(Set.of()))
+            .or(() -> obstacle(consumer, current));
     if (problem.isPresent()) {
       return Outcome.needsReset(consumer, store, problem.get());
     }
@@ -102,7 +107,7 @@ final class ConsumerPlan {
         consumer.effects());
   }
 
-  private Optional<String> obstacle(StoredConsumer consumer, List<StoredConsumer> live) {
+  private Optional<String> obstacle(StoredConsumer consumer, Optional<StoredConsumer> current) {
     if (!consumer.state().isIntact()) {
       return Optional.of("some of its rows had been deleted or overwritten");
     }
@@ -110,9 +115,7 @@ final class ConsumerPlan {
       return Optional.of(
           "this cluster has no change feeds yet; to let it continue, first run: kv admin upgrade --finish");
     }
-    boolean runs =
-        live.stream()
-            .anyMatch(other -> isSame(consumer, other) && !other.state().alive().isEmpty());
+    boolean runs = current.filter(live -> !live.state().alive().isEmpty()).isPresent();
     return runs && method != Method.REPLACE
         ? Optional.of(
             "its instances run while rows are restored; to let it continue, use --replace")

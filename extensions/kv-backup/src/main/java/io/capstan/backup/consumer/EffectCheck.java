@@ -69,9 +69,16 @@ final class EffectCheck {
     return written;
   }
 
-  /** Returns why a consumer's effects would not match its bookmark, and how to avoid that. */
-  Optional<String> problem(StoredConsumer consumer) throws IOException {
-    for (String name : consumer.effects().isEmpty() ? unclaimed : consumer.effects()) {
+  /**
+   * Returns why a consumer's effects would not match its bookmark, and how to avoid that.
+   *
+   * @param current the keyspaces that it writes in the cluster, possibly only since the restored
+   *     time
+   */
+  Optional<String> problem(StoredConsumer consumer, Set<String> current) throws IOException {
+    Set<String> names = new TreeSet<>(current);
+    names.addAll(consumer.effects().isEmpty() ? unclaimed : consumer.effects());
+    for (String name : names) {
       Optional<String> problem = problems.get(name);
       if (problem == null) {
         problem = problemOf(name);
