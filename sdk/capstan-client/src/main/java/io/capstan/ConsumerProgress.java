@@ -212,6 +212,7 @@ final class ConsumerProgress {
   /** Replaces the first pending change with a dead letter, unless the assignment has changed. */
   Optional<DeadLetter> setAside(String keyspace, FailedChange failed) {
     DeadLetter letter = new DeadLetter(keyspace, settings.id(), failed, firstPending());
+    willWrite(Set.of(keyspace));
     if (!settings.failures().setAside(instance, stored.share(), after(1), letter)) {
       return Optional.empty();
     }

@@ -23,6 +23,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -82,6 +83,30 @@ class ConsumerBacklogTest {
     assertEquals(0, backlogRows().size());
     assertTrue(
         rows.get("{%s/worker}writes/%s".formatted(test.name, test.effects.name())).isPresent());
+  }
+
+  @Test
+  @Tag("slow")
+  void theBacklogsFirstChangeIsSkippedAndItsLastIsSetAside() {
+    List.of("bad1", "2", "bad3").forEach(value -> add("a", value));
+    bind();
+    test.source.put("a", "4");
+    var handler =
+        test.appending(test.client)
+            .andThen((tx, event) -> assertFalse(event.value().orElseThrow().startsWith("bad")));
+    try (ConsumerHandle unused = test.consumer().transact(handler)) {
+      Await.untilPollingSlowly("a failure is stored", () -> !test.state().failing().isEmpty());
+    }
+    assertTrue(store.failures(id).skip(test.state().failing().get(0).id()).isPresent());
+
+    String dead = test.name + "-dead";
+    try (ConsumerHandle unused = test.consumer().deadLetters(dead, 1).transact(handler)) {
+      test.awaitCaughtUp();
+    }
+    assertEquals("2 4 ", test.effects.get("a").orElseThrow());
+    assertEquals(
+        List.of("bad3"),
+        test.client.keyspace(dead).scan(test.name + "/worker/value/").map(Entry::value).toList());
   }
 
   @Test
