@@ -40,6 +40,17 @@ record BackupCatalog(List<BackupManifest> backups) {
     return withAny(List.of(name));
   }
 
+  /** Returns the backups that have this keyspace, rather than another one of its name. */
+  BackupCatalog withIncarnationOf(Keyspace keyspace) {
+    return where(backup -> has(backup, keyspace));
+  }
+
+  static boolean has(BackupManifest backup, Keyspace keyspace) {
+    return keyspace(backup, keyspace.getName())
+        .filter(stored -> stored.getIncarnation() == keyspace.getIncarnation())
+        .isPresent();
+  }
+
   /** Returns the backups that have one of the keyspaces, or all backups if none is named. */
   BackupCatalog withAny(Collection<String> names) {
     return where(

@@ -2,7 +2,6 @@ package io.capstan.backup;
 
 import io.capstan.backup.archive.Window;
 import io.capstan.backup.v1.BackupManifest;
-import io.capstan.v1.Keyspace;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -48,12 +47,12 @@ record Omissions(BackupCatalog backups, List<Window> windows, boolean usesArchiv
     laterChanges(source).ifPresent(omitted::add);
     BackupCatalog named = backups.with(source.name());
     named
-        .where(backup -> isSame(source, backup))
+        .withIncarnationOf(source.keyspace())
         .latest()
         .filter(backup -> Instant.parse(backup.getBegun()).toEpochMilli() > source.millis())
         .ifPresent(backup -> omitted.add("the later state in backup " + backup.getId()));
     named
-        .where(backup -> !isSame(source, backup))
+        .where(backup -> !BackupCatalog.has(backup, source.keyspace()))
         .latest()
         .ifPresent(
             backup ->
@@ -91,11 +90,5 @@ record Omissions(BackupCatalog backups, List<Window> windows, boolean usesArchiv
         ? Optional.empty()
         : Optional.of(
             "later archived changes, because a segment is missing or a clock was wrong (see: kv backup verify)");
-  }
-
-  private static boolean isSame(RestoreSource source, BackupManifest backup) {
-    return BackupCatalog.keyspace(backup, source.name())
-        .map(Keyspace::getIncarnation)
-        .equals(Optional.of(source.keyspace().getIncarnation()));
   }
 }

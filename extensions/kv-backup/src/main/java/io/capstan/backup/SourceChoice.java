@@ -7,6 +7,7 @@ import io.capstan.client.shell.CommandFailed;
 import io.capstan.client.shell.Terminal;
 import io.capstan.protocol.FeedOptions;
 import io.capstan.v1.Keyspace;
+import io.capstan.v1.Mode;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
@@ -107,7 +108,7 @@ final class SourceChoice {
     List<String> names = namesIn(newest);
     var points = new RestorePoints(repository, backups, terminal);
     List<RestoreSource> stored =
-        names.stream().map(name -> from(backups.with(name).latest().orElse(newest), name)).toList();
+        names.stream().map(name -> lastStored(backups, name, newest)).toList();
     List<String> archived = names.stream().filter(name -> points.endOf(name) > 0).toList();
     if (named().isEmpty()) {
       stored.forEach(source -> defaults.requireOneKeyspace(source, points));
@@ -128,6 +129,23 @@ final class SourceChoice {
       }
     }
     return inOrderOf(names, sources);
+  }
+
+  /**
+   * Returns a keyspace in its last backup. A base skips failed nodes without asking the operator,
+   * and can then lack any of the EVENTUAL rows, so an earlier backup of those is preferred.
+   */
+  private RestoreSource lastStored(BackupCatalog backups, String name, BackupManifest newest) {
+    RestoreSource last = from(backups.with(name).latest().orElse(newest), name);
+    if (last.keyspace().getMode() != Mode.MODE_EVENTUAL) {
+      return last;
+    }
+    return backups
+        .withIncarnationOf(last.keyspace())
+        .where(backup -> backup.getWithoutCount() == 0 || !repository.isBase(backup))
+        .latest()
+        .map(backup -> from(backup, name))
+        .orElse(last);
   }
 
   /**

@@ -92,6 +92,21 @@ class RestorePlanTest {
   }
 
   @Test
+  void latestTakesNoEventualRowsFromABaseThatSkippedNodes() throws IOException {
+    bank.run(0, "keyspace", "create", "stock", "--feed", "1h");
+    String base = backUp("follow --once");
+    var repository = BackupRepository.open(new DirectoryStorage(location));
+    repository.write(repository.read(base).toBuilder().addWithout("n7").build());
+    replaceCluster();
+
+    String plan = backup(0, "restore --at latest --plan");
+
+    assertMatches("(?m)^eventual +" + nightly, plan);
+    assertMatches("(?m)^strong +" + base, plan);
+    assertMatches("left out of eventual: .*the later state in backup " + base, plan);
+  }
+
+  @Test
   void latestIsRefusedIfItCouldMeanTheEmptyReplacementCluster() throws IOException {
     replaceCluster();
     bank.run(0, "keyspace", "create", "orders", "--feed", "1h");
