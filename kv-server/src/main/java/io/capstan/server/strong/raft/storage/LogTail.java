@@ -27,9 +27,9 @@ record LogTail(Path log, @Nullable SegmentTail segment, long next, OptionalLong 
     return new LogTail(log, segment, next, SyncMark.read(log));
   }
 
-  /** Returns true if the log's own files show that it may lack acknowledged entries. */
-  boolean admitsLoss() throws IOException {
-    return next < mark.orElse(0) || isUnexplained() || LossMarker.of(log).read().isPresent();
+  /** Returns true if the log's own files show that it may have lost an entry beyond its end. */
+  boolean mayHaveLost(long index) throws IOException {
+    return index < mark.orElse(0) || isUnexplained() || LossMarker.of(log).read().isPresent();
   }
 
   /** Returns true if the tail is invalid, and cannot be shown to be an interrupted write. */

@@ -115,7 +115,7 @@ public record RaftDirectory(Path root, long clusterFingerprint) {
   private long end(long lineage) {
     try {
       LogTail tail = LogSegments.in(log(lineage)).tail();
-      return tail.admitsLoss() ? Long.MAX_VALUE : tail.next() - 1;
+      return tail.mayHaveLost(tail.next()) ? Long.MAX_VALUE : tail.next() - 1;
     } catch (IOException unreadable) {
       return Long.MAX_VALUE;
     }
@@ -212,7 +212,7 @@ public record RaftDirectory(Path root, long clusterFingerprint) {
     }
     if (last < knownIndex
         && knownIndex > before
-        && !LogSegments.in(log(lineage)).tail().admitsLoss()) {
+        && !LogSegments.in(log(lineage)).tail().mayHaveLost(knownIndex)) {
       throw new IOException(
           "the log in %s ends at entry %d, but other nodes know that this node had entry %d. This directory is an outdated copy: restore the latest one, or let the node rejoin with an empty one; see 'A node is lost' in docs/operations/recovery.md"
               .formatted(group(lineage), last, knownIndex));

@@ -187,6 +187,15 @@ class LogTailTest {
     directory.requireLatest(7, 4);
   }
 
+  /** A running node's directory is copied file by file, so the mark can be ahead of the log. */
+  @Test
+  void aMarkThatIsAheadDoesNotExcuseAnOutdatedCopy() throws IOException {
+    Files.write(segment, bytes);
+    SyncMark.write(log, 8);
+    var refusal = assertThrows(IOException.class, () -> directory.requireLatest(7, 8));
+    assertTrue(String.valueOf(refusal.getMessage()).contains("outdated copy"), refusal::toString);
+  }
+
   /** Recovers a segment with this content, and returns the number of entries that Ratis reads. */
   private int recover(byte[] content) throws IOException {
     Files.write(segment, content);
