@@ -43,7 +43,10 @@ class TornLogsTest {
       changeOpenSegments(nodes, 1, log -> withBytesAt(log, 1024));
       changeOpenSegments(nodes, 2, log -> withBytesAt(log, 0));
       changeOpenSegments(nodes, 3, log -> withBytesAt(log, 0));
-      nodes.start(1, 2, 3);
+      nodes.start(2);
+      String reason = nodes.node(2).page("/ready").body();
+      assertTrue(reason.contains("metadata") && reason.contains("log was lost"), reason);
+      nodes.start(1, 3);
       nodes.awaitReady(1, 2, 3);
       atLeader(
           number -> {

@@ -60,6 +60,7 @@ public final class HealthChecks {
     return certificates
         .flatMap(NodeCertificates::unusable)
         .or(this::metadataFailure)
+        .or(this::metadataLoss)
         .or(this::unacceptableShards)
         .or(this::rejoining)
         .or(eventual::failure)
@@ -114,6 +115,13 @@ public final class HealthChecks {
         .map(RaftGroup::status)
         .filter(status -> status.failure() != null)
         .map(status -> "the metadata group has failed: " + status.failure());
+  }
+
+  private Optional<String> metadataLoss() {
+    return host.group(metadataLineage)
+        .filter(group -> group.lostEntries().areSuspected())
+        .map(RaftGroup::catchUpError)
+        .map(loss -> "the metadata group is catching up: " + loss.error().getMessage());
   }
 
   /** Returns the number of local Raft groups that have failed or cannot be opened. */
