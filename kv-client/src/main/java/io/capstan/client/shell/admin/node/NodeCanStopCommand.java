@@ -63,8 +63,8 @@ final class NodeCanStopCommand implements Callable<Integer> {
   @Option(
       names = "--allow-unavoidable",
       description =
-          "Exits with 0 if the only quorums at risk are too small for any stop, as in a region"
-              + " with one replica.")
+          "Exits with 0 if the only quorums at risk have too few replicas to do without the nodes,"
+              + " as in a region with one.")
   private boolean allowUnavoidable;
 
   @Mixin private AdminFlags flags = new AdminFlags();
