@@ -104,6 +104,19 @@ class LoopDiskIT {
   }
 
   @Test
+  void aRunWithoutLoopDevicesIsRefusedAtOnce(@TempDir Path directory) throws IOException {
+    // The empty /dev exists only in the command's own mount namespace.
+    List<String> deviceless =
+        List.of("unshare", "--mount", "sh", "-c", "mount -t tmpfs none /dev && exec \"$@\"", "sh");
+
+    String out = directory.toString();
+    assertRefused(
+        deviceless, "needs loop devices", "jepsen", "run", "--nemesis", "power-xfs", "--out", out);
+    assertRefused(deviceless, "needs loop devices", "lab", "power", "--short");
+    assertEquals(0, directory.toFile().list().length);
+  }
+
+  @Test
   void aRunWithoutMkfsIsRefusedAtOnce(@TempDir Path directory) throws IOException {
     assertRefused(
         List.of("env", "PATH=" + directory),
