@@ -3,6 +3,7 @@ package io.capstan.server.strong.raft;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -80,6 +81,21 @@ class LostEntriesTest {
     awaitEntries(BOTH);
     awaitFullVoters();
     assertEquals(term, leader.group().term());
+  }
+
+  @Test
+  void aReplicaServesNoReadUntilItHasAppliedALostEntryAgain() throws IOException {
+    loseSecondOnFollower();
+    follower.disk.hold();
+    RaftGroup group = cluster.start(follower.spec.nodeId()).group();
+    try {
+      awaitFullVoters();
+      assertNotNull(group.catchUpError());
+    } finally {
+      follower.disk.release();
+    }
+    Await.until("the replica serves reads", () -> group.catchUpError() == null);
+    assertEquals(BOTH, follower.disk.entries());
   }
 
   @Test

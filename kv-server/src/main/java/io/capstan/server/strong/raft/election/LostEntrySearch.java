@@ -117,6 +117,7 @@ public final class LostEntrySearch {
     // The second reading of the index detects a truncation in the meantime.
     if (lost.areCoveredBy(last) && group.durableIndex() >= durable && !group.isClosed()) {
       try {
+        group.regainLog(); // reads may have seen the lost entries, so they wait for them (R13)
         lost.regained();
         LOG.info("The replica of group {} has every entry that it may have lost", group.lineage());
       } catch (IOException e) {
