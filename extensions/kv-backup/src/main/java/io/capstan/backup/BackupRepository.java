@@ -257,7 +257,7 @@ final class BackupRepository {
   void requireId(String id) {
     if (!ids().contains(id)) {
       throw CommandFailed.usage(
-          storage + " has no backup \"" + id + "\"", "see: kv backup list " + storage);
+          storage + " has no backup \"" + id + "\"", "see: " + storage.command("list"));
     }
   }
 
@@ -315,6 +315,11 @@ final class BackupRepository {
         storage.delete(BackupStorage.FILES + name);
       }
     }
+  }
+
+  /** See {@link BackupStorage#command}. */
+  String command(String verb) {
+    return storage.command(verb);
   }
 
   @Override

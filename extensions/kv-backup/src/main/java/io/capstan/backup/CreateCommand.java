@@ -131,7 +131,7 @@ final class CreateCommand implements Callable<Integer> {
       progress.close();
       print(done, (ticker.nanos() - start) / 1e9);
       var retention = new RetentionRun(backups, done, client, terminal);
-      retention.warnOfPermanentBackups(location);
+      retention.warnOfPermanentBackups();
       if (keep != null) {
         retention.apply(new RetentionPolicy(keep, keepWindow));
       }

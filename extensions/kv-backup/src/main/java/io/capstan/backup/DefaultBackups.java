@@ -20,8 +20,11 @@ final class DefaultBackups {
   private final BackupRepository repository;
   private final Instant now;
   private final BackupCatalog complete;
+  private final String options;
 
-  DefaultBackups(BackupRepository repository, Instant now) {
+  /** Creates the rules for a command with these options, which the hints repeat. */
+  DefaultBackups(BackupRepository repository, Instant now, String options) {
+    this.options = options;
     this.repository = repository;
     this.now = now;
     this.complete =
@@ -40,7 +43,7 @@ final class DefaultBackups {
       if (backup.getEnded().isEmpty()) {
         throw CommandFailed.usage(
             "backup " + id + " was interrupted and is incomplete",
-            "restore another one; see: kv backup list " + repository);
+            "restore another one; see: " + repository.command("list"));
       }
       return backup;
     } catch (IOException e) {
@@ -84,8 +87,11 @@ final class DefaultBackups {
   /**
    * Rejects a name that has belonged to several keyspaces, because the latest may be the empty one
    * that an application created after an accidental drop.
+   *
+   * @param isLost true if the restore is to another cluster. If a scheduled backup has the latest
+   *     keyspace, the earlier ones then do not count: the cluster had continued without them.
    */
-  void requireOneKeyspace(RestoreSource latest, RestorePoints points) {
+  void requireOneKeyspace(RestoreSource latest, RestorePoints points, boolean isLost) {
     String name = latest.name();
     BackupCatalog having = complete.ofClusterOf(latest.backup()).with(name);
     Map<Integer, String> lastBackups = new LinkedHashMap<>();
@@ -95,6 +101,9 @@ final class DefaultBackups {
             .where(backup -> !repository.isBase(backup))
             .latest()
             .map(backup -> incarnation(backup, name));
+    if (isLost && scheduled.equals(Optional.of(latest.keyspace().getIncarnation()))) {
+      return;
+    }
     lastBackups
         .keySet()
         .removeIf(
@@ -111,7 +120,7 @@ final class DefaultBackups {
       throw CommandFailed.usage(
           "\"latest\" is ambiguous: keyspace \"%s\" was replaced, or dropped and created again; the last backup of each, oldest first: %s"
               .formatted(name, String.join(", ", lastBackups.values())),
-          nameOne() + " --at latest; --plan shows what each has");
+          nameOne() + "; --plan shows what each has");
     }
   }
 
@@ -138,7 +147,7 @@ final class DefaultBackups {
   CommandFailed noBackup() {
     requireReadableAfter("");
     return CommandFailed.usage(
-        repository + " has no complete backup", "see: kv backup list " + repository);
+        repository + " has no complete backup", "see: " + repository.command("list"));
   }
 
   /** Prevents a silent fallback to an earlier backup. */
@@ -170,7 +179,8 @@ final class DefaultBackups {
                   latest.entrySet().stream()
                       .map(each -> each.getValue() + " of " + each.getKey())
                       .collect(Collectors.joining(", "))),
-          nameOne() + "; with --at latest, its archived changes are restored too");
+          nameOne()
+              + (options.contains(" --at ") ? "" : "; --at latest adds its archived changes"));
     }
   }
 
@@ -179,10 +189,10 @@ final class DefaultBackups {
         repository.storage().describe(id + ".backup")
             + " cannot be read: "
             + FileErrors.reason(cause),
-        "name another one to restore; see: kv backup list " + repository);
+        "name another one to restore; see: " + repository.command("list"));
   }
 
   private String nameOne() {
-    return "name the one to restore: kv backup restore %s BACKUP".formatted(repository);
+    return "name the one to restore: " + repository.command("restore") + " BACKUP" + options;
   }
 }

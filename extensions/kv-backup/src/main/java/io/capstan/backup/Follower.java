@@ -4,6 +4,7 @@ import static io.capstan.backup.Calls.await;
 
 import io.capstan.backup.archive.Archive;
 import io.capstan.backup.archive.Chain;
+import io.capstan.backup.archive.Window;
 import io.capstan.client.CapstanClient;
 import io.capstan.client.routing.ClusterView;
 import io.capstan.client.shell.CommandFailed;
@@ -15,12 +16,16 @@ import io.capstan.runtime.Ticker;
 import io.capstan.v1.Keyspace;
 import java.io.IOException;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.Collection;
+import java.util.Comparator;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** The archiving of a cluster's change feeds as its keyspaces come and go. Not thread-safe. */
@@ -50,6 +55,9 @@ final class Follower {
 
   /** The waiting drops for which the archivers were hurried, and whether each was released. */
   private final Map<DropWatch.Drop, Boolean> drops = new HashMap<>();
+
+  /** The chain prefixes of the feeds whose end this run has reported. */
+  private final Set<String> retired = new HashSet<>();
 
   /** The keyspaces that existed when dropped ones were last marked. */
   private @Nullable List<String> markedFor;
@@ -175,6 +183,7 @@ final class Follower {
       if (!feeds.containsKey(each.getKey())) {
         retire(each.getValue(), cluster);
         archivers.remove(each.getKey());
+        retired.add(each.getKey());
       }
     }
     feeds.forEach(
@@ -194,11 +203,28 @@ final class Follower {
     List<String> chains = backups.archive().chainNames(Chain.prefix(seen));
     List<String> live = prefixes(await(client.admin().latestCluster()));
     for (String chain : chains) {
-      if (live.stream().noneMatch(chain::startsWith)) {
+      if (live.stream().noneMatch(chain::startsWith) && !backups.archive().isDropped(chain)) {
+        if (Stream.concat(retired.stream(), archivers.keySet().stream())
+            .noneMatch(chain::startsWith)) {
+          warnOfMissedDrop(chain);
+        }
         backups.archive().markAsDropped(chain);
       }
     }
+    retired.clear();
     markedFor = live;
+  }
+
+  private void warnOfMissedDrop(String chain) throws IOException {
+    backups.windows().stream()
+        .filter(window -> window.chain().name().equals(chain) && !window.isEmpty())
+        .max(Comparator.comparingLong(Window::untilMillis))
+        .ifPresent(
+            last ->
+                terminal.warn(
+                    "keyspace \"%s\" was dropped or replaced while this follower was not running, so its changes after %s cannot be restored"
+                        .formatted(
+                            last.keyspace().getName(), Instant.ofEpochMilli(last.untilMillis()))));
   }
 
   private static List<String> prefixes(ClusterView cluster) {

@@ -2,6 +2,7 @@ package io.capstan.backup;
 
 import io.capstan.client.CapstanClient;
 import io.capstan.client.shell.Terminal;
+import io.capstan.client.shell.output.ShellWords;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.v1.ExportedUser;
@@ -36,14 +37,21 @@ final class GrantRestore {
                             .toList()));
   }
 
-  /** Warns of missing grants. Never fails, because the rows are already restored. */
-  void report(CapstanClient client, Terminal terminal) {
+  /**
+   * Warns of missing grants. Never fails, because the rows may already be restored.
+   *
+   * @param advice the words before the commands that add the grants
+   */
+  void report(CapstanClient client, Terminal terminal, String advice) {
     try {
       List<User> affected = affected(client);
       if (!affected.isEmpty()) {
         terminal.warn(
-            "users lack grants that they have in the backup: %s. Grant them with kv user set, or restore with --users"
-                .formatted(describe(affected)));
+            "users lack grants that they have in the backup: %s. To grant them, %s: %s"
+                .formatted(
+                    describe(affected),
+                    advice,
+                    affected.stream().map(this::command).collect(Collectors.joining("; "))));
       }
     } catch (CompletionException e) {
       CapstanException refusal = CapstanException.from(e);
@@ -94,6 +102,18 @@ final class GrantRestore {
     return request.build();
   }
 
+  /** Returns the command for {@link #request}. It replaces all grants, so it repeats the others. */
+  private String command(User user) {
+    StringBuilder text = new StringBuilder("kv user set " + ShellWords.quoted(user.getName()));
+    for (Grant grant : request(user).getGrants().getGrantsList()) {
+      text.append(" --").append(role(grant));
+      if (grant.getRole() != Role.ROLE_BACKUP) {
+        text.append(' ').append(grant.getKeyspace().isEmpty() ? "'*'" : grant.getKeyspace());
+      }
+    }
+    return text.toString();
+  }
+
   private static boolean includes(Grant grant, Grant other) {
     return (grant.getKeyspace().isEmpty() || grant.getKeyspace().equals(other.getKeyspace()))
         && ROLES.indexOf(grant.getRole()) >= ROLES.indexOf(other.getRole());
@@ -106,7 +126,10 @@ final class GrantRestore {
   }
 
   private static String describe(User user, Grant grant) {
-    String role = grant.getRole().name().substring("ROLE_".length()).toLowerCase(Locale.ROOT);
-    return "%s (%s on %s)".formatted(user.getName(), role, grant.getKeyspace());
+    return "%s (%s on %s)".formatted(user.getName(), role(grant), grant.getKeyspace());
+  }
+
+  private static String role(Grant grant) {
+    return grant.getRole().name().substring("ROLE_".length()).toLowerCase(Locale.ROOT);
   }
 }

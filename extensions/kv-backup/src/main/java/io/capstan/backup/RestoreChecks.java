@@ -118,7 +118,7 @@ record RestoreChecks(RestorePlan plan, BackupRepository repository, Terminal ter
         problems.forEach(terminal::say);
         throw CommandFailed.usage(
             "backup %s is corrupt; nothing was restored".formatted(backup.getId()),
-            "restore another one; see: kv backup verify " + repository);
+            "restore another one; see: " + repository.command("verify"));
       }
     }
   }

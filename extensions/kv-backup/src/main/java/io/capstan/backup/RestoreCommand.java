@@ -4,7 +4,6 @@ import static io.capstan.backup.Calls.await;
 
 import io.capstan.backup.consumer.ConsumerRestore;
 import io.capstan.backup.storage.BackupStorage;
-import io.capstan.backup.v1.BackupManifest;
 import io.capstan.client.CapstanClient;
 import io.capstan.client.routing.ClusterView;
 import io.capstan.client.shell.CommandFailed;
@@ -13,6 +12,7 @@ import io.capstan.client.shell.StopSignal;
 import io.capstan.client.shell.Terminal;
 import io.capstan.client.shell.data.ConnectionFlags;
 import io.capstan.client.shell.output.Durations;
+import io.capstan.client.shell.output.ShellWords;
 import io.capstan.runtime.Clocks;
 import io.capstan.runtime.Ticker;
 import io.capstan.server.storage.StoreException;
@@ -20,6 +20,7 @@ import io.capstan.v1.ExportedUser;
 import io.capstan.v1.Keyspace;
 import java.io.IOException;
 import java.time.Duration;
+import java.time.Instant;
 import java.time.ZoneId;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -188,6 +189,9 @@ final class RestoreCommand implements Callable<Integer> {
             cluster.keyspaces().stream().filter(TargetKeyspaces::isOpen).toList());
         print(new PlanOutput(plan, open, userPlan, consumers, cluster, replace));
         if (planOnly) {
+          if (users == null) {
+            grants(plan).report(client, terminal, "add --users, or run this after the restore");
+          }
           checkTargets.run();
           return Exit.OK.code();
         }
@@ -203,7 +207,7 @@ final class RestoreCommand implements Callable<Integer> {
         }
       }
       userPlan.apply(client, retries, terminal);
-      retries.run(() -> restoreGrants(client, plan.newestBackup(), plan.targets()));
+      retries.run(() -> restoreGrants(client, plan));
       return Exit.OK.code();
     } catch (StoreException e) {
       throw CommandFailed.usage(
@@ -231,7 +235,11 @@ final class RestoreCommand implements Callable<Integer> {
 
   private RestorePlan plan(BackupRepository backups, OptionalLong time, ClusterView cluster)
       throws IOException {
-    var request = new SourceChoice.Request(id, List.copyOf(wanted), !as.isEmpty());
+    // "5m ago" would mean another time when a hint is followed.
+    String when = time.isPresent() ? Instant.ofEpochMilli(time.getAsLong()).toString() : "latest";
+    var request =
+        new SourceChoice.Request(
+            id, List.copyOf(wanted), !as.isEmpty(), options(), at == null ? "" : " --at " + when);
     var choice = new SourceChoice(backups, request, cluster, terminal, Clocks.system().instant());
     List<RestoreSource> sources;
     if (time.isPresent()) {
@@ -243,6 +251,18 @@ final class RestoreCommand implements Callable<Integer> {
     var omissions =
         new Omissions(related, backups.archive().windows(related.backups()), at != null);
     return new RestorePlan(sources, targets(sources), omissions.of(sources, !wanted.isEmpty()));
+  }
+
+  /** Returns the options that decide what is written, for hints that repeat the command. */
+  private String options() {
+    StringBuilder text = new StringBuilder();
+    wanted.forEach(name -> text.append(" -k ").append(ShellWords.quoted(name)));
+    as.forEach(name -> text.append(" --as ").append(ShellWords.quoted(name)));
+    text.append(replace ? " --replace" : "").append(overwrite ? " --overwrite" : "");
+    if (users != null) {
+      text.append(users ? " --users" : " --no-users");
+    }
+    return text.append(planOnly ? " --plan" : "").toString();
   }
 
   private Map<Keyspace, String> targets(List<RestoreSource> sources) {
@@ -312,18 +332,20 @@ final class RestoreCommand implements Callable<Integer> {
    * Reports the grants that existing users have lost since the backup, for example because a drop
    * revoked them. Only {@code --users} adds them, because they may have been revoked on purpose.
    */
-  private void restoreGrants(
-      CapstanClient client, BackupManifest backup, Map<Keyspace, String> names) {
-    Set<String> restored =
-        names.keySet().stream()
-            .filter(keyspace -> keyspace.getName().equals(names.get(keyspace)))
-            .map(Keyspace::getName)
-            .collect(Collectors.toSet());
-    GrantRestore grants = new GrantRestore(backup.getUsersList(), restored);
+  private void restoreGrants(CapstanClient client, RestorePlan plan) {
     if (users == null) {
-      grants.report(client, terminal);
+      grants(plan).report(client, terminal, "run");
     } else if (users) {
-      grants.add(client, terminal);
+      grants(plan).add(client, terminal);
     }
+  }
+
+  private static GrantRestore grants(RestorePlan plan) {
+    Set<String> restored =
+        plan.sources().stream()
+            .filter(source -> source.name().equals(plan.target(source)))
+            .map(RestoreSource::name)
+            .collect(Collectors.toSet());
+    return new GrantRestore(plan.newestBackup().getUsersList(), restored);
   }
 }

@@ -38,7 +38,7 @@ record RestorePoint(long millis, List<Window> windows) {
           throw CommandFailed.usage(
               "the archive of keyspace \"%s\" has a gap before %s: %s; nothing was restored"
                   .formatted(keyspace.getName(), time(), reader.problem()),
-              "choose another time; see: kv backup verify " + archive.storage());
+              "choose another time; see: " + archive.storage().command("verify"));
         }
         progress.copied(reader.bytes() - before);
       }

@@ -146,7 +146,7 @@ final class RestorePoints {
             .max(Comparator.comparingLong(Window::untilMillis));
     Optional<Window> after =
         widest.stream().filter(window -> window.fromMillis() > millis).findFirst();
-    String follow = "kv backup follow " + repository + " --once";
+    String follow = repository.command("follow") + " --once";
     if (before.isEmpty()) {
       return after
           .map(
@@ -176,6 +176,6 @@ final class RestorePoints {
   }
 
   private String listHint() {
-    return "see: kv backup list " + repository;
+    return "see: " + repository.command("list");
   }
 }

@@ -92,30 +92,30 @@ record RetentionRun(
   }
 
   /** Warns of the backups that retention never removes. */
-  void warnOfPermanentBackups(Location location) throws IOException {
+  void warnOfPermanentBackups() throws IOException {
     List<BackupManifest> all = backups.readable();
     BackupRepository.Inventory inventory = backups.inventory();
     long others = all.stream().filter(backup -> !isOfThisCluster(backup)).count();
     if (others > 0) {
       terminal.warn(
-          "backups of another cluster with the same name stay until you remove them (%d); see: kv backup list %s"
-              .formatted(others, location));
+          "backups of another cluster with the same name stay until you remove them (%d); see: %s"
+              .formatted(others, backups.command("list")));
     }
     for (BackupManifest backup : all) {
       if (backup.getFeedsCount() > 0
           && !backup.getEnded().isEmpty()
           && !inventory.hasAllFiles(backup)) {
         terminal.warn(
-            "backup %s lacks files, and keeps all later changes in the archive until you run: kv backup remove %s %s"
-                .formatted(backup.getId(), location, backup.getId()));
+            "backup %s lacks files, and keeps all later changes in the archive until you run: %s %s"
+                .formatted(backup.getId(), backups.command("remove"), backup.getId()));
       }
     }
     List<String> ids = usable(all, inventory).stream().map(BackupManifest::getId).toList();
     List<String> future = BackupIds.after(ids, created.getId());
     if (!future.isEmpty()) {
       terminal.warn(
-          "some backups are dated in the future: %s. --keep neither counts nor removes them. Check this machine's clock; if it is correct, remove them: kv backup remove %s BACKUP"
-              .formatted(String.join(", ", future), location));
+          "some backups are dated in the future: %s. --keep neither counts nor removes them. Check this machine's clock; if it is correct, remove them: %s BACKUP"
+              .formatted(String.join(", ", future), backups.command("remove")));
     }
   }
 }

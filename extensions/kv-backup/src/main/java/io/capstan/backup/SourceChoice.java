@@ -31,8 +31,11 @@ final class SourceChoice {
    * @param id the backup that the operator has named, if any
    * @param wanted the selected keyspaces, or none for all
    * @param copies true if the keyspaces are restored under other names
+   * @param options the command's options, each after a space, without the time and the connection
+   * @param at the option {@code --at} after a space, or nothing
    */
-  record Request(@Nullable String id, List<String> wanted, boolean copies) {}
+  record Request(
+      @Nullable String id, List<String> wanted, boolean copies, String options, String at) {}
 
   private final BackupRepository repository;
   private final DefaultBackups defaults;
@@ -54,7 +57,7 @@ final class SourceChoice {
     this.request = request;
     this.live = live;
     this.terminal = terminal;
-    this.defaults = new DefaultBackups(repository, now);
+    this.defaults = new DefaultBackups(repository, now, request.options() + request.at());
     this.all = defaults.complete();
     String id = request.id();
     this.allowed = id == null ? all : new BackupCatalog(List.of(defaults.named(id)));
@@ -94,7 +97,7 @@ final class SourceChoice {
         throw CommandFailed.usage(
             "backup %s ended at %s, so its keyspace \"%s\" can have later writes than %s"
                 .formatted(before.getId(), before.getEnded(), name, Instant.ofEpochMilli(millis)),
-            "name an earlier backup, or a later time; see: kv backup list " + repository);
+            "name an earlier backup, or a later time; see: " + repository.command("list"));
       }
       sources.add(from(before, name));
     }
@@ -111,7 +114,8 @@ final class SourceChoice {
         names.stream().map(name -> lastStored(backups, name, newest)).toList();
     List<String> archived = names.stream().filter(name -> points.endOf(name) > 0).toList();
     if (named().isEmpty()) {
-      stored.forEach(source -> defaults.requireOneKeyspace(source, points));
+      stored.forEach(
+          source -> defaults.requireOneKeyspace(source, points, !isOfLiveCluster(newest)));
       List<String> serving =
           without(names, archived).stream().filter(name -> isServing(newest, name)).toList();
       if (!serving.isEmpty()) {
@@ -212,7 +216,7 @@ final class SourceChoice {
     if (names.isEmpty()) {
       throw CommandFailed.usage(
           "backup " + backup.getId() + " has no keyspaces",
-          "name another one; see: kv backup list " + repository);
+          "name another one; see: " + repository.command("list"));
     }
     return names;
   }
@@ -245,18 +249,23 @@ final class SourceChoice {
             .or(suitable::latest)
             .map(
                 backup ->
-                    "restore those from a backup, without --at: kv backup restore %s %s -k %s"
-                        .formatted(repository, backup.getId(), String.join(" -k ", missing)))
-            .orElse("no backup has those at that time; see: kv backup list " + repository);
+                    "to take those from a backup instead, name it: %s %s%s"
+                        .formatted(
+                            repository.command("restore"),
+                            backup.getId(),
+                            request.options() + (others.isEmpty() ? "" : request.at())))
+            .orElse(
+                others.isEmpty()
+                    ? "no backup has those at that time; see: " + repository.command("list")
+                    : "no backup has those at that time; select the others: -k "
+                        + String.join(" -k ", others));
     return CommandFailed.usage(
         missing.stream()
             .map(this::whyNotArchived)
             .collect(Collectors.joining("; ", "--at is not possible: ", "")),
-        advice
-            + (others.isEmpty()
-                ? "; only a STRONG keyspace with --feed is archived, by: kv backup follow "
-                    + repository
-                : "; and select the others: -k " + String.join(" -k ", others)));
+        others.isEmpty()
+            ? "only a STRONG keyspace with --feed is archived, by kv backup follow; " + advice
+            : advice);
   }
 
   private String whyNotArchived(String name) {

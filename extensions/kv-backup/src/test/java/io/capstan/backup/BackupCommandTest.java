@@ -125,7 +125,10 @@ class BackupCommandTest {
     run("create");
     get(client.admin().dropKeyspace("locks"));
 
+    String plan = run("restore", "--keyspace", "locks", "--plan");
+    assertTrue(plan.contains("shop (write on locks). To grant them, add --users"), plan);
     String warnings = run("restore", "--keyspace", "locks");
+    assertTrue(warnings.contains("run: kv user set shop --read strong --write locks"), warnings);
     assertTrue(warnings.contains("shop (write on locks)"), warnings);
     assertEquals(List.of(strong), get(client.admin().users()).get(0).getGrantsList());
 

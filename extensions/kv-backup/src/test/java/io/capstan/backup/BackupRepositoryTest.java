@@ -84,15 +84,15 @@ class BackupRepositoryTest {
     String future = "20271201T010000Z";
     String slightlyAhead = "20261224T010000Z";
     directory.write(backup(future).toBuilder().setEnded("ended").build());
-    assertEquals(future, new DefaultBackups(directory, now).scheduled(List.of()).getId());
+    assertEquals(future, new DefaultBackups(directory, now, "").scheduled(List.of()).getId());
     directory.write(backup(slightlyAhead).toBuilder().setEnded("ended").build());
 
     CommandFailed failure =
         assertThrows(
-            CommandFailed.class, () -> new DefaultBackups(directory, now).scheduled(List.of()));
+            CommandFailed.class, () -> new DefaultBackups(directory, now, "").scheduled(List.of()));
 
     assertTrue(String.valueOf(failure.getMessage()).contains(slightlyAhead + " may be the latest"));
-    assertEquals(future, new DefaultBackups(directory, now).named(future).getId());
+    assertEquals(future, new DefaultBackups(directory, now, "").named(future).getId());
   }
 
   @Test

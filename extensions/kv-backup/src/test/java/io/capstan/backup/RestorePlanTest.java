@@ -11,6 +11,7 @@ import io.capstan.server.node.Seams;
 import io.capstan.server.testing.Await;
 import io.capstan.v1.User;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -133,13 +134,42 @@ class RestorePlanTest {
   }
 
   @Test
+  void aRepairedDropDoesNotMakeTheRestoreAfterADisasterAmbiguous() throws IOException {
+    bank.run(0, "keyspace", "create", "stock", "--feed", "1h");
+    await(bank.admin().dropKeyspace("orders"));
+    assertMatches("\"orders\" was dropped .* cannot be restored", backup(0, "follow --once"));
+    backup(0, "restore -k orders --at latest");
+    backUp("create");
+    put("orders", "c", "3");
+    backUp("follow --once");
+    assertMatches("ambiguous", backup(2, "restore -k orders --at latest --replace"));
+    replaceCluster();
+
+    assertMatches("the state before a replacement or drop", backup(0, "restore --at latest"));
+
+    assertEquals(Map.of("a", "1", "b", "2", "c", "3"), bank.rows("orders"));
+  }
+
+  @Test
+  void adviceCanBePastedIntoAShell() throws IOException {
+    location = Files.move(location, root.resolve("nightly backups"));
+    String options = " -k orders -k strong --replace --plan --at latest";
+
+    String refusal = backup(2, "restore" + options);
+
+    assertMatches(Pattern.quote("restore '" + location + "' " + nightly + options), refusal);
+    backup(0, "restore " + nightly + options);
+    assertMatches("kv backup list '.*backups'", backup(2, "restore 20200101T000000Z"));
+  }
+
+  @Test
   void theFollowersBackupOfAnAccidentIsNeitherTheDefaultNorAdvised() {
     Instant before = Instant.now();
     Await.until("the clock advances", () -> Instant.now().isAfter(before.plusMillis(2)));
     bank.client().keyspace("eventual").delete("a".getBytes(UTF_8));
     backUp("follow --once");
     assertMatches(
-        "kv backup restore \\S+ " + nightly + " -k eventual",
+        "kv backup restore \\S+ " + nightly + " -k orders -k eventual --replace --at \\S+Z\\s",
         backup(2, "restore -k orders -k eventual --replace --at " + before));
     backup(0, "restore -k orders --replace --at " + before);
     String base = backUp("follow --once");

@@ -190,7 +190,7 @@ final class UnhandledChanges {
       throw CommandFailed.usage(
           "the archive of keyspace \"%s\" has lost changes during the restore: %s"
               .formatted(source.name(), reader.problem()),
-          "see: kv backup verify " + archive.storage());
+          "see: " + archive.storage().command("verify"));
     }
     return filter.ahead;
   }

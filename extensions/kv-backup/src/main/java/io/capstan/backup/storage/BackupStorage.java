@@ -1,6 +1,7 @@
 package io.capstan.backup.storage;
 
 import io.capstan.client.shell.CommandFailed;
+import io.capstan.client.shell.output.ShellWords;
 import java.io.IOException;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
@@ -105,6 +106,11 @@ public interface BackupStorage extends AutoCloseable {
   /** Returns true if a lock was refused because another command holds it. */
   default boolean isInUse(CommandFailed refusal) {
     return Objects.equals(refusal.getMessage(), DirectoryStorage.inUse(toString()).getMessage());
+  }
+
+  /** Returns the start of a {@code kv backup} command for this location, for messages. */
+  default String command(String verb) {
+    return "kv backup " + verb + " " + ShellWords.quoted(toString());
   }
 
   /** Returns the full path or URL of a file, for messages. */

@@ -11,6 +11,7 @@ import io.capstan.client.shell.bulk.mapping.Origin;
 import io.capstan.client.shell.bulk.mapping.RowAssembly;
 import io.capstan.client.shell.bulk.mapping.RowAssembly.Part;
 import io.capstan.client.shell.bulk.preview.OptionAdvice;
+import io.capstan.client.shell.output.ShellWords;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -140,6 +141,6 @@ final class MappingFlags {
         }
       }
     }
-    return words.stream().map(OptionAdvice::quoted).collect(Collectors.joining(" "));
+    return words.stream().map(ShellWords::quoted).collect(Collectors.joining(" "));
   }
 }

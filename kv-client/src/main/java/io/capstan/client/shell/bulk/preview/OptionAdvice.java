@@ -1,5 +1,7 @@
 package io.capstan.client.shell.bulk.preview;
 
+import static io.capstan.client.shell.output.ShellWords.quoted;
+
 import io.capstan.client.shell.CommandFailed;
 import io.capstan.client.shell.bulk.input.Format;
 import io.capstan.client.shell.bulk.mapping.JsonRows;
@@ -91,11 +93,6 @@ public record OptionAdvice(JsonShape shape, String command) {
                     + (parts.length == 2 ? "--records " + quoted(parts[0]) + " " : "")
                     + "--key "
                     + quoted(parts[parts.length - 1]));
-  }
-
-  /** Quotes a word for a POSIX shell, if necessary. */
-  public static String quoted(String word) {
-    return word.matches("[\\w./:,=+-]+") ? word : "'" + word.replace("'", "'\\''") + "'";
   }
 
   private Optional<String> misreading(Origin origin, Preview preview, List<RowToPut> rows) {
