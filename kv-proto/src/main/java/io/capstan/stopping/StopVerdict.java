@@ -28,7 +28,7 @@ public record StopVerdict(List<String> nodes, List<Risk> risks) {
   }
 
   /**
-   * A quorum that stands in the way.
+   * A quorum that prevents the stop.
    *
    * @param quorum a name such as {@code shard 2}
    */

@@ -189,7 +189,7 @@ final class BackupRepository {
 
   /**
    * Returns true if a follower took the backup to start a window. Such a base is often taken just
-   * after an accident, so it must never stand in for a scheduled backup.
+   * after an accident, so it must never replace a scheduled backup.
    */
   boolean isBase(BackupManifest backup) {
     try {
@@ -300,7 +300,7 @@ final class BackupRepository {
     return unreadable;
   }
 
-  /** Also removes the markers of bases that release 4 has removed. */
+  /** Removes the markers of absent bases, including those that release 4 has removed. */
   private void removeMarkersExcept(List<String> ids) throws IOException {
     for (String id : storage.list(BASES).keySet()) {
       if (!ids.contains(id) && MANIFEST.matcher(id + SUFFIX).matches()) {

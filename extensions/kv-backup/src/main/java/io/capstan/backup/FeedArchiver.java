@@ -35,7 +35,7 @@ final class FeedArchiver {
 
   private static final long CHECK_NANOS = Duration.ofMinutes(10).toNanos();
 
-  /** How long after opening a chain each flush looks for another follower's chain. */
+  /** The time after opening a chain during which each flush looks for another follower's chain. */
   private static final long RIVAL_NANOS = Duration.ofMinutes(1).toNanos();
 
   /** The number of pages after which the other keyspaces get their turn. */

@@ -43,7 +43,7 @@ final class CachedLog {
   }
 
   /**
-   * Puts back a part of what a power failure has since taken from the file.
+   * Restores some of the unsynced bytes that a power failure has removed from the file.
    *
    * @return a description, or empty if the file lost nothing or did not survive
    */

@@ -28,7 +28,7 @@ public final class PowerSupply implements AutoCloseable {
   /** The settings that put a node's data on its disk. */
   public static final Map<String, String> SETTINGS = Map.of(NodePlan.DATA, DISK + "/data");
 
-  /** How long a failure waits for every node to begin a sync. An idle node begins none. */
+  /** The time that a failure waits for every node to begin a sync. An idle node begins none. */
   private static final Duration FIRST_SYNC_MAX = Duration.ofMillis(300);
 
   /** The time after a node's first sync in which its other logs begin theirs. */

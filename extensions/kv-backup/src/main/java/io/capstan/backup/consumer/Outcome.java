@@ -21,7 +21,7 @@ record Outcome(
 
   enum Kind {
     CONTINUES,
-    /** It continues, but its effects may not match the restored rows. */
+    /** The consumer continues, but its effects may not match the restored rows. */
     DIVERGES,
     NEEDS_RESET
   }

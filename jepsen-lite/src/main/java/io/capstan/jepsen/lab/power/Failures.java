@@ -33,7 +33,7 @@ final class Failures {
     this.progress = progress;
   }
 
-  /** Cuts the power of nodes, none of which may have exited by itself. */
+  /** Cuts the power of nodes, all of which must still be running. */
   void cut(Collection<ServerProcess> nodes) {
     requireNoExit();
     List<String> torn = cluster.power().cutAndTear(nodes, random);

@@ -80,7 +80,7 @@ public final class LostEntrySearch {
             });
   }
 
-  /** Asks a voter for its last entry, which is a bound by itself if the voter is the leader. */
+  /** Asks a voter for its last entry, which is a sufficient bound if the voter is the leader. */
   private CompletableFuture<TermIndex> lastEntryOf(RaftPeerId voter) {
     long ledTerm;
     synchronized (replica) { // Ratis changes the term and the leader under this lock
