@@ -91,7 +91,8 @@ final class Inserts implements AutoCloseable {
 
   /** Describes each acknowledged write that a keyspace lacks. Call {@link #stop} first. */
   List<String> lost(String keyspace) {
-    return ledger(keyspace).lost(client.keyspace(keyspace));
+    // In the writers' session, a read would wait for the log entries that were lost.
+    return ledger(keyspace).lost(client.keyspace(keyspace).in(client.newSession()));
   }
 
   void stop() {
