@@ -23,20 +23,7 @@ import org.jspecify.annotations.Nullable;
 
 /** Operations on the bookmarks of change feeds. Results have as few cursors as possible. */
 public final class FeedBookmarks {
-  /** Allows for 16 batches per millisecond, each with 65,536 positions. Stored feeds rely on it. */
-  private static final long POSITIONS_PER_MILLI = 1L << 20;
-
-  /**
-   * A time in the year 2109, which leaves half of the positions for a shard whose time is wrong.
-   */
-  private static final long MILLIS_MAX = 1L << 42;
-
   private FeedBookmarks() {}
-
-  /** Returns the lowest position of the changes from a time on. */
-  public static long positionAt(long wallMillis) {
-    return Math.min(wallMillis, MILLIS_MAX) * POSITIONS_PER_MILLI;
-  }
 
   /**
    * Returns a bookmark that stands for the oldest change that is retained when it is read. It hides

@@ -6,6 +6,7 @@ import io.capstan.client.Feed;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.protocol.FeedOptions;
+import io.capstan.ring.FeedPositions;
 import io.capstan.v1.Change;
 import io.capstan.v1.ChangesResult;
 import io.capstan.v1.ConsumerRecord;
@@ -98,7 +99,7 @@ public final class ConsumerFeed {
     if (floating.isEmpty()) {
       return bookmark;
     }
-    long reset = FeedBookmarks.positionAt(record.getStartedMillis() - SKEW_MILLIS);
+    long reset = FeedPositions.at(record.getStartedMillis() - SKEW_MILLIS);
     FeedBookmark oldest = explained(feed.oldest(record.getKeys()));
     FeedBookmark anchored = bookmark;
     for (FeedCursor cursor : floating) {

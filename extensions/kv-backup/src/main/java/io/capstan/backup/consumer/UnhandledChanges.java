@@ -10,6 +10,7 @@ import io.capstan.client.consumer.ConsumerState;
 import io.capstan.client.shell.CommandFailed;
 import io.capstan.protocol.DecimalNumber;
 import io.capstan.protocol.FeedOptions;
+import io.capstan.ring.FeedPositions;
 import io.capstan.ring.KeyRanges;
 import io.capstan.ring.ShardLayout;
 import io.capstan.server.core.feed.FeedView;
@@ -97,7 +98,7 @@ final class UnhandledChanges {
       // Release 4 stores 0 for the oldest change, which promises at least those since the reset.
       long needed =
           cursor.getPosition() == 0
-              ? FeedBookmarks.positionAt(state.record().getStartedMillis() - SKEW_MILLIS)
+              ? FeedPositions.at(state.record().getStartedMillis() - SKEW_MILLIS)
               : cursor.getPosition();
       for (int i = 0; i < cursor.getSlices(); i++) {
         int slice = cursor.getFirstSlice() + i;

@@ -1,7 +1,7 @@
 package io.capstan.server.core.feed;
 
 import io.capstan.log.v1.FeedBatch;
-import io.capstan.watch.FeedBookmarks;
+import io.capstan.ring.FeedPositions;
 
 /**
  * The positions of changes. From the highest bits on, a position has:
@@ -27,7 +27,7 @@ public final class Positions {
 
   /** Returns the lowest position of the changes from a time on. */
   public static long ofTime(long wallMillis) {
-    return FeedBookmarks.positionAt(wallMillis);
+    return FeedPositions.at(wallMillis);
   }
 
   /** Returns the lowest position of the next batch number. */
