@@ -31,15 +31,9 @@ import picocli.CommandLine.Parameters;
       "Checks that all Raft groups and EVENTUAL quorums keep their majority without these nodes.",
       "",
       "A replica does not count if it is unreachable, not ready, more than a second behind, or on",
-      "a stalled or full disk. The command stops nothing and reserves nothing."
-    },
-    exitCodeListHeading = "%nExit codes:%n",
-    exitCodeList = {
-      "0:yes",
-      "2:invalid command line, or no such member",
-      "3:no, or an outage is unavoidable",
-      "4:unknown",
-      "5:the cluster is unavailable",
+      "a stalled or full disk. The command stops nothing and reserves nothing.",
+      "",
+      "Exits with 0 for yes, with 3 for no or an unavoidable outage, and with 4 if it cannot tell."
     },
     footer = {
       "%nExamples:",
