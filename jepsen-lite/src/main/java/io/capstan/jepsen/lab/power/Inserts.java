@@ -1,6 +1,9 @@
 package io.capstan.jepsen.lab.power;
 
 import io.capstan.client.CapstanClient;
+import io.capstan.client.Keyspace;
+import io.capstan.client.Level;
+import io.capstan.client.RequestOptions;
 import io.capstan.error.CapstanException;
 import io.capstan.jepsen.cluster.Await;
 import io.capstan.jepsen.cluster.Keyspaces;
@@ -91,8 +94,12 @@ final class Inserts implements AutoCloseable {
 
   /** Describes each acknowledged write that a keyspace lacks. Call {@link #stop} first. */
   List<String> lost(String keyspace) {
-    // In the writers' session, a read would wait for the log entries that were lost.
-    return ledger(keyspace).lost(client.keyspace(keyspace).in(client.newSession()));
+    Keyspace rows = client.keyspace(keyspace);
+    if (keyspace.equals(STRONG)) {
+      // In the writers' session, a read would wait for the log entries that were lost.
+      rows = rows.in(client.newSession()).with(RequestOptions.DEFAULT.withLevel(Level.STRONG));
+    }
+    return ledger(keyspace).lost(rows);
   }
 
   void stop() {
