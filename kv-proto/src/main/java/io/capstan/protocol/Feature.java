@@ -158,10 +158,15 @@ public enum Feature {
       "a region",
       "Regions, leader preferences and local quorums are refused. A node that still runs release 1, 2 or 3 reads a local quorum as `majority`, so plain gRPC clients must send none."),
   FOLLOWER_READS(10, "a STRONG read at a follower", "Only leaders serve STRONG reads."),
-  PACKED_PUTS(10, "a pack of puts in a shard's log", "Concurrent STRONG puts use more CPU.");
+  PACKED_PUTS(10, "a pack of puts in a shard's log", "Concurrent STRONG puts use more CPU."),
+
+  SHARED_EXPIRING_CHECKS(
+      11,
+      "sharing the lock of a row with a TTL",
+      "Transactions across shards that read the same row with a TTL take turns on it. That is much slower, and with many callers some fail with `UNAVAILABLE`.");
 
   /** The latest metadata format, in which new clusters start. */
-  public static final byte LATEST_FORMAT = 10;
+  public static final byte LATEST_FORMAT = 11;
 
   private final byte format;
   private final String description;
@@ -195,6 +200,7 @@ public enum Feature {
       case 2, 3, 4, 5, 6, 7, 8 -> 1;
       case 9 -> 2;
       case 10 -> 3;
+      case 11 -> 4;
       default -> throw new AssertionError("no release has format " + format);
     };
   }

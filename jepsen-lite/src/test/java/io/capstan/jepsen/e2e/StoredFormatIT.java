@@ -328,7 +328,7 @@ class StoredFormatIT {
     assertEquals(
         0, kv.run("admin", "upgrade", "--finish", "--server", server, "--timeout", "1m"), kv::err);
 
-    assertTrue(Files.readString(identity).startsWith("format=3"));
+    assertTrue(Files.readString(identity).startsWith("format=4"));
     AutomaticGrowthIT.awaitStatus(cluster, "off because an earlier release formed the cluster");
     assertEquals(0, kv.run(replace), kv::err);
     assertEquals(expected, permanentRows(StoredRelease2.ROWS, lab.client(cluster.addresses())));

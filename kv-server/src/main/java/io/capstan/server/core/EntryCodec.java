@@ -29,7 +29,10 @@ public final class EntryCodec {
    * The format that adds kept and repeated expiries, loads, commit times, range locks, bounded
    * increments, change feeds, packs of puts, and copies of idempotency records. It stops release 3.
    */
-  public static final int FORMAT_MAX = 3;
+  private static final int FORMAT_3 = 3;
+
+  /** The format that adds shared locks on rows with a TTL. It stops release 4. */
+  public static final int FORMAT_MAX = 4;
 
   /** The tag and value of the last field of an entry that has files. */
   private static final short HAS_FILES = (ShardEntry.HAS_FILES_FIELD_NUMBER << 11) | 1;
@@ -43,7 +46,7 @@ public final class EntryCodec {
 
   /** Returns true if release 3 cannot apply the entry, which may therefore store newer fields. */
   static boolean isFormat3(ShardEntry entry) {
-    if (entry.getRepeatsExpiry()) {
+    if (entry.getRepeatsExpiry() || isFormat4(entry)) {
       return true;
     }
     for (int i = 0; i < entry.getCommandsCount(); i++) {
@@ -54,9 +57,14 @@ public final class EntryCodec {
     return false;
   }
 
+  /** Returns true if release 4 cannot apply the entry. */
+  static boolean isFormat4(ShardEntry entry) {
+    return entry.getSharesExpiringChecks();
+  }
+
   private static int formatOf(ShardEntry entry) {
     if (isFormat3(entry)) {
-      return FORMAT_MAX;
+      return isFormat4(entry) ? FORMAT_MAX : FORMAT_3;
     }
     return isFormat2(entry) ? FORMAT_2 : FORMAT;
   }

@@ -25,8 +25,10 @@ public record Evaluation(WriteOutcome outcome, List<Intent.Lock> locks) {
    * The state of the shard apart from its rows.
    *
    * @param format3 true if locks may have the fields that release 3 would not store
+   * @param format4 true if reads of a row with a TTL share its lock; see {@link ExpiringChecks}
    */
-  record Context(ShardTime time, LogVersion version, Escrow escrow, boolean format3) {}
+  record Context(
+      ShardTime time, LogVersion version, Escrow escrow, boolean format3, boolean format4) {}
 
   /**
    * Evaluates steps with distinct keys at a shard time. Writes get the version {@link
@@ -40,7 +42,7 @@ public record Evaluation(WriteOutcome outcome, List<Intent.Lock> locks) {
     return of(
         steps,
         rows,
-        new Context(new ShardTime(nowMillis, 0, 0), Steps.UNDECIDED, new Escrow(), true));
+        new Context(new ShardTime(nowMillis, 0, 0), Steps.UNDECIDED, new Escrow(), true, true));
   }
 
   /** Evaluates all steps but the ranges, which are left to {@link RangeScans}. */
@@ -79,8 +81,8 @@ public record Evaluation(WriteOutcome outcome, List<Intent.Lock> locks) {
       TransactionStep step, @Nullable Row current, Context at, Intent.Lock.Builder lock) {
     AppliedWrite applied =
         Transition.apply(step.getWrite(), current, Steps.UNDECIDED, at.time.millis());
-    // No reader may see a validated row expire before the commit point.
-    lock.setExclusive(Steps.writes(step) || (current != null && current.expiryMillis() != 0));
+    boolean expires = current != null && current.expiryMillis() != 0;
+    lock.setExclusive(Steps.writes(step) || (expires && !at.format4));
     if (applied.effect() instanceof Effect.Store store) {
       lock.setPut(store.row().payload()).setExpiryMillis(store.row().expiryMillis());
     } else if (applied.effect() instanceof Effect.Remove) {

@@ -55,16 +55,15 @@ final class RangeScans {
 
   /**
    * Completes the successful evaluation of a command's keys with that of its ranges. Their rows
-   * with a TTL get exclusive locks, like checked keys.
+   * with a TTL get their own locks, like checked keys.
    */
   Evaluation validate(
-      List<TransactionStep> steps, Evaluation keys, MutableRows rows, long nowMillis) {
+      List<TransactionStep> steps, Evaluation keys, MutableRows rows, Evaluation.Context at) {
     commandBytes = 0;
     Map<Claim.Key, Intent.Lock> locks = new LinkedHashMap<>();
     keys.locks().forEach(lock -> locks.put(Claim.Key.of(lock), lock));
     for (TransactionStep step : steps) {
-      WriteOutcome outcome =
-          step.hasRange() ? new Scan(step, nowMillis, locks).run(rows) : Outcomes.DONE;
+      WriteOutcome outcome = step.hasRange() ? new Scan(step, at, locks).run(rows) : Outcomes.DONE;
       if (!outcome.getApplied()) {
         return Evaluation.failed(step, outcome);
       }
@@ -76,15 +75,15 @@ final class RangeScans {
     private final int keyspace;
     private final TransactionStep.Range expected;
     private final Predicate<ByteString> inSlices;
-    private final long nowMillis;
+    private final Evaluation.Context at;
     private final Map<Claim.Key, Intent.Lock> locks;
     private final RangeDigest found = new RangeDigest();
 
-    Scan(TransactionStep step, long nowMillis, Map<Claim.Key, Intent.Lock> locks) {
+    Scan(TransactionStep step, Evaluation.Context at, Map<Claim.Key, Intent.Lock> locks) {
       this.keyspace = step.getKeyspaceIncarnation();
       this.expected = step.getRange();
       this.inSlices = SliceRanges.keyFilter(expected.getSlices(), expected.getHashTags());
-      this.nowMillis = nowMillis;
+      this.at = at;
       this.locks = locks;
     }
 
@@ -104,7 +103,7 @@ final class RangeScans {
     public boolean visit(ByteString key, @Nullable Row row, int storedBytes) {
       entryRows++;
       entryBytes += key.size() + storedBytes;
-      if (row != null && row.isLiveAt(nowMillis) && inSlices.test(key)) {
+      if (row != null && row.isLiveAt(at.time().millis()) && inSlices.test(key)) {
         commandBytes += key.size() + row.payload().size();
         found.add(key, ByteString.copyFrom(row.version().toBytes()));
         if (row.expiryMillis() != 0) {
@@ -118,7 +117,8 @@ final class RangeScans {
       Intent.Lock.Builder lock =
           locks.getOrDefault(key, Intent.Lock.getDefaultInstance()).toBuilder();
       lock.setKeyspaceIncarnation(keyspace).setKey(key.key());
-      locks.put(key, lock.setExclusive(true).setReadExpiryMillis(expiryMillis).build());
+      lock.setExclusive(lock.getExclusive() || !at.format4());
+      locks.put(key, lock.setReadExpiryMillis(expiryMillis).build());
     }
 
     private @Nullable WriteOutcome failure() {

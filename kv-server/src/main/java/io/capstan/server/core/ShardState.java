@@ -64,6 +64,8 @@ public final class ShardState {
   private boolean format2;
   // The same for the records of transactions, and release 3.
   private boolean format3;
+  // The same for locks, and release 4.
+  private boolean format4;
   private long entryIndex;
   // The commands of the entry being applied whose files have met a lock.
   private final List<Command> blockedFiles = new ArrayList<>();
@@ -224,6 +226,7 @@ public final class ShardState {
         hasLeases && histories.stalled()
             ? time.advanceWithLeasesPaused(entry)
             : time.advance(entry, hasLeases);
+    transactions.advanceTo(time.millis());
     sessions.expire(time.millis());
     int expiredMax = budget.expiredRows();
     feeds.begin(time, rows);
@@ -235,6 +238,7 @@ public final class ShardState {
     touchedBytes = 0;
     format2 = EntryCodec.isFormat2(entry);
     format3 = EntryCodec.isFormat3(entry);
+    format4 = EntryCodec.isFormat4(entry);
     transactions.beginEntry();
     entryIndex = index;
     List<WriteOutcome> outcomes = new ArrayList<>(entry.getCommandsCount());
@@ -333,6 +337,7 @@ public final class ShardState {
         at,
         time,
         format3,
+        format4,
         rows,
         feeds,
         droppedKeyspaces,
@@ -387,6 +392,7 @@ public final class ShardState {
     } else if (after.getAcquired() > before.getAcquired()) {
       versionOffset += Math.max(0, step.getActivate().getVersionFloor() - at.index());
       time = time.raiseTo(step.getActivate().getTimeMillis());
+      transactions.advanceTo(time.millis());
     } else if (step.hasSweep() && Ownership.isSweeping(after)) {
       after =
           Ownership.swept(

@@ -25,6 +25,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A shard's side of the commit protocol (protocols/transactions.md R22): its intents, and the
@@ -47,6 +48,7 @@ public final class TransactionTable {
    *
    * @param index the entry's log index, which can differ from the index in its versions
    * @param format3 true if records may have the fields that release 3 would not store
+   * @param format4 true if steps that only read a row with a TTL share its lock
    * @param dropped the incarnations of the dropped keyspaces
    * @param raiseVersions makes the shard's later versions higher than the given one
    */
@@ -55,6 +57,7 @@ public final class TransactionTable {
       LogVersion version,
       ShardTime time,
       boolean format3,
+      boolean format4,
       MutableRows rows,
       ShardFeeds feeds,
       Set<Integer> dropped,
@@ -75,6 +78,7 @@ public final class TransactionTable {
   private final Map<AttemptId, CommitRecord> commits = new HashMap<>();
   private final ClaimIndex<AttemptId> locks = new ClaimIndex<>();
   private final Escrow escrow = new Escrow();
+  private final ExpiringChecks expiring = new ExpiringChecks();
   private final RangeScans ranges = new RangeScans();
   private Changes changes = new Changes(new LinkedHashMap<>(), new LinkedHashMap<>());
   private long abortedBelow;
@@ -93,11 +97,20 @@ public final class TransactionTable {
     ranges.beginEntry();
   }
 
+  /** Makes the locks of expired rows exclusive. Called whenever shard time has advanced. */
+  void advanceTo(long nowMillis) {
+    for (Intent promoted : expiring.promote(intents.values(), nowMillis)) {
+      var unused = remove(promoted.getAttempt());
+      add(promoted);
+    }
+  }
+
   /** Adds a new or stored intent. */
   public void add(Intent intent) {
     intents.put(intent.getAttempt(), intent);
     locks.add(intent.getAttempt(), Claim.of(intent));
     escrow.add(intent);
+    expiring.add(intent);
     changes.intents.put(intent.getAttempt(), Optional.of(intent));
   }
 
@@ -268,24 +281,28 @@ public final class TransactionTable {
   }
 
   private WriteOutcome resolve(TransactionCommand message, At at) {
-    AttemptId attempt = message.getAttempt();
+    Intent intent = remove(message.getAttempt());
+    if (intent != null && intent.getIndex() == message.getResolve()) {
+      write(
+          intent.getLocksList(),
+          new Commit(
+              message.getAttempt(),
+              intent.getSummary(),
+              version(message.getVersion()),
+              message.getTimeMillis()),
+          at);
+    }
+    return Outcomes.DONE;
+  }
+
+  private @Nullable Intent remove(AttemptId attempt) {
     Intent intent = intents.remove(attempt);
     if (intent != null) {
       locks.remove(attempt, Claim.of(intent));
       escrow.remove(intent);
       changes.intents.put(attempt, Optional.empty());
-      if (intent.getIndex() == message.getResolve()) {
-        write(
-            intent.getLocksList(),
-            new Commit(
-                attempt,
-                intent.getSummary(),
-                version(message.getVersion()),
-                message.getTimeMillis()),
-            at);
-      }
     }
-    return Outcomes.DONE;
+    return intent;
   }
 
   /** Adds 0 to each row, which skips the versions that snapshots have given to pending sums. */
@@ -317,13 +334,14 @@ public final class TransactionTable {
       }
       hasRanges |= step.hasRange();
     }
+    var context = new Evaluation.Context(at.time, at.version, escrow, at.format3, at.format4);
     Evaluation keys =
         Evaluation.of(
             steps,
             step -> at.rows.get(step.getKeyspaceIncarnation(), step.getWrite().getKey()),
-            new Evaluation.Context(at.time, at.version, escrow, at.format3));
+            context);
     return hasRanges && keys.outcome().getApplied()
-        ? ranges.validate(steps, keys, at.rows, at.time.millis())
+        ? ranges.validate(steps, keys, at.rows, context)
         : keys;
   }
 

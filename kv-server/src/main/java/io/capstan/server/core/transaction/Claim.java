@@ -117,8 +117,8 @@ public record Claim(Map<Key, Mode> keys, List<Range> ranges) {
   }
 
   /**
-   * Returns the claim of one shard's steps. Their intent locks a row exclusively instead if it has
-   * a TTL, or if an increment creates it.
+   * Returns the claim of one shard's steps. Their intent locks a row exclusively instead if an
+   * increment creates it or finds a TTL, or once a row that it has read expires.
    */
   public static Claim of(List<TransactionStep> steps) {
     Map<Key, Mode> keys = new HashMap<>();

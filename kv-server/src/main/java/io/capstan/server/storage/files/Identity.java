@@ -28,10 +28,11 @@ public record Identity(String clusterId, String nodeId, String incarnation, int 
   /** The format of a new directory, which releases 1 and 2 read too. */
   public static final int FORMAT = 1;
 
-  /** The format of a directory whose cluster no longer works with release 3. */
-  public static final int FORMAT_MAX = 3;
+  /** The format of a directory whose cluster no longer works with release 4. */
+  public static final int FORMAT_MAX = 4;
 
   private static final int FORMAT_OF_RELEASE_3 = 2;
+  private static final int FORMAT_OF_RELEASE_4 = 3;
   private static final Pattern INCARNATION = Pattern.compile("[0-9a-f]{16}");
   private static final String CHECKSUM = "checksum=";
 
@@ -51,6 +52,9 @@ public record Identity(String clusterId, String nodeId, String incarnation, int 
   public static int formatFor(int metadataFormat) {
     if (metadataFormat >= Feature.LATEST_FORMAT) {
       return FORMAT_MAX;
+    }
+    if (Feature.ROW_INDEXES.isIn(metadataFormat)) {
+      return FORMAT_OF_RELEASE_4;
     }
     return Feature.CLUSTER_FORMAT.isIn(metadataFormat) ? FORMAT_OF_RELEASE_3 : FORMAT;
   }

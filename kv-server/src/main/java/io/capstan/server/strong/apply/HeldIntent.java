@@ -16,12 +16,12 @@ import org.jspecify.annotations.Nullable;
  * then handed over when its resolution is queued for the log, and finally resolved.
  */
 final class HeldIntent {
-  final Intent intent;
-  final Claim claim;
   final CompletableFuture<Boolean> decided = new CompletableFuture<>();
   final CompletableFuture<Boolean> resolved = new CompletableFuture<>();
   private final CompletableFuture<Boolean> openToWrites = new CompletableFuture<>();
   private final CompletableFuture<Boolean> openToPrepares = new CompletableFuture<>();
+  Intent intent;
+  Claim claim;
   @Nullable TransactionCommand resolution;
   boolean handedOver;
   boolean overdue;

@@ -10,7 +10,6 @@ import io.capstan.server.core.transaction.ClaimIndex;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -207,10 +206,20 @@ public final class LockQueue {
     return enter(claim, isPrepare, true);
   }
 
-  /** Lists an intent, which replaces an earlier one of the same attempt in {@link #byAttempt}. */
+  /**
+   * Lists an intent, which replaces an earlier one of the same attempt in {@link #byAttempt}. If
+   * only its locks have become stronger, its waiters keep waiting.
+   */
   private void add(Intent intent) {
-    HeldIntent held = new HeldIntent(intent);
-    byAttempt.put(intent.getAttempt(), held);
+    HeldIntent held = byAttempt.get(intent.getAttempt());
+    if (held != null && held.intent.getIndex() == intent.getIndex()) {
+      intents.remove(held, held.claim);
+      held.intent = intent;
+      held.claim = Claim.of(intent);
+    } else {
+      held = new HeldIntent(intent);
+      byAttempt.put(intent.getAttempt(), held);
+    }
     intents.add(held, held.claim);
     turns.conflicts(held.claim).forEach(turn -> turn.overtaken = true);
   }
@@ -222,7 +231,7 @@ public final class LockQueue {
   void update(Map<AttemptId, Optional<Intent>> changes, Runnable write) {
     List<HeldIntent> old;
     synchronized (this) {
-      old = changes.keySet().stream().map(byAttempt::get).filter(Objects::nonNull).toList();
+      old = changes.entrySet().stream().flatMap(change -> ended(change).stream()).toList();
       changes.values().forEach(intent -> intent.ifPresent(this::add));
       count = byAttempt.size();
       updates.incrementAndGet();
@@ -236,6 +245,13 @@ public final class LockQueue {
       count = byAttempt.size();
     }
     old.forEach(HeldIntent::wakeAll);
+  }
+
+  /** Returns the listed intent that a change removes, or replaces with that of a later prepare. */
+  private Optional<HeldIntent> ended(Map.Entry<AttemptId, Optional<Intent>> change) {
+    long index = change.getValue().map(Intent::getIndex).orElse(-1L);
+    return Optional.ofNullable(byAttempt.get(change.getKey()))
+        .filter(held -> held.intent.getIndex() != index);
   }
 
   private static CompletableFuture<?> allOf(Stream<? extends CompletableFuture<?>> futures) {

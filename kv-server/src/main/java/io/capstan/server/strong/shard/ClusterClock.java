@@ -70,5 +70,6 @@ public final class ClusterClock implements ShardClock {
       entry.setLeaderAgeMillis(leaderAge.get().toMillis());
     }
     entry.setRepeatsExpiry(cluster.get().supports(Feature.REPEATED_EXPIRY));
+    entry.setSharesExpiringChecks(cluster.get().supports(Feature.SHARED_EXPIRING_CHECKS));
   }
 }

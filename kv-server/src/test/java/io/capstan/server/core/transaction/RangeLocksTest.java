@@ -83,7 +83,7 @@ class RangeLocksTest {
   }
 
   @Test
-  void rowsWithATtlAreLockedExclusivelyAndFailTheRangeOnceExpired() {
+  void rowsWithATtlGetTheirOwnLocksAndFailTheRangeOnceExpired() {
     shard.write(withTtl(put("b1", ""), 10));
     shard.write(withTtl(put("b2", ""), 20));
     shard.write(put("b3", ""));
@@ -93,11 +93,8 @@ class RangeLocksTest {
 
     List<Intent.Lock> locks = shard.intent(vote).getLocksList();
     assertEquals(
-        List.of(1010L, 1020L),
-        locks.stream()
-            .filter(Intent.Lock::getExclusive)
-            .map(Intent.Lock::getReadExpiryMillis)
-            .toList());
+        List.of(1010L, 1020L), locks.stream().map(Intent.Lock::getReadExpiryMillis).toList());
+    assertEquals(List.of(true, false), locks.stream().map(Intent.Lock::getExclusive).toList());
     assertEquals(text("own"), locks.get(0).getPut());
     shard.resolve(vote, false);
     shard.clockMillis = 1010;

@@ -29,6 +29,7 @@ final class TestShard {
   Replica replica = new Replica(store);
   long clockMillis = 1000;
   boolean upgraded = true;
+  boolean sharesExpiringChecks = true;
   private long nonces;
 
   void restart() {
@@ -40,6 +41,7 @@ final class TestShard {
         ShardEntry.newBuilder()
             .setTimeMillis(clockMillis)
             .setRepeatsExpiry(upgraded)
+            .setSharesExpiringChecks(upgraded && sharesExpiringChecks)
             .addAllCommands(commands)
             .build());
   }

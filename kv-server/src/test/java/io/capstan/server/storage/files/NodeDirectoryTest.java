@@ -78,8 +78,8 @@ class NodeDirectoryTest {
   @Test
   void anUnknownFormatIsRefused() throws IOException {
     open("demo", "n1").close();
-    writeIdentity(new Identity("demo", "n1", "0000000000000001", 4).toBytes());
-    assertRefused("has format 4; this program knows formats up to 3", "demo", "n1");
+    writeIdentity(new Identity("demo", "n1", "0000000000000001", 5).toBytes());
+    assertRefused("has format 5; this program knows formats up to 4", "demo", "n1");
   }
 
   @Test

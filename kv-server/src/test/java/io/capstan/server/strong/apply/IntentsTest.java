@@ -101,7 +101,7 @@ class IntentsTest {
   }
 
   @Test
-  void aConditionOnAnExpiringRowBlocksReads() {
+  void aConditionOnAnExpiringRowBlocksReadsBeforeFormat4() {
     replica.one(Commands.in(Replica.KEYSPACE, Commands.withTtl(Commands.put("k", "1"), 10)));
     prepare("0?");
 

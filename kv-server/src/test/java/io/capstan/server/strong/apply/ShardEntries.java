@@ -26,7 +26,7 @@ public final class ShardEntries {
   }
 
   public static ShardEntry parse(byte[] entry) {
-    if (entry[0] != 1 && entry[0] != EntryCodec.FORMAT_MAX) {
+    if (entry[0] < EntryCodec.FORMAT || entry[0] > EntryCodec.FORMAT_MAX) {
       throw new AssertionError("format " + entry[0]);
     }
     try {

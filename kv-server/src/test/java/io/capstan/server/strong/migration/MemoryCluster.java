@@ -125,6 +125,7 @@ final class MemoryCluster implements MigrationDriver.Environment {
         Commands.entry(clocks.getOrDefault(shard, 0L), command).toBuilder()
             .setLeaderAgeMillis(0)
             .setRepeatsExpiry(latest.supports(Feature.REPEATED_EXPIRY))
+            .setSharesExpiringChecks(latest.supports(Feature.SHARED_EXPIRING_CHECKS))
             .build();
     LogPosition next = new LogPosition(1, Math.max(1, applier.position().index() + 1));
     return applier.apply(next, ByteBuffer.wrap(EntryCodec.encode(entry))).outcomes().get(0);

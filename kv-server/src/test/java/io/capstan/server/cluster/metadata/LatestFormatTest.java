@@ -32,8 +32,8 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** The upgrade to metadata format 10 from the formats of earlier releases. */
-class Format10Test {
+/** The upgrade to the latest metadata format from the formats of earlier releases. */
+class LatestFormatTest {
   private final FileOps files = FileOps.system();
   private final MembershipView view = new MembershipView();
   private final FakePeers peers = new FakePeers();
@@ -67,7 +67,7 @@ class Format10Test {
     group.open(log);
     upgrade =
         new Upgrade(DowngradeGuard.of(files, directory), directory, group, view, Runnable::run);
-    List.of(1, 2, 3).forEach(node -> runs(node, 10));
+    List.of(1, 2, 3).forEach(node -> runs(node, 11));
   }
 
   @AfterEach
@@ -76,38 +76,40 @@ class Format10Test {
   }
 
   @ParameterizedTest
-  @CsvSource({"0, 1, 1", "9, 9, 2"})
+  @CsvSource({"0, 1, 1", "9, 9, 2", "10, 10, 3"})
   void aClusterKeepsItsFormatsUntilTheUpgradeIsFinished(int cluster, int entry, int disk)
       throws IOException {
     form(cluster);
     assertFalse(upgrade.isFinished());
     assertEquals(disk, diskFormat());
-    assertEquals(cluster == 9, view.get().supports(Feature.TRANSACTIONS));
-    assertFalse(view.get().supports(Feature.KEEP_EXPIRY));
+    assertEquals(cluster >= 9, view.get().supports(Feature.TRANSACTIONS));
+    assertEquals(cluster == 10, view.get().supports(Feature.KEEP_EXPIRY));
+    assertFalse(view.get().supports(Feature.SHARED_EXPIRING_CHECKS));
 
     Await.result(upgrade.finish(List.of()));
 
     assertTrue(upgrade.isFinished());
-    assertEquals(3, diskFormat());
-    assertEquals(List.of(entry, 10), log.formats);
+    assertEquals(4, diskFormat());
+    assertEquals(List.of(entry, 11), log.formats);
     List.of(Feature.values()).forEach(view.get()::require);
   }
 
-  @Test
-  void aMemberOfRelease3PreventsTheFinish() throws IOException {
-    form(9);
-    runs(3, 9);
+  @ParameterizedTest
+  @CsvSource({"9, 2", "10, 3"})
+  void aMemberOfAnEarlierReleasePreventsTheFinish(int cluster, int disk) throws IOException {
+    form(cluster);
+    runs(3, cluster);
     assertEquals(Failure.VERSION_UNSUPPORTED, Await.code(upgrade.finish(List.of())));
-    assertEquals(2, diskFormat());
-    assertEquals(List.of(9), log.formats);
+    assertEquals(disk, diskFormat());
+    assertEquals(List.of(cluster), log.formats);
   }
 
   @Test
   void aNewClusterNeedsNoFinish() throws IOException {
-    form(10);
+    form(11);
     assertTrue(upgrade.isFinished());
-    assertEquals(3, diskFormat());
-    assertEquals(List.of(10), log.formats);
+    assertEquals(4, diskFormat());
+    assertEquals(List.of(11), log.formats);
   }
 
   private void form(int format) {
