@@ -86,7 +86,7 @@ class ClusterClockTest {
   }
 
   @ParameterizedTest
-  @CsvSource({"0, 1", "9, 2", "10, 3"})
+  @CsvSource({"0, 1", "9, 2", "10, 3", "11, 4"})
   void entriesHaveTheLatestFormatThatTheClusterAllows(int metadataFormat, int entryFormat) {
     InstantSource local = () -> Instant.ofEpochMilli(NOW);
     var peers = new PeerClocks(List::of, node -> new CompletableFuture<>(), local, () -> 0, timers);
