@@ -2,7 +2,9 @@ package io.capstan.spring;
 
 import static io.capstan.spring.Applications.FIRST;
 import static io.capstan.spring.Applications.SECOND;
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.util.Objects.requireNonNull;
+import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -15,15 +17,20 @@ import io.capstan.Entry;
 import io.capstan.Level;
 import io.capstan.OutcomeUnknownException;
 import io.capstan.RefusedException;
+import java.io.ByteArrayOutputStream;
+import java.io.DataOutputStream;
 import java.io.IOException;
 import java.io.InvalidObjectException;
 import java.io.ObjectStreamException;
 import java.io.Serializable;
 import java.time.Duration;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.UUID;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
@@ -39,6 +46,10 @@ import org.springframework.session.Session;
 class SessionRepositoryTest {
   private final FindByIndexNameSessionRepository<Session> first = repository(FIRST);
   private final FindByIndexNameSessionRepository<Session> second = repository(SECOND);
+
+  record Price(long cents) implements Serializable {}
+
+  record Empty() implements Serializable {}
 
   record Unreadable() implements Serializable {
     private Object readResolve() throws ObjectStreamException {
@@ -163,7 +174,7 @@ class SessionRepositoryTest {
   }
 
   @Test
-  void theExpirySlidesWithoutAWritePerRequest() {
+  void theExpirySlidesWithoutRewritingTheSessionPerRequest() {
     Session session = logIn("sliding");
     assertEquals(Duration.ofMinutes(45), session.getMaxInactiveInterval());
     Entry<String, byte[]> created = row(session);
@@ -184,6 +195,57 @@ class SessionRepositoryTest {
     accessLater(slow);
     second.save(slow);
     assertEquals(Optional.empty(), row(session).expiresAt());
+  }
+
+  @Test
+  void aSlowRequestDoesNotShortenTheSession() {
+    Session session = logIn("slow access");
+    Session slow = load(session);
+    slow.setLastAccessedTime(session.getCreationTime().plusSeconds(90));
+    accessLater(session);
+    first.save(session);
+    second.save(slow);
+    assertEquals(session.getLastAccessedTime(), load(session).getLastAccessedTime());
+  }
+
+  @Test
+  void theTtlCountsFromTheLastAccess() {
+    Session session = logIn("idle");
+    Instant expiry = row(session).expiresAt().orElseThrow();
+    session.setLastAccessedTime(session.getCreationTime().minus(Duration.ofMinutes(30)));
+    first.save(session);
+    assertTrue(row(session).expiresAt().orElseThrow().isBefore(expiry.minusSeconds(1200)));
+  }
+
+  @Test
+  void aLoginOfRelease4IsFoundAndKeepsItsFormat() throws IOException {
+    String key = new UUID(4, 1).toString();
+    String secret = new UUID(4, 2).toString();
+    Instant accessed = Instant.now().truncatedTo(ChronoUnit.SECONDS);
+    byte[] stored = rowOfRelease4(secret, accessed);
+    Capstan client = FIRST.getBean(Capstan.class);
+    client.keyspace("spring-sessions", Codec.utf8(), Codec.bytes()).put(key, stored);
+    var entries = client.keyspace("spring-sessions").at(Level.STRONG);
+    entries.put("{\"old\"}/" + key + "/PT45M", key);
+
+    Session session = requireNonNull(first.findByPrincipalName("old").get(key + "_" + secret));
+    session.setLastAccessedTime(accessed.plusSeconds(1));
+    first.save(session);
+    assertEquals(accessed.plusSeconds(1), load(session).getLastAccessedTime());
+    assertArrayEquals(stored, row(session).value());
+    assertEquals(List.of(key), entries.scan("{\"old\"}/").map(Entry::value).toList());
+  }
+
+  private static byte[] rowOfRelease4(String secret, Instant accessed) throws IOException {
+    var bytes = new ByteArrayOutputStream();
+    var out = new DataOutputStream(bytes);
+    out.writeByte(1);
+    out.writeUTF(secret);
+    out.writeLong(accessed.toEpochMilli());
+    out.writeLong(accessed.toEpochMilli());
+    out.writeUTF("PT45M");
+    out.writeUTF("\"old\"");
+    return bytes.toByteArray();
   }
 
   @Test
@@ -210,6 +272,20 @@ class SessionRepositoryTest {
     first.save(switched);
     assertEquals(ids, second.findByPrincipalName("ann}").keySet());
     assertEquals(Set.of(switched.getId()), second.findByPrincipalName("ann").keySet());
+  }
+
+  @Test
+  void aRenamedFieldMakesAnAttributeAbsentButARemovedOneDoesNot() {
+    Session session = logIn("changed");
+    session.setAttribute("price", new Price(1990));
+    first.save(session);
+    var rows =
+        FIRST.getBean(Capstan.class).keyspace("spring-sessions", Codec.utf8(), Codec.bytes());
+    String stored = new String(row(session).value(), ISO_8859_1);
+    rows.put(row(session).key(), stored.replace("cents", "euros").getBytes(ISO_8859_1));
+    assertNull(load(session).getAttribute("price"));
+    rows.put(row(session).key(), stored.replace("$Price", "$Empty").getBytes(ISO_8859_1));
+    assertEquals(new Empty(), load(session).getAttribute("price"));
   }
 
   @Test

@@ -7,13 +7,17 @@ import java.io.IOException;
 import java.io.InvalidObjectException;
 import java.io.NotSerializableException;
 import java.io.ObjectOutputStream;
+import java.io.ObjectStreamClass;
 import java.io.ObjectStreamException;
 import java.io.OutputStream;
 import java.io.Serializable;
 import java.io.UncheckedIOException;
 import java.lang.reflect.RecordComponent;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -24,16 +28,28 @@ import org.springframework.util.ReflectionUtils;
 /**
  * Java serialization, extended to records that are not {@link Serializable}. Spring reads caches
  * and sessions without naming a type, so the encoding must carry the types. The JVM's {@code
- * jdk.serialFilter} applies.
+ * jdk.serialFilter} applies. A value is undecodable if the fields of one of its classes have
+ * changed.
  */
 public final class ObjectCodec implements Codec<Object> {
   /** The name of the bean, which an application may define itself. */
   public static final String BEAN_NAME = "capstanObjectCodec";
 
   private final @Nullable ClassLoader classes;
+  private final Predicate<ClassChange> allowed;
 
   public ObjectCodec(@Nullable ClassLoader classes) {
+    this(classes, ClassChange::isNone);
+  }
+
+  private ObjectCodec(@Nullable ClassLoader classes, Predicate<ClassChange> allowed) {
     this.classes = classes;
+    this.allowed = allowed;
+  }
+
+  /** Returns a codec for values that, unlike cached ones, cannot be computed again. */
+  public ObjectCodec allowingCompatibleChanges() {
+    return new ObjectCodec(classes, ClassChange::isCompatible);
   }
 
   @Override
@@ -56,10 +72,34 @@ public final class ObjectCodec implements Codec<Object> {
 
   @Override
   public Object decode(byte[] bytes) {
-    try (var in = new ConfigurableObjectInputStream(new ByteArrayInputStream(bytes), classes)) {
-      return in.readObject();
-    } catch (IOException | ClassNotFoundException e) {
+    try (var in = new DescribedInput(bytes, classes)) {
+      Object value = in.readObject();
+      for (Class<?> type : in.descriptors.keySet()) {
+        ClassChange change = ClassChange.of(type, in.descriptors);
+        if (!allowed.test(change)) {
+          throw new InvalidObjectException(change.describe());
+        }
+      }
+      return value;
+    } catch (IOException | ClassNotFoundException | ClassCastException e) {
       throw new IllegalArgumentException("cannot deserialize the value: " + e, e);
+    }
+  }
+
+  /** A stream that collects the stored descriptions of its classes. */
+  private static final class DescribedInput extends ConfigurableObjectInputStream {
+    final Map<Class<?>, ObjectStreamClass> descriptors = new HashMap<>();
+
+    DescribedInput(byte[] bytes, @Nullable ClassLoader classes) throws IOException {
+      super(new ByteArrayInputStream(bytes), classes);
+    }
+
+    @Override
+    protected Class<?> resolveClass(ObjectStreamClass stored)
+        throws IOException, ClassNotFoundException {
+      Class<?> type = super.resolveClass(stored);
+      descriptors.put(type, stored);
+      return type;
     }
   }
 

@@ -24,11 +24,8 @@ final class CapstanSessionRepository implements FindByIndexNameSessionRepository
   public StoredSession createSession() {
     SessionId id = SessionId.random();
     Instant now = Instant.now().truncatedTo(ChronoUnit.MILLIS);
-    return new StoredSession(
-        id.key(),
-        new SessionRow(id.secret(), now, now, timeout, "", Map.of()),
-        codec,
-        /* isNew= */ true);
+    var row = new SessionRow(id.secret(), now, now, timeout, "", Map.of());
+    return new StoredSession(new SessionStore.State(id.key(), row, now), codec, /* isNew= */ true);
   }
 
   @Override
@@ -38,9 +35,7 @@ final class CapstanSessionRepository implements FindByIndexNameSessionRepository
 
   @Override
   public @Nullable StoredSession findById(String text) {
-    return SessionId.parse(text)
-        .flatMap(id -> store.find(id).map(row -> loaded(id.key(), row)))
-        .orElse(null);
+    return SessionId.parse(text).flatMap(store::find).map(this::loaded).orElse(null);
   }
 
   @Override
@@ -53,12 +48,12 @@ final class CapstanSessionRepository implements FindByIndexNameSessionRepository
     if (!PRINCIPAL_NAME_INDEX_NAME.equals(index)) {
       return Map.of();
     }
-    return store.findByUser(value).entrySet().stream()
-        .map(row -> loaded(row.getKey(), row.getValue()))
+    return store.findByUser(value).stream()
+        .map(this::loaded)
         .collect(Collectors.toMap(StoredSession::getId, session -> session));
   }
 
-  private StoredSession loaded(String key, SessionRow row) {
-    return new StoredSession(key, row, codec, /* isNew= */ false);
+  private StoredSession loaded(SessionStore.State state) {
+    return new StoredSession(state, codec, /* isNew= */ false);
   }
 }

@@ -2,9 +2,6 @@ package io.capstan.spring.session;
 
 import io.capstan.Entry;
 import io.capstan.Keyspace;
-import io.capstan.OutcomeUnknownException;
-import io.capstan.PendingWrite;
-import io.capstan.UnavailableException;
 import java.time.Duration;
 import java.util.List;
 
@@ -23,15 +20,9 @@ record PrincipalIndex(Keyspace<String, String> entries) {
     }
   }
 
-  /** Removes the entry of a deleted session, if possible. */
   void remove(String key, SessionRow row) {
-    try {
-      if (!row.principal().isEmpty()) {
-        entries.delete(entryKey(key, row));
-      }
-    } catch (UnavailableException | OutcomeUnknownException harmless) {
-      // The logout has succeeded, and lookups skip the entry.
-      harmless.pendingWrite().ifPresent(PendingWrite::forget);
+    if (!row.principal().isEmpty()) {
+      entries.delete(entryKey(key, row));
     }
   }
 

@@ -10,11 +10,13 @@ import java.util.Optional;
 /**
  * The changes that one request made to a session. Applying them twice has no further effect.
  *
+ * @param oldAccess the last access when the request loaded the session
  * @param attributes the new values, which are empty for removed attributes
  */
 record SessionDelta(
     SessionId oldId,
     SessionId newId,
+    Instant oldAccess,
     Optional<Instant> accessed,
     Optional<Duration> timeout,
     Map<String, Optional<byte[]>> attributes,
@@ -26,6 +28,23 @@ record SessionDelta(
 
   boolean isOnlyAccess() {
     return attributes.isEmpty() && timeout.isEmpty() && oldId.equals(newId);
+  }
+
+  /**
+   * Returns true if the request moved the last access back, for example to end the session. A slow
+   * request does not, because its access follows the one that it loaded.
+   */
+  boolean isBackdated() {
+    return lastAccess().isBefore(oldAccess);
+  }
+
+  /** Returns true if the request made an access that the row does not have. */
+  boolean isLaterThan(SessionRow row) {
+    return lastAccess().isAfter(oldAccess) && lastAccess().isAfter(row.accessed());
+  }
+
+  Instant lastAccess() {
+    return accessed.orElse(oldAccess);
   }
 
   /** Returns true if the row needs a new TTL or index entry. */
@@ -44,14 +63,19 @@ record SessionDelta(
     return new SessionRow(
         newId.secret(),
         row.created(),
-        accessed.filter(time -> isDue(row, time)).orElse(row.accessed()),
+        renewsAccess(row) ? lastAccess() : row.accessed(),
         timeout.orElse(row.timeout()),
         sameUser ? row.principal() : codec.principal(merged),
         merged);
   }
 
-  /** Ignores the sign, so that an instance whose clock is ahead cannot suspend renewals. */
-  private static boolean isDue(SessionRow row, Instant access) {
-    return Duration.between(row.accessed(), access).abs().compareTo(row.renewalInterval()) > 0;
+  private boolean renewsAccess(SessionRow row) {
+    Duration lead = Duration.between(row.accessed(), lastAccess());
+    if (lead.isNegative()) {
+      return isBackdated();
+    }
+    // A new timeout counts from the exact time, because its renewal interval may be shorter.
+    return timeout.filter(time -> !time.equals(row.timeout())).isPresent()
+        || (accessed.isPresent() && lead.compareTo(row.renewalInterval()) > 0);
   }
 }

@@ -16,7 +16,8 @@ import java.util.Map;
 /**
  * The stored state of a session.
  *
- * @param accessed the access that last renewed the row's TTL
+ * @param accessed the access that last renewed the row's TTL; {@link SessionStore} keeps later ones
+ *     in a separate row
  * @param timeout the maximum inactive interval, or a negative one for no expiry
  * @param principal the {@link KeyText} of the user's name, or empty if there is no user
  * @param attributes encoded separately, so that an instance preserves those that it cannot decode
@@ -37,7 +38,7 @@ record SessionRow(
   /** Longer timeouts mean no expiry, because a TTL is limited to ten years. */
   private static final Duration TIMEOUT_MAX = Duration.ofDays(3600);
 
-  /** Returns the time for which further accesses need no write. */
+  /** Returns the time for which further accesses need no renewal. */
   Duration renewalInterval() {
     Duration share = timeout.dividedBy(RENEWALS_PER_TIMEOUT);
     return share.isNegative() || share.compareTo(RENEWAL_INTERVAL_MAX) > 0
@@ -45,11 +46,30 @@ record SessionRow(
         : share;
   }
 
-  /** Returns a TTL that also covers the unrecorded accesses, or zero for no expiry. */
+  /** Returns a TTL that also covers the accesses until the next renewal, or zero for no expiry. */
   Duration ttl() {
     return timeout.isNegative() || timeout.compareTo(TIMEOUT_MAX) > 0
         ? Duration.ZERO
         : Duration.ofMillis(Math.max(1, timeout.plus(renewalInterval()).toMillis()));
+  }
+
+  /** Returns the part of {@link #ttl} that the session has not yet spent idle. */
+  Duration remainingTtl() {
+    if (ttl().isZero()) {
+      return Duration.ZERO;
+    }
+    long idle = Math.max(0, Duration.between(accessed, Instant.now()).toMillis());
+    return Duration.ofMillis(
+        isExpired(accessed, timeout) ? 1 : Math.max(1, ttl().toMillis() - idle));
+  }
+
+  static boolean isExpired(Instant accessed, Duration timeout) {
+    return !timeout.isNegative()
+        && Duration.between(accessed, Instant.now()).compareTo(timeout) >= 0;
+  }
+
+  SessionRow accessedAt(Instant time) {
+    return new SessionRow(secret, created, time, timeout, principal, attributes);
   }
 
   private byte[] encode() {

@@ -21,14 +21,16 @@ final class StoredSession implements Session {
   private final Set<String> changed = new HashSet<>();
   private SessionRow row;
   private SessionId id;
+  private Instant savedAccess;
   private boolean isNew;
   private @Nullable OutcomeUnknownException unknownCreation;
   private Optional<Instant> accessed = Optional.empty();
   private Optional<Duration> timeout = Optional.empty();
 
-  StoredSession(String key, SessionRow row, AttributeCodec codec, boolean isNew) {
-    this.id = new SessionId(key, row.secret());
-    this.row = row;
+  StoredSession(SessionStore.State state, AttributeCodec codec, boolean isNew) {
+    this.id = new SessionId(state.key(), state.row().secret());
+    this.row = state.row();
+    this.savedAccess = state.accessed();
     this.codec = codec;
     this.isNew = isNew;
   }
@@ -48,7 +50,7 @@ final class StoredSession implements Session {
       if (isNew && e instanceof OutcomeUnknownException unknown) {
         unknownCreation = unknown;
       }
-      if (isNew || !delta.isOnlyAccess()) {
+      if (isNew || !delta.isOnlyAccess() || delta.isBackdated()) {
         throw e;
       }
       // The next request renews the TTL.
@@ -56,6 +58,7 @@ final class StoredSession implements Session {
     }
     // A discarded ID must not replace the cookie that a concurrent login has set.
     id = new SessionId(id.key(), row.secret());
+    savedAccess = delta.lastAccess();
     isNew = false;
     accessed = Optional.empty();
     timeout = Optional.empty();
@@ -66,7 +69,13 @@ final class StoredSession implements Session {
     Map<String, Optional<byte[]>> attributes = new HashMap<>();
     changed.forEach(name -> attributes.put(name, value(name).map(codec::encode)));
     return new SessionDelta(
-        new SessionId(id.key(), row.secret()), id, accessed, timeout, attributes, codec);
+        new SessionId(id.key(), row.secret()),
+        id,
+        savedAccess,
+        accessed,
+        timeout,
+        attributes,
+        codec);
   }
 
   private Optional<Object> value(String name) {
@@ -123,7 +132,7 @@ final class StoredSession implements Session {
 
   @Override
   public synchronized Instant getLastAccessedTime() {
-    return accessed.orElse(row.accessed());
+    return accessed.orElse(savedAccess);
   }
 
   @Override
@@ -138,8 +147,6 @@ final class StoredSession implements Session {
 
   @Override
   public synchronized boolean isExpired() {
-    Duration idle =
-        Duration.between(getLastAccessedTime(), Instant.now()).minus(row.renewalInterval());
-    return !getMaxInactiveInterval().isNegative() && idle.compareTo(getMaxInactiveInterval()) >= 0;
+    return SessionRow.isExpired(getLastAccessedTime(), getMaxInactiveInterval());
   }
 }
