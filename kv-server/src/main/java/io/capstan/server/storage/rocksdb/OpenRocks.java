@@ -44,6 +44,7 @@ final class OpenRocks implements AutoCloseable {
 
   private final RocksSettings settings;
   private final RocksDB db;
+  private final EmptyRanges emptyRanges = new EmptyRanges();
   private final WriteOptions writeOptions;
   private final @Nullable SyncMark mark;
 
@@ -176,6 +177,20 @@ final class OpenRocks implements AutoCloseable {
     }
   }
 
+  EmptyRanges emptyRanges() {
+    return emptyRanges;
+  }
+
+  /**
+   * Deletes the files that lie within the ranges, given by their ends in turn. That can uncover
+   * entries whose tombstones were in those files.
+   */
+  void deleteFiles(List<byte[]> ends) throws RocksDBException {
+    try (EmptyRanges.Write unused = emptyRanges.beginBulkChange()) {
+      db.deleteFilesInRanges(db.getDefaultColumnFamily(), ends, false);
+    }
+  }
+
   RocksDB db() {
     return db;
   }
@@ -209,7 +224,10 @@ final class OpenRocks implements AutoCloseable {
    */
   void putDurably(byte[] key, byte[] value) throws RocksDBException, IOException {
     long before = db.getLatestSequenceNumber();
-    db.put(key, value);
+    try (EmptyRanges.Write write = emptyRanges.beginWrite()) {
+      write.puts(key);
+      db.put(key, value);
+    }
     syncEntryAfter(before);
   }
 
@@ -218,7 +236,8 @@ final class OpenRocks implements AutoCloseable {
    * the loss of earlier writes that only the log has. One more entry thus moves the mark past it.
    */
   void ingest(List<String> files) throws RocksDBException, IOException {
-    try (IngestExternalFileOptions options = new IngestExternalFileOptions()) {
+    try (IngestExternalFileOptions options = new IngestExternalFileOptions();
+        EmptyRanges.Write unused = emptyRanges.beginBulkChange()) {
       db.ingestExternalFile(files, options.setMoveFiles(true));
     }
     if (mark != null || (durablePuts != null && durablePuts.sequence() > 0)) {

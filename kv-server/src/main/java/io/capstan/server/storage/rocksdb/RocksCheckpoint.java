@@ -58,8 +58,7 @@ public final class RocksCheckpoint implements AutoCloseable {
       gaps.add(range.to());
     }
     gaps.add(RocksRowStore.BEHIND_ALL_KEYS);
-    store.runWhileOpen(
-        open -> open.db().deleteFilesInRanges(open.db().getDefaultColumnFamily(), gaps, false));
+    store.runWhileOpen(open -> open.deleteFiles(gaps));
   }
 
   /** Returns the estimated size of a range on disk. */

@@ -77,7 +77,7 @@ record RocksIngestion(OpenRocks open, List<RowKey> prefixes, CorruptFiles corrup
       ends.add(prefix.toBytes());
       ends.add(prefix.toPrefixEndBytes());
     }
-    db().deleteFilesInRanges(db().getDefaultColumnFamily(), ends, false);
+    open.deleteFiles(ends);
   }
 
   private void verifyRemainingFiles() {

@@ -108,7 +108,8 @@ public final class RocksRowStore implements RowStore {
   public void write(Batch batch) {
     runWhileOpen(
         open -> {
-          try (WriteBatch nativeBatch = new WriteBatch()) {
+          try (WriteBatch nativeBatch = new WriteBatch();
+              EmptyRanges.Write write = open.emptyRanges().beginWrite()) {
             Map<ByteString, GarbageEstimate> garbage = new HashMap<>();
             Consumer<GarbageEstimate> sum =
                 more -> garbage.merge(more.from(), more, GarbageEstimate::plus);
@@ -117,7 +118,7 @@ public final class RocksRowStore implements RowStore {
             }
             batch.forEach(
                 change -> {
-                  add(change, nativeBatch);
+                  add(change, nativeBatch, write);
                   RocksSpace.measure(change, open, sum);
                 });
             open.db().write(open.writeOptions(), nativeBatch);
@@ -144,7 +145,7 @@ public final class RocksRowStore implements RowStore {
   private View view(boolean fillsCache) {
     return whileOpen(
         open -> {
-          RocksView view = new RocksView(this, open.db(), fillsCache);
+          RocksView view = new RocksView(this, open, fillsCache);
           views.add(view);
           return view;
         });
@@ -419,9 +420,10 @@ public final class RocksRowStore implements RowStore {
     }
   }
 
-  private void add(Change change, WriteBatch batch) {
+  private void add(Change change, WriteBatch batch, EmptyRanges.Write write) {
     try {
       if (change instanceof Change.Put put) {
+        write.puts(put.key());
         batch.put(put.key(), put.value());
       } else if (change instanceof Change.Delete delete) {
         batch.delete(delete.key());

@@ -1,5 +1,6 @@
 package io.capstan.server.storage.rocksdb;
 
+import io.capstan.server.storage.RowKey;
 import io.capstan.server.storage.RowStore;
 import io.capstan.server.storage.RowStore.Entry;
 import io.capstan.server.storage.RowStore.KeyRange;
@@ -18,7 +19,6 @@ import org.rocksdb.RocksDBException;
 import org.rocksdb.RocksIterator;
 import org.rocksdb.Slice;
 import org.rocksdb.Snapshot;
-import org.rocksdb.Status;
 
 /**
  * A {@link RowStore.View} backed by a RocksDB snapshot.
@@ -32,21 +32,28 @@ final class RocksView implements RowStore.View {
    */
   private static final int DELETED_ROWS_MAX = 64;
 
-  private static final int ANY_SIZE = Integer.MAX_VALUE;
-  private static final byte[] NO_BYTES = {};
+  /** The number of tombstones in a row after which a scan consults the {@link EmptyRanges}. */
+  private static final int DELETED_RUN_MAX = 128;
+
+  private static final int UNLIMITED = 0;
 
   private final RocksRowStore store;
   private final RocksDB db;
   private final Snapshot snapshot;
   private final ReadOptions readOptions;
   private final boolean fillsCache;
+  private final EmptyRanges emptyRanges;
+  private final EmptyRanges.Position position;
   private boolean freed;
 
   /** Takes a snapshot. The caller must keep the database open during the call. */
-  RocksView(RocksRowStore store, RocksDB db, boolean fillsCache) {
+  RocksView(RocksRowStore store, OpenRocks open, boolean fillsCache) {
     this.store = store;
-    this.db = db;
+    this.db = open.db();
+    this.emptyRanges = open.emptyRanges();
+    long writesSettled = emptyRanges.writesSettled();
     this.snapshot = db.getSnapshot();
+    this.position = new EmptyRanges.Position(writesSettled, snapshot.getSequenceNumber());
     this.fillsCache = fillsCache;
     this.readOptions = new ReadOptions().setSnapshot(snapshot).setFillCache(fillsCache);
   }
@@ -58,7 +65,8 @@ final class RocksView implements RowStore.View {
 
   @Override
   public List<Entry> scan(byte[] from, byte[] to, ScanOrder order, PageLimit limit) {
-    return store.whileOpen(open -> scanUnlessFreed(from, to, order, limit, ANY_SIZE).entries());
+    RocksPage page = new RocksPage(new KeyRange(from, to), order, limit, RocksPage.ANY_SIZE);
+    return store.whileOpen(open -> completeUnlessFreed(page).entries());
   }
 
   @Override
@@ -84,41 +92,94 @@ final class RocksView implements RowStore.View {
     return Optional.ofNullable(db.get(readOptions, key));
   }
 
-  /** Scans with a bounded iterator, which never steps over keys outside the range. */
-  private synchronized Prefetch scanUnlessFreed(
-      byte[] from, byte[] to, ScanOrder order, PageLimit limit, int valueBytesMax)
-      throws RocksDBException {
+  /** Reads the rest of a page. Only a long run of tombstones needs more than one iterator. */
+  private synchronized Prefetch completeUnlessFreed(RocksPage page) throws RocksDBException {
     requireUsable();
-    try (Slice start = new Slice(from);
-        Slice end = new Slice(to);
-        ReadOptions range =
+    boolean ended = false;
+    while (!ended && !isEmpty(page.rest())) {
+      ended = iterate(page.rest(), page.order(), DELETED_RUN_MAX, page::fill) || !addNext(page);
+    }
+    return page.result();
+  }
+
+  /** Adds the entry after a run of tombstones. Returns false if the page or the range has ended. */
+  private boolean addNext(RocksPage page) throws RocksDBException {
+    ScanOrder order = page.order();
+    KeyRange rest = page.rest();
+    while (!isEmpty(rest)) {
+      KeyRange part = emptyRanges.firstUnknown(rest, order, position);
+      if (isEmpty(part)) {
+        return false;
+      }
+      Optional<Boolean> continues =
+          iterate(part, order, UNLIMITED, rows -> addFirst(page, part, rows));
+      if (continues.isPresent()) {
+        return continues.get();
+      }
+      rest =
+          order == ScanOrder.FORWARD
+              ? new KeyRange(part.to(), rest.to())
+              : new KeyRange(rest.from(), part.from());
+    }
+    return false;
+  }
+
+  /** Records the gap before a part's first entry, and adds that entry. Empty if there is none. */
+  private Optional<Boolean> addFirst(RocksPage page, KeyRange part, RocksIterator rows)
+      throws RocksDBException {
+    if (!rows.isValid()) {
+      rows.status(); // An unreadable block also invalidates the iterator.
+      emptyRanges.foundEmpty(part, position);
+      return Optional.empty();
+    }
+    emptyRanges.foundEmpty(
+        page.order() == ScanOrder.FORWARD
+            ? new KeyRange(part.from(), rows.key())
+            : new KeyRange(RowKey.successor(rows.key()), part.to()),
+        position);
+    return Optional.of(page.add(rows));
+  }
+
+  private interface Iteration<T> {
+    T run(RocksIterator rows) throws RocksDBException;
+  }
+
+  /**
+   * Opens an iterator at the first entry of a range. It never steps over keys outside the range.
+   */
+  private <T> T iterate(KeyRange range, ScanOrder order, int skipsMax, Iteration<T> iteration)
+      throws RocksDBException {
+    try (Slice start = new Slice(range.from());
+        Slice end = new Slice(range.to());
+        ReadOptions options =
             new ReadOptions()
                 .setSnapshot(snapshot)
                 .setFillCache(fillsCache)
+                .setMaxSkippableInternalKeys(skipsMax)
                 .setIterateLowerBound(start)
                 .setIterateUpperBound(end);
-        RocksIterator rows = db.newIterator(range)) {
+        RocksIterator rows = db.newIterator(options)) {
       if (order == ScanOrder.FORWARD) {
         rows.seekToFirst();
       } else {
         rows.seekToLast();
       }
-      return page(rows, new KeyRange(from, to), order, limit, valueBytesMax);
+      return iteration.run(rows);
     }
   }
 
   /**
    * Scans all ranges with one iterator, because creating an iterator costs more than reading a few
    * rows. The iterator is unbounded, so it gives up after many tombstones, which may be outside the
-   * range. That range is then rescanned with a bounded iterator.
+   * range. That range is then completed with a bounded iterator.
    */
   private synchronized List<Prefetch> scanEachUnlessFreed(
       List<KeyRange> ranges, ScanOrder order, PageLimit limit, int valueBytesMax)
       throws RocksDBException {
     requireUsable();
-    if (ranges.size() == 1 && !isEmpty(ranges.get(0))) {
-      KeyRange only = ranges.get(0);
-      return List.of(scanUnlessFreed(only.from(), only.to(), order, limit, valueBytesMax));
+    if (ranges.size() == 1) {
+      return List.of(
+          completeUnlessFreed(new RocksPage(ranges.get(0), order, limit, valueBytesMax)));
     }
     List<Prefetch> pages = new ArrayList<>(ranges.size());
     try (ReadOptions options =
@@ -128,23 +189,15 @@ final class RocksView implements RowStore.View {
                 .setMaxSkippableInternalKeys(DELETED_ROWS_MAX);
         RocksIterator rows = db.newIterator(options)) {
       for (KeyRange range : ranges) {
-        Optional<Prefetch> page = pageWithin(range, rows, order, limit, valueBytesMax);
-        pages.add(
-            page.isPresent()
-                ? page.get()
-                : scanUnlessFreed(range.from(), range.to(), order, limit, valueBytesMax));
+        RocksPage page = new RocksPage(range, order, limit, valueBytesMax);
+        boolean ended = isEmpty(range) || page.fill(seek(rows, range, order));
+        pages.add(ended ? page.result() : completeUnlessFreed(page));
       }
     }
     return pages;
   }
 
-  /** Returns the first page of a range, or empty if the iterator skipped too many tombstones. */
-  private static Optional<Prefetch> pageWithin(
-      KeyRange range, RocksIterator rows, ScanOrder order, PageLimit limit, int valueBytesMax)
-      throws RocksDBException {
-    if (isEmpty(range)) {
-      return Optional.of(new Prefetch(List.of(), null));
-    }
+  private static RocksIterator seek(RocksIterator rows, KeyRange range, ScanOrder order) {
     if (order == ScanOrder.FORWARD) {
       rows.seek(range.from());
     } else {
@@ -153,15 +206,7 @@ final class RocksView implements RowStore.View {
         rows.prev();
       }
     }
-    try {
-      return Optional.of(page(rows, range, order, limit, valueBytesMax));
-    } catch (RocksDBException e) {
-      Status status = e.getStatus();
-      if (status != null && status.getCode() == Status.Code.Incomplete) {
-        return Optional.empty();
-      }
-      throw e;
-    }
+    return rows;
   }
 
   private static boolean isEmpty(KeyRange range) {
@@ -172,44 +217,5 @@ final class RocksView implements RowStore.View {
     if (freed) {
       throw new StoreClosedException("the view is closed");
     }
-  }
-
-  /** Reads one page of the range, starting at the iterator's current position. */
-  private static Prefetch page(
-      RocksIterator rows, KeyRange range, ScanOrder order, PageLimit limit, int valueBytesMax)
-      throws RocksDBException {
-    List<Entry> page = new ArrayList<>();
-    long bytes = 0;
-    while (rows.isValid()) {
-      byte[] key = rows.key();
-      if (!isWithin(range, key, order)) {
-        return new Prefetch(page, null);
-      }
-      // RocksDB returns the full length of a value, however little of it fits in the buffer.
-      if (valueBytesMax != ANY_SIZE && rows.value(NO_BYTES) > valueBytesMax) {
-        return new Prefetch(page, key);
-      }
-      Entry entry = new Entry(key, rows.value());
-      page.add(entry);
-      bytes += entry.bytes();
-      if (page.size() == limit.rows() || bytes >= limit.bytes()) {
-        return new Prefetch(page, null);
-      }
-      if (order == ScanOrder.FORWARD) {
-        rows.next();
-      } else {
-        rows.prev();
-      }
-    }
-    // An unreadable block also invalidates the iterator, so check for an error.
-    rows.status();
-    return new Prefetch(page, null);
-  }
-
-  /** Returns true if the key has not passed the end of the range in the scan direction. */
-  private static boolean isWithin(KeyRange range, byte[] key, ScanOrder order) {
-    return order == ScanOrder.FORWARD
-        ? Arrays.compareUnsigned(key, range.to()) < 0
-        : Arrays.compareUnsigned(key, range.from()) >= 0;
   }
 }
