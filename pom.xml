@@ -69,6 +69,7 @@
     <protobuf.version>4.36.2</protobuf.version>
     <protoc.version>4.36.1</protoc.version>
     <ratis.version>3.3.0</ratis.version>
+    <reactor.version>3.8.0</reactor.version>
     <rocksdb.version>11.8.1</rocksdb.version>
     <slf4j.version>2.0.17</slf4j.version>
     <spring-boot.version>4.2.0</spring-boot.version>

@@ -15,7 +15,9 @@ import io.capstan.Keyspace;
 import io.capstan.Level;
 import io.capstan.spring.SampleApplication.Catalog;
 import io.capstan.spring.SampleApplication.Product;
+import io.capstan.spring.codec.KeyText;
 import io.micrometer.core.instrument.MeterRegistry;
+import java.time.DayOfWeek;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -128,6 +130,30 @@ class CacheTest {
     assertNotNull(cache("large").get("k"));
     cache("large").put("k", new byte[1 << 20]);
     assertNull(cache("large").get("k"));
+  }
+
+  @Test
+  void putIfAbsentSkipsAnOversizedValue() {
+    assertNull(cache("large").putIfAbsent("absent", new byte[1 << 20]));
+    assertNull(cache("large").get("absent"));
+    cache("large").put("present", 1);
+    assertEquals(1, requireNonNull(cache("large").putIfAbsent("present", new byte[1 << 20])).get());
+  }
+
+  @Test
+  void release4SharesItsRowsAndSeesEvictions() {
+    Object computed = new SampleKeys.Listed("a", DayOfWeek.MONDAY);
+    String row = "\"rolling\":" + KeyText.of(computed);
+    rows.put(row, new byte[0]);
+    assertNotNull(cache("rolling").get(computed));
+    cache("rolling").put(computed, 1);
+    assertTrue(rows.delete(row));
+    assertNull(cache("rolling").get(computed));
+
+    Object entity = new SampleKeys.Entity(1, "ann");
+    rows.put("\"rolling\":" + KeyText.of(entity), new byte[0]);
+    cache("rolling").evict(entity);
+    assertEquals(Optional.empty(), rows.get("\"rolling\":" + KeyText.of(entity)));
   }
 
   @Test

@@ -3,12 +3,15 @@ package io.capstan.spring.cache;
 import io.capstan.Level;
 import java.time.Duration;
 import java.util.Map;
+import org.jspecify.annotations.Nullable;
 import org.springframework.boot.context.properties.ConfigurationProperties;
 import org.springframework.boot.context.properties.bind.DefaultValue;
 
 /**
  * The settings of the caches.
  *
+ * @param enabled Whether to store caches in Capstan. By default, they are unless the application
+ *     configures another provider.
  * @param keyspace Keyspace that stores all caches.
  * @param ttl Time to live of an entry, or 0 for no expiry.
  * @param ttls Time to live by cache name.
@@ -16,6 +19,7 @@ import org.springframework.boot.context.properties.bind.DefaultValue;
  */
 @ConfigurationProperties("capstan.cache")
 record CacheProperties(
+    @Nullable Boolean enabled,
     @DefaultValue("spring-cache") String keyspace,
     @DefaultValue("1h") Duration ttl,
     @DefaultValue Map<String, Duration> ttls,

@@ -4,12 +4,14 @@ import io.capstan.Capstan;
 import io.capstan.Codec;
 import io.capstan.Keyspace;
 import java.util.Collection;
+import org.springframework.beans.factory.DisposableBean;
 import org.springframework.cache.Cache;
 import org.springframework.cache.support.AbstractCacheManager;
 
 /** A cache manager that creates caches on first use, all in one keyspace. */
-final class Caches extends AbstractCacheManager {
+final class Caches extends AbstractCacheManager implements DisposableBean {
   private final Keyspace<String, byte[]> rows;
+  private final Outage outage;
   private final CacheProperties properties;
   private final Codec<Object> codec;
   private final Listener listener;
@@ -24,6 +26,7 @@ final class Caches extends AbstractCacheManager {
             .keyspace(properties.keyspace(), Codec.utf8(), Codec.bytes())
             .in(client.newSession())
             .at(properties.clientLevel());
+    this.outage = new Outage(rows);
     this.properties = properties;
     this.codec = codec;
     this.listener = listener;
@@ -37,8 +40,18 @@ final class Caches extends AbstractCacheManager {
   @Override
   protected Cache getMissingCache(String name) {
     var cache =
-        new CapstanCache(name, rows, codec, properties.ttls().getOrDefault(name, properties.ttl()));
+        new CapstanCache(
+            name, rows, outage, codec, properties.ttls().getOrDefault(name, properties.ttl()));
     listener.created(cache);
     return cache;
+  }
+
+  @Override
+  public void destroy() {
+    for (String name : getCacheNames()) {
+      if (lookupCache(name) instanceof CapstanCache cache) {
+        cache.close();
+      }
+    }
   }
 }

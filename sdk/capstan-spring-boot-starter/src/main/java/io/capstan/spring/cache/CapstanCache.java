@@ -1,8 +1,8 @@
 package io.capstan.spring.cache;
 
 import io.capstan.Codec;
-import io.capstan.Conditional;
 import io.capstan.Keyspace;
+import io.capstan.spring.codec.KeyForm;
 import io.capstan.spring.codec.KeyText;
 import java.nio.ByteBuffer;
 import java.time.Duration;
@@ -13,8 +13,8 @@ import java.util.Set;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.ExecutionException;
 import java.util.concurrent.atomic.LongAdder;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import org.apache.commons.logging.Log;
 import org.apache.commons.logging.LogFactory;
@@ -25,34 +25,43 @@ import org.springframework.cache.support.NullValue;
 /**
  * A cache whose entries are the rows under one key prefix. A value is a format byte followed by the
  * codec's bytes, or empty for null. An entry that cannot be decoded is a miss. Thread-safe.
+ *
+ * <p>On an event loop, {@code put}, {@code evict} and {@code clear} return before the cluster has
+ * answered. On other threads, they block.
  */
 final class CapstanCache extends AbstractValueAdaptingCache {
   private static final Log LOG = LogFactory.getLog(CapstanCache.class);
   private static final byte FORMAT = 1;
-  private static final int ATTEMPTS_MAX = 100;
   private static final int VALUE_BYTES_MAX = 1 << 20;
 
   private final String name;
   private final String prefix;
   private final Keyspace<String, byte[]> rows;
   private final Codec<Object> codec;
-  private final Duration ttl;
+  private final OrderedEntries entries;
   private final Statistics statistics =
       new Statistics(new LongAdder(), new LongAdder(), new LongAdder());
   private final Set<String> warnings = ConcurrentHashMap.newKeySet();
 
-  /** The loads in flight, by row key. A write removes its key's load, whose result may be stale. */
-  private final Map<String, CompletableFuture<Object>> loads = new ConcurrentHashMap<>();
+  /**
+   * The loads in flight, by shared row. A write removes its key's load, whose result may be stale.
+   */
+  private final Map<String, Load> loads = new ConcurrentHashMap<>();
 
   record Statistics(LongAdder hits, LongAdder misses, LongAdder puts) {}
 
-  CapstanCache(String name, Keyspace<String, byte[]> rows, Codec<Object> codec, Duration ttl) {
+  CapstanCache(
+      String name,
+      Keyspace<String, byte[]> rows,
+      Outage outage,
+      Codec<Object> codec,
+      Duration ttl) {
     super(/* allowNullValues= */ true);
     this.name = name;
     this.prefix = KeyText.of(name) + ":";
     this.rows = rows;
     this.codec = codec;
-    this.ttl = ttl;
+    this.entries = new OrderedEntries(name, prefix, ttl, outage);
   }
 
   @Override
@@ -69,100 +78,108 @@ final class CapstanCache extends AbstractValueAdaptingCache {
     return statistics;
   }
 
-  @Override
-  protected @Nullable Object lookup(Object key) {
-    return count(decode(rows.get(rowKey(key))));
+  void close() {
+    entries.close();
   }
 
   @Override
+  protected @Nullable Object lookup(Object key) {
+    return count(decode(Stages.join(read(address(key), true))));
+  }
+
+  /** Runs the loader on this thread, which has the caller's transaction and security context. */
+  @Override
   public <T> @Nullable T get(Object key, Callable<T> loader) {
-    Object cached = lookup(key);
+    Address at = address(key);
+    Object cached = count(decode(Stages.join(read(at, true))));
     if (cached != null) {
       return userValue(cached);
     }
-    String row = rowKey(key);
-    // The loader runs on this thread, which has the caller's transaction and security context.
+    Supplier<CompletableFuture<Object>> own = () -> call(key, loader).thenApply(this::toStoreValue);
     return userValue(
-        await(
-            key,
-            loader,
-            loadOnce(
-                row,
-                () -> CompletableFuture.completedFuture(rows.get(row)),
-                () -> call(key, loader))));
+        Stages.join(
+            at == null
+                ? own.get()
+                : loadOnce(at, true, own, running -> await(running, own, key, loader))));
+  }
+
+  private static CompletableFuture<Object> await(
+      Load running, Supplier<CompletableFuture<Object>> own, Object key, Callable<?> loader) {
+    try {
+      return running.await(own);
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      throw new ValueRetrievalException(key, loader, e);
+    }
   }
 
   @Override
   public CompletableFuture<?> retrieve(Object key) {
-    return rows.async().get(rowKey(key)).thenApply(bytes -> toValueWrapper(count(decode(bytes))));
+    return read(address(key), false).thenApply(bytes -> toValueWrapper(count(decode(bytes))));
   }
 
   @Override
   public <T> CompletableFuture<T> retrieve(Object key, Supplier<CompletableFuture<T>> loader) {
-    String row = rowKey(key);
-    return rows.async()
-        .get(row)
+    Address at = address(key);
+    Load running = at == null ? null : loads.get(at.sharedRow());
+    boolean nested = running != null && running.dependsOnCurrentThread();
+    Supplier<CompletableFuture<Object>> own = () -> loader.get().thenApply(this::toStoreValue);
+    return read(at, false)
         .thenCompose(
             bytes -> {
               Object cached = count(decode(bytes));
-              return cached != null
-                  ? CompletableFuture.completedFuture(cached)
-                  : loadOnce(row, () -> rows.async().get(row), loader);
+              if (cached != null) {
+                return CompletableFuture.completedFuture(cached);
+              }
+              return at == null || nested
+                  ? own.get()
+                  : loadOnce(at, false, own, load -> load.result);
             })
         .thenApply(this::userValue);
   }
 
-  /**
-   * Joins the row's load, or starts one.
-   *
-   * @param reread reads the row again, because another load may have finished since the miss
-   */
-  private <T> CompletableFuture<Object> loadOnce(
-      String row,
-      Supplier<CompletableFuture<Optional<byte[]>>> reread,
-      Supplier<CompletableFuture<T>> loader) {
-    CompletableFuture<Object> load = new CompletableFuture<>();
-    CompletableFuture<Object> running = loads.putIfAbsent(row, load);
+  /** Starts a load of the key, or passes the running one to {@code join}. */
+  private CompletableFuture<Object> loadOnce(
+      Address at,
+      boolean block,
+      Supplier<CompletableFuture<Object>> loader,
+      Function<Load, CompletableFuture<Object>> join) {
+    Load load = new Load(at);
+    Load running = loads.putIfAbsent(at.sharedRow(), load);
     if (running != null) {
-      return running;
+      return running.serves(at) ? join.apply(running) : loader.get();
     }
-    return CompletableFuture.completedFuture(reread)
-        .thenCompose(Supplier::get)
-        .thenCompose(
-            bytes -> {
-              Object cached = decode(bytes);
-              return cached != null
-                  ? CompletableFuture.completedFuture(cached)
-                  : loader.get().thenCompose(value -> store(row, load, value));
-            })
-        .whenComplete(
-            (value, failure) -> {
-              loads.remove(row, load);
-              if (failure == null) {
-                load.complete(value);
-              } else {
-                load.completeExceptionally(failure);
-              }
-            });
+    // Another load may have finished since the miss.
+    CompletableFuture<Object> outcome =
+        Stages.of(() -> entries.read(at, block))
+            .thenCompose(
+                bytes -> {
+                  Object cached = decode(bytes);
+                  return cached != null
+                      ? CompletableFuture.completedFuture(cached)
+                      : load.run(loader).thenCompose(value -> store(load, value, block));
+                })
+            .whenComplete((value, failure) -> loads.remove(at.sharedRow(), load));
+    load.endWith(outcome);
+    return outcome;
   }
 
   /** Stores a loaded value if possible. After a failure, the next caller loads it again. */
-  private CompletableFuture<Object> store(
-      String row, CompletableFuture<Object> load, @Nullable Object value) {
-    byte[] bytes = encode(value);
-    if (loads.get(row) != load || !fits(bytes)) {
-      return CompletableFuture.completedFuture(toStoreValue(value));
+  private CompletableFuture<Object> store(Load load, Object value, boolean block) {
+    byte[] bytes = encode(fromStoreValue(value));
+    if (loads.get(load.address.sharedRow()) != load || !fits(bytes)) {
+      return CompletableFuture.completedFuture(value);
     }
-    return rows.async()
-        .put(row, bytes, ttl)
+    return entries
+        .writeLoaded(load.address, bytes, block)
         .handle(
-            (version, failure) -> {
+            (written, failure) -> {
               if (failure == null) {
                 statistics.puts().increment();
               } else {
                 warnOnce("could not store a loaded value", failure);
               }
-              return toStoreValue(value);
+              return value;
             });
   }
 
@@ -174,82 +191,98 @@ final class CapstanCache extends AbstractValueAdaptingCache {
     }
   }
 
-  private static Object await(Object key, Callable<?> loader, CompletableFuture<Object> load) {
-    try {
-      return load.get();
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-      throw new ValueRetrievalException(key, loader, e);
-    } catch (ExecutionException e) {
-      throw e.getCause() instanceof RuntimeException cause
-          ? cause
-          : new ValueRetrievalException(key, loader, e.getCause());
-    }
-  }
-
   @Override
   public void put(Object key, @Nullable Object value) {
-    String row = rowKey(key);
+    Address at = addressToWrite(key);
     byte[] bytes = encode(value);
-    loads.remove(row);
-    if (fits(bytes)) {
-      rows.put(row, bytes, ttl);
-      statistics.puts().increment();
-    } else {
-      rows.delete(row);
+    if (at == null || !fits(bytes)) {
+      evict(key);
+      return;
     }
+    loads.remove(at.sharedRow());
+    change(block -> entries.write(at, bytes, block));
+    statistics.puts().increment();
   }
 
   @Override
   public @Nullable ValueWrapper putIfAbsent(Object key, @Nullable Object value) {
-    String row = rowKey(key);
+    Address at = addressToWrite(key);
     byte[] bytes = encode(value);
-    Conditional<byte[]> result = rows.putIfAbsent(row, bytes, ttl);
-    for (int attempt = 1; !result.applied(); attempt++) {
-      Object present = decode(result.present());
-      if (present != null) {
-        return toValueWrapper(present);
-      } else if (attempt == ATTEMPTS_MAX) {
-        throw new IllegalStateException(
-            "another application keeps writing undecodable entries to cache '"
-                + name
-                + "'; give each its own capstan.cache.keyspace");
-      }
-      result =
-          result.present().isPresent()
-              ? rows.replace(row, result.version().orElseThrow(), bytes, ttl)
-              : rows.putIfAbsent(row, bytes, ttl);
+    if (at == null || !fits(bytes)) {
+      return toValueWrapper(decode(Stages.join(read(at, true))));
     }
-    loads.remove(row);
-    statistics.puts().increment();
-    return null;
+    Optional<byte[]> present =
+        entries.writeIfAbsent(at, bytes, stored -> decode(Optional.of(stored)) != null);
+    if (present.isEmpty()) {
+      loads.remove(at.sharedRow());
+      statistics.puts().increment();
+    }
+    return toValueWrapper(decode(present));
   }
 
   @Override
   public void evict(Object key) {
-    evictIfPresent(key);
+    change(block -> remove(key, block));
   }
 
   @Override
   public boolean evictIfPresent(Object key) {
-    String row = rowKey(key);
-    loads.remove(row);
-    return rows.delete(row);
+    return Stages.join(remove(key, true));
   }
 
   @Override
   public void clear() {
-    invalidate();
+    loads.clear();
+    change(block -> entries.remove(null, block));
   }
 
   @Override
   public boolean invalidate() {
     loads.clear();
-    return rows.deletePrefix(prefix) > 0;
+    return Stages.join(entries.remove(null, true));
   }
 
-  private String rowKey(Object key) {
-    return prefix + KeyText.of(key);
+  /** Starts a write, and waits for it unless this thread is an event loop. */
+  private static void change(Function<Boolean, CompletableFuture<Boolean>> write) {
+    boolean block = !EventLoops.isCurrentThread();
+    CompletableFuture<Boolean> result = write.apply(block);
+    if (block) {
+      Stages.join(result);
+    }
+  }
+
+  private CompletableFuture<Boolean> remove(Object key, boolean block) {
+    Address at = addressToWrite(key);
+    if (at == null) {
+      return CompletableFuture.completedFuture(false);
+    }
+    loads.remove(at.sharedRow());
+    return entries.remove(at, block);
+  }
+
+  private CompletableFuture<Optional<byte[]>> read(@Nullable Address at, boolean block) {
+    return at == null
+        ? CompletableFuture.completedFuture(Optional.empty())
+        : entries.read(at, block);
+  }
+
+  /** Returns null if nothing can be cached for the key. */
+  private @Nullable Address address(Object key) {
+    KeyForm form = KeyForm.of(key).orElse(null);
+    if (form == null) {
+      warnOnce("skips a key that equals no copy of itself", key.getClass().getName());
+      return null;
+    } else if (form.lacksPortableHash()) {
+      warnOnce(
+          "keeps only the latest entry of a key class whose equals computes, and whose hashCode is constant or differs between JVMs; use a record as the key",
+          key.getClass().getName());
+    }
+    return Address.of(prefix, form);
+  }
+
+  private @Nullable Address addressToWrite(Object key) {
+    Address at = address(key);
+    return at == null ? null : at.withFormerRow(prefix, key);
   }
 
   @SuppressWarnings({"unchecked", "TypeParameterUnusedInFormals"}) // Spring's caches are untyped

@@ -8,15 +8,16 @@ import io.capstan.spring.codec.ObjectCodec;
 import io.micrometer.core.instrument.MeterRegistry;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.beans.factory.annotation.Qualifier;
+import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnBean;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
-import org.springframework.boot.autoconfigure.condition.ConditionalOnExpression;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
 import org.springframework.boot.context.properties.EnableConfigurationProperties;
 import org.springframework.cache.CacheManager;
 import org.springframework.cache.interceptor.CacheAspectSupport;
 import org.springframework.context.annotation.Bean;
+import org.springframework.context.annotation.Conditional;
 import org.springframework.context.annotation.Configuration;
 
 /** The cache manager of applications that enable caching and choose no other provider. */
@@ -27,8 +28,7 @@ import org.springframework.context.annotation.Configuration;
       "org.springframework.boot.cache.autoconfigure.CacheAutoConfiguration"
     })
 @ConditionalOnBean(value = CacheAspectSupport.class, name = ObjectCodec.BEAN_NAME)
-@ConditionalOnMissingBean(value = CacheManager.class, name = "cacheResolver")
-@ConditionalOnExpression("'${spring.cache.type:}'.isEmpty()")
+@Conditional(CacheChoice.class)
 @EnableConfigurationProperties(CacheProperties.class)
 final class CapstanCacheAutoConfiguration {
   @Bean
@@ -44,6 +44,11 @@ final class CapstanCacheAutoConfiguration {
       @Qualifier(ObjectCodec.BEAN_NAME) Codec<Object> codec,
       ObjectProvider<Caches.Listener> listeners) {
     return new Caches(client, properties, codec, listeners.getIfAvailable(() -> cache -> {}));
+  }
+
+  @Bean
+  ShutdownOrder capstanCacheShutdownOrder(ConfigurableListableBeanFactory beans) {
+    return new ShutdownOrder(beans, "cacheManager");
   }
 
   @Configuration(proxyBeanMethods = false)

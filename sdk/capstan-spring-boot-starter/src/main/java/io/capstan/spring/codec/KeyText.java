@@ -34,10 +34,13 @@ import org.springframework.util.ReflectionUtils;
 /**
  * An encoding of objects as parts of keys. Unlike {@code toString}, it distinguishes {@code 1} from
  * {@code "1"} and {@code ("a,b", "c")} from {@code ("a", "b,c")}, and is the same in every JVM.
+ *
+ * <p>The text of an object lists its non-transient fields, whatever its {@code equals} compares.
+ * Release 4 named cache entries this way; {@link KeyForm} names them now.
  */
 public final class KeyText {
   private static final int LENGTH_MAX = 512;
-  private static final int DEPTH_MAX = 16;
+  static final int DEPTH_MAX = 16;
 
   /** The JDK types whose {@code toString} identifies a value. */
   private static final List<Class<?>> PRINTABLE =
@@ -62,7 +65,10 @@ public final class KeyText {
    * @throws IllegalArgumentException if the key has no value that other processes could reproduce
    */
   public static String of(Object key) {
-    String text = text(key, 0);
+    return shortened(text(key, 0));
+  }
+
+  static String shortened(String text) {
     return text.length() <= LENGTH_MAX ? text : "#" + sha256(text);
   }
 
@@ -71,7 +77,14 @@ public final class KeyText {
       return "null";
     } else if (depth > DEPTH_MAX) {
       throw unsupported(value);
-    } else if (value instanceof String string) {
+    }
+    String scalar = ofScalar(value);
+    return scalar != null ? scalar : composite(value, depth + 1);
+  }
+
+  /** Returns the text of a value that has no parts, or null for other values. */
+  static @Nullable String ofScalar(Object value) {
+    if (value instanceof String string) {
       return quote(string);
     } else if (value instanceof Enum<?> constant) {
       return constant.getDeclaringClass().getName() + quote(constant.name());
@@ -81,7 +94,7 @@ public final class KeyText {
         && PRINTABLE.stream().anyMatch(type -> type.isInstance(value))) {
       return value.getClass().getSimpleName() + quote(value.toString());
     }
-    return composite(value, depth + 1);
+    return null;
   }
 
   private static String composite(Object value, int depth) {
@@ -99,8 +112,11 @@ public final class KeyText {
     } else if (value.getClass().isArray()) {
       return texts(Arrays.asList(ObjectUtils.toObjectArray(value)), depth).toList().toString();
     }
-    String name = value.getClass() == SimpleKey.class ? "Key" : value.getClass().getName();
-    return name + texts(fields(value), depth).toList();
+    return nameOf(value.getClass()) + texts(fields(value), depth).toList();
+  }
+
+  static String nameOf(Class<?> type) {
+    return type == SimpleKey.class ? "Key" : type.getName();
   }
 
   private static Stream<String> texts(Collection<?> values, int depth) {
@@ -140,7 +156,7 @@ public final class KeyText {
   }
 
   /** Quotes a string. Surrogates are escaped, because UTF-8 cannot encode an unpaired one. */
-  private static String quote(String string) {
+  static String quote(String string) {
     StringBuilder quoted = new StringBuilder("\"");
     for (int i = 0; i < string.length(); i++) {
       char next = string.charAt(i);
@@ -153,7 +169,7 @@ public final class KeyText {
     return quoted.append('"').toString();
   }
 
-  private static String sha256(String text) {
+  static String sha256(String text) {
     try {
       return HexFormat.of()
           .formatHex(
@@ -163,9 +179,9 @@ public final class KeyText {
     }
   }
 
-  private static IllegalArgumentException unsupported(Object value) {
+  static IllegalArgumentException unsupported(Object value) {
     return new IllegalArgumentException(
         value.getClass().getName()
-            + " cannot be part of a cache key, or is nested too deeply; use strings, numbers or records, as in @Cacheable(key = \"#user.id\")");
+            + " cannot be part of a cache key: it has no equals method, hides its state, or is nested too deeply; use strings, numbers or records, as in @Cacheable(key = \"#user.id\")");
   }
 }
