@@ -4,6 +4,8 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import tools.jackson.core.JsonParser;
+import tools.jackson.core.json.JsonFactory;
 import tools.jackson.core.type.TypeReference;
 import tools.jackson.databind.DeserializationFeature;
 import tools.jackson.databind.JavaType;
@@ -12,6 +14,7 @@ import tools.jackson.databind.ObjectMapper;
 import tools.jackson.databind.ObjectReader;
 import tools.jackson.databind.ObjectWriter;
 import tools.jackson.databind.cfg.DateTimeFeature;
+import tools.jackson.databind.cfg.JsonNodeFeature;
 import tools.jackson.databind.json.JsonMapper;
 
 /**
@@ -25,7 +28,7 @@ public final class Jackson3Codec<T> implements Codec<T> {
   private final ObjectWriter writer;
 
   private Jackson3Codec(ObjectMapper mapper, JavaType type) {
-    this.reader = mapper.readerFor(type);
+    this.reader = mapper.readerFor(type).without(JsonNodeFeature.STRIP_TRAILING_BIGDECIMAL_ZEROES);
     this.writer = mapper.writerFor(type);
   }
 
@@ -56,7 +59,10 @@ public final class Jackson3Codec<T> implements Codec<T> {
 
   @Override
   public T decode(byte[] bytes) {
-    return reader.readValue(bytes);
+    try (JsonParser json = reader.createParser(bytes)) {
+      boolean isText = reader.parserFactory() instanceof JsonFactory;
+      return reader.readValue(isText ? new Jackson3Numbers(json) : json);
+    }
   }
 
   /** Compares values, ignoring the order in which JSON lists a set's or a map's entries. */
@@ -89,11 +95,9 @@ public final class Jackson3Codec<T> implements Codec<T> {
         JsonMapper.builderWithJackson2Defaults()
             .accessorNaming(new Jackson2Naming())
             .findAndAddModules()
+            .addModule(Jackson3Times.overrides())
             .disable(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES)
-            .disable(
-                DateTimeFeature.WRITE_DATES_AS_TIMESTAMPS,
-                DateTimeFeature.WRITE_DURATIONS_AS_TIMESTAMPS,
-                DateTimeFeature.ADJUST_DATES_TO_CONTEXT_TIME_ZONE)
+            .disable(DateTimeFeature.ADJUST_DATES_TO_CONTEXT_TIME_ZONE)
             .enable(DateTimeFeature.WRITE_DATES_WITH_ZONE_ID)
             .build();
   }

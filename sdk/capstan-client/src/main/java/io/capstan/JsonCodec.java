@@ -1,5 +1,7 @@
 package io.capstan;
 
+import com.fasterxml.jackson.core.JsonFactory;
+import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.type.TypeReference;
 import com.fasterxml.jackson.databind.DeserializationFeature;
 import com.fasterxml.jackson.databind.JavaType;
@@ -8,6 +10,7 @@ import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.ObjectReader;
 import com.fasterxml.jackson.databind.ObjectWriter;
 import com.fasterxml.jackson.databind.json.JsonMapper;
+import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.HashMap;
@@ -18,6 +21,9 @@ import java.util.Objects;
 /**
  * A codec that stores values as JSON, using Jackson 2. For Jackson 3, see {@link Jackson3Codec}.
  *
+ * <p>A fractional number without a declared type, as in a {@code Map<String, Object>}, is read as a
+ * {@code Double} if writing that reproduces its text, and otherwise as a {@code BigDecimal}.
+ *
  * @param <T> the type of the encoded objects
  */
 public final class JsonCodec<T> implements Codec<T> {
@@ -25,13 +31,20 @@ public final class JsonCodec<T> implements Codec<T> {
   private final ObjectWriter writer;
 
   private JsonCodec(ObjectMapper mapper, JavaType type) {
-    this.reader = mapper.readerFor(type);
+    this.reader = keepingScales(mapper.readerFor(type));
     this.writer = mapper.writerFor(type);
+  }
+
+  /** Keeps trees from turning 1.50 into 1.5, in a way that Jackson before 2.15 supports too. */
+  private static ObjectReader keepingScales(ObjectReader reader) {
+    return reader.getConfig().getNodeFactory().getClass() == JsonNodeFactory.class
+        ? reader.with(new JsonNodeFactory(/* bigDecimalExact= */ true))
+        : reader;
   }
 
   /**
    * Returns a codec whose mapper registers every Jackson module on the class path and ignores
-   * unknown fields.
+   * unknown fields. Whichever modules those are, it stores times as ISO 8601 text with their zones.
    */
   public static <T> JsonCodec<T> of(Class<T> type) {
     return of(type, SharedMapper.MAPPER);
@@ -63,8 +76,9 @@ public final class JsonCodec<T> implements Codec<T> {
 
   @Override
   public T decode(byte[] bytes) {
-    try {
-      return reader.readValue(bytes);
+    try (JsonParser json = reader.createParser(bytes)) {
+      boolean isText = JsonFactory.FORMAT_NAME_JSON.equals(reader.getFactory().getFormatName());
+      return reader.readValue(isText ? new Jackson2Numbers(json) : json);
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
@@ -101,9 +115,12 @@ public final class JsonCodec<T> implements Codec<T> {
   private static final class SharedMapper {
     static final ObjectMapper MAPPER =
         JsonMapper.builder()
-            .addModule(new IsoTimeModule()) // first, so that Jackson's own module overrides it
+            .addModules(Jackson2Times.defaults(), new Jackson2Optionals())
             .findAndAddModules()
-            .disable(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES)
+            .addModule(Jackson2Times.overrides())
+            .disable(
+                DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES,
+                DeserializationFeature.ADJUST_DATES_TO_CONTEXT_TIME_ZONE)
             .build();
   }
 }

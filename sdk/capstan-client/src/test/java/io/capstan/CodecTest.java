@@ -6,19 +6,20 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import java.math.BigInteger;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.LocalDate;
 import java.time.LocalTime;
 import java.time.Month;
-import java.time.Year;
 import java.time.YearMonth;
 import java.time.ZonedDateTime;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.UUID;
 import org.junit.jupiter.api.Test;
 import tools.jackson.databind.PropertyNamingStrategies;
 import tools.jackson.databind.json.JsonMapper;
@@ -53,7 +54,7 @@ class CodecTest {
   }
 
   @Test
-  void bothJacksonVersionsReadEachOthersTimesWithoutAModule() {
+  void bothJacksonVersionsReadEachOthersTimes() {
     Delivery delivery =
         new Delivery(
             Instant.parse("2026-12-31T09:30:00.123456789Z"),
@@ -88,18 +89,25 @@ class CodecTest {
   }
 
   @Test
-  void aNumericTimeIsReadByJackson3AndNamesTheModuleThatJackson2Needs() {
-    byte[] row = "{\"sent\":1.500000000}".getBytes(StandardCharsets.UTF_8);
-    assertEquals(Instant.ofEpochMilli(1500), Jackson3Codec.of(Delivery.class).decode(row).sent());
-    Codec<Delivery> codec = Codec.json(Delivery.class);
-    String message = assertThrows(RuntimeException.class, () -> codec.decode(row)).toString();
-    assertTrue(message.contains("add jackson-datatype-jsr310"), message);
+  void theSimpleCodecsReturnEveryGeneratedValue() {
+    for (int seed = 0; seed < 500; seed++) {
+      RandomValues values = new RandomValues(seed);
+      assertReturned(Codec.utf8(), values.of(String.class));
+      assertReturned(Codec.number(), values.of(Long.class));
+      assertReturned(Codec.orderedNumber(), values.of(Long.class));
+      assertReturned(Codec.orderedDouble(), values.of(Double.class));
+      assertReturned(Codec.instant(), values.of(Instant.class));
+      assertReturned(Codec.uuid(), values.of(UUID.class));
+      assertReturned(
+          Codec.tuple(seed % 4),
+          Key.of(values.of(String.class), values.of(Double.class), values.of(Instant.class)));
+      byte[] bytes = values.of(BigInteger.class).toByteArray();
+      assertArrayEquals(bytes, Codec.bytes().decode(Codec.bytes().encode(bytes.clone())));
+    }
   }
 
-  @Test
-  void aYearFromJackson3IsReadWithoutAModule() {
-    byte[] row = Jackson3Codec.of(Year.class).encode(Year.of(2026));
-    assertEquals(Year.of(2026), Codec.json(Year.class).decode(row));
+  private static <T> void assertReturned(Codec<T> codec, T value) {
+    assertEquals(value, codec.decode(codec.encode(value)));
   }
 
   @Test

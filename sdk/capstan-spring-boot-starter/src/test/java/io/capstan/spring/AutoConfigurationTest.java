@@ -13,10 +13,14 @@ import io.capstan.Capstan;
 import io.capstan.Codec;
 import io.capstan.KeyspaceSpec;
 import java.io.IOException;
+import java.math.BigDecimal;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.nio.charset.StandardCharsets;
 import java.time.Instant;
+import java.time.OffsetDateTime;
+import java.time.ZonedDateTime;
+import java.util.Map;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.springframework.boot.SpringBootVersion;
@@ -106,6 +110,16 @@ class AutoConfigurationTest {
     var tea = new SampleApplication.Product("tea", Instant.EPOCH);
     assertTrue(new String(codec.encode(tea), StandardCharsets.UTF_8).contains("display_name"));
     assertEquals(tea, codec.decode(codec.encode(tea)));
+  }
+
+  record Meeting(ZonedDateTime at, OffsetDateTime end, Map<ZonedDateTime, Object> costs) {}
+
+  @Test
+  void jsonKeepsZonesAndDigits() {
+    var codec = FIRST.getBean(CapstanJson.class).codec(Meeting.class);
+    var at = ZonedDateTime.parse("2027-03-01T00:30+01:00[Europe/Paris]");
+    var meeting = new Meeting(at, at.toOffsetDateTime(), Map.of(at, new BigDecimal("12345678.50")));
+    assertEquals(meeting, codec.decode(codec.encode(meeting)));
   }
 
   @Test
