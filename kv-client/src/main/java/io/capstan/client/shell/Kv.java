@@ -47,7 +47,6 @@ import java.util.function.Function;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Help;
-import picocli.CommandLine.HelpCommand;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Model.OptionSpec;
 import picocli.CommandLine.Model.UsageMessageSpec;
@@ -275,7 +274,6 @@ public final class Kv implements Callable<Integer> {
     }
     command.getSubcommands().values().stream()
         .distinct() // an aliased command is listed twice
-        .filter(sub -> !(sub.getCommand() instanceof HelpCommand))
         .forEach(Kv::addHelp);
   }
 }

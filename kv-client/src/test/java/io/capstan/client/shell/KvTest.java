@@ -11,7 +11,6 @@ import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 import picocli.CommandLine;
-import picocli.CommandLine.HelpCommand;
 
 class KvTest {
   private static final List<CommandLine> COMMANDS = everyCommand();
@@ -131,6 +130,26 @@ class KvTest {
   }
 
   @Test
+  void helpFindsACommandAtAnyDepth() {
+    for (String command : List.of("keyspace alter", "admin node list", "keyspace")) {
+      var direct = CapturedTerminal.piped();
+      var help = CapturedTerminal.piped();
+      assertEquals(0, direct.kv((command + " --help").split(" ", -1)));
+      assertEquals(0, help.kv(("help " + command).split(" ", -1)));
+      assertEquals(direct.out(), help.out());
+    }
+  }
+
+  @Test
+  void helpForAnUnknownSubcommandSuggestsOne() {
+    var terminal = CapturedTerminal.piped();
+    assertEquals(2, terminal.kv("help", "keyspace", "altr"));
+    assertEquals("", terminal.out());
+    assertTrue(terminal.err().contains("unknown command 'altr'"), terminal.err());
+    assertTrue(terminal.err().contains("'alter'? see: kv keyspace --help"), terminal.err());
+  }
+
+  @Test
   void aPlugInCommandRunsAndIsListedInTheHelp() {
     var terminal = CapturedTerminal.piped();
     assertEquals(3, terminal.kv("added-by-test"));
@@ -220,8 +239,7 @@ class KvTest {
   }
 
   private static void collect(CommandLine command, List<CommandLine> into) {
-    boolean ours = !(command.getCommand() instanceof HelpCommand);
-    if (ours && !command.getCommandName().equals("added-by-test")) {
+    if (!command.getCommandName().equals("added-by-test")) {
       into.add(command);
     }
     command.getSubcommands().values().forEach(sub -> collect(sub, into));

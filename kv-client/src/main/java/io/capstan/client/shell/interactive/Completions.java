@@ -12,7 +12,6 @@ import java.util.function.Supplier;
 import java.util.stream.StreamSupport;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine;
-import picocli.CommandLine.HelpCommand;
 import picocli.CommandLine.Model.ArgSpec;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Model.OptionSpec;
@@ -71,8 +70,7 @@ record Completions(CommandLine root, Supplier<Optional<ClusterView>> view) {
 
   private static String description(CommandLine command) {
     String[] lines = command.getCommandSpec().usageMessage().description();
-    boolean ours = !(command.getCommand() instanceof HelpCommand);
-    return lines.length == 0 || !ours ? "" : lines[0];
+    return lines.length == 0 ? "" : lines[0];
   }
 
   private List<Candidate> arguments(CommandSpec command, List<String> before, String prefix) {

@@ -238,8 +238,14 @@ final class ShellCommandTest {
 
   @Test
   void helpListsShellAndKvCommands() {
-    Result result = runs("help", "help use", "help get");
-    for (String word : List.of("  explain ", "  scan ", "Usage: kv use", "Usage: kv get")) {
+    Result result = runs("help", "help use", "help get", "help keyspace alter");
+    for (String word :
+        List.of(
+            "  explain ",
+            "  scan ",
+            "Usage: kv use",
+            "Usage: kv get",
+            "Usage: kv keyspace alter")) {
       assertTrue(result.out().contains(word), result.out());
     }
     assertFalse(result.out().contains("starts three nodes"), result.out());
