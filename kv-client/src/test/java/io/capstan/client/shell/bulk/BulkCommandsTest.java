@@ -31,6 +31,8 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Random;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -216,6 +218,30 @@ final class BulkCommandsTest {
     assertTrue(terminal.err().contains("resuming from line 5: 2 rows are loaded"));
     assertEquals("3", cluster.row("c"));
     assertEquals(2, Files.readAllLines(rejects).size());
+  }
+
+  @Test
+  void aKeyspaceThatRefusesEveryRowStopsTheLoadAndLosesNoLine() throws IOException {
+    String load = refusingEveryRow(Failure.INVALID_ARGUMENT);
+    kv(3, load);
+    assertEquals(1, terminal.err().lines().filter(line -> line.contains("as scripted")).count());
+    assertTrue(terminal.err().contains("check the keyspace"), terminal.err());
+    assertTrue(terminal.err().contains("0 lines rejected"), terminal.err());
+  }
+
+  @Test
+  void rowsInFlightDoNotExceedTheRejectLimit() throws IOException {
+    kv(3, refusingEveryRow(Failure.LIMIT_EXCEEDED) + " --max-rejects 2");
+    assertEquals(3, terminal.err().lines().filter(line -> line.startsWith("line ")).count());
+    assertTrue(terminal.err().contains("the last one: LIMIT_EXCEEDED"), terminal.err());
+  }
+
+  private String refusingEveryRow(Failure failure) throws IOException {
+    String rows = IntStream.range(0, 30).mapToObj(i -> i + ",v\n").collect(Collectors.joining());
+    cluster
+        .node(1)
+        .next(Collections.nCopies(30, Behaviour.refuse(failure)).toArray(Behaviour[]::new));
+    return "load " + file("rows.csv", rows) + " --key 0 --value 1";
   }
 
   @Test

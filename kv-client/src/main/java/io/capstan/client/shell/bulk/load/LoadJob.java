@@ -65,7 +65,7 @@ record LoadJob(
       listener.save(begin);
       var loader =
           new Loader(rows, () -> next(reader, maker), begin, bounds, listener, stop::asked, ticker);
-      return exit(runAndReport(loader, listener), loader.progress());
+      return exit(runAndReport(loader, listener), loader);
     }
   }
 
@@ -164,7 +164,7 @@ record LoadJob(
     return new InterruptedException("interrupted during file I/O");
   }
 
-  private Exit exit(End end, LoadProgress done) {
+  private Exit exit(End end, Loader loader) {
     return switch (end) {
       case TOO_MANY_REJECTED -> {
         terminal.say(
@@ -172,11 +172,12 @@ record LoadJob(
                 + bounds.rejects()
                 + " "
                 + plan.format().recordNoun()
-                + "s are rejected");
-        terminal.say("    resume with a higher --max-rejects, or fix the file and --restart");
+                + "s are rejected; the last one: "
+                + loader.lastRejection());
+        terminal.say("    resume with a higher --max-rejects, or fix the cause and --restart");
         yield Exit.REFUSED;
       }
-      case COMPLETE -> done.rejected() > 0 ? Exit.REFUSED : Exit.OK;
+      case COMPLETE -> loader.progress().rejected() > 0 ? Exit.REFUSED : Exit.OK;
       default -> {
         terminal.say(
             checkpoint.isKept()

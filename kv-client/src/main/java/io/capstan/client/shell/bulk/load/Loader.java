@@ -68,6 +68,7 @@ final class Loader {
       new PriorityQueue<>(Comparator.comparingLong((Slot slot) -> slot.dueNanos));
   private long bytesInFlight;
   private long rejected;
+  private String lastRejection = "";
   private End end = End.UNDER_WAY;
 
   /** Set, on any thread, before a row with an expiry time is sent. */
@@ -102,6 +103,13 @@ final class Loader {
     /** Describes the location of a row for error messages. */
     default String place(RowToPut row) {
       return row.place();
+    }
+
+    /** Returns the error for a put that is invalid, although its row has been validated. */
+    default CommandFailed refusal(RowToPut row, String reason) {
+      return CommandFailed.refused(
+          "the keyspace does not accept this load: " + reason,
+          "check the keyspace and the options; the file is not the cause, and the same command resumes");
     }
 
     /** Returns the hint to print when retries of a row time out. */
@@ -139,6 +147,10 @@ final class Loader {
     return window.unknown();
   }
 
+  String lastRejection() {
+    return lastRejection;
+  }
+
   LoadProgress progress() {
     return window.progress();
   }
@@ -147,7 +159,7 @@ final class Loader {
    * Loads rows until the source is exhausted, too many are rejected, or a stop is requested.
    *
    * @throws CapstanException if a put fails with a non-retryable error
-   * @throws CommandFailed if a row keeps failing for longer than the retry timeout
+   * @throws CommandFailed if a put is invalid, or keeps failing for longer than the retry timeout
    */
   End run() throws IOException, InterruptedException {
     while (!stop.getAsBoolean()) {
@@ -294,11 +306,10 @@ final class Loader {
     slot.unknown = UnknownWrite.of(thrown).orElse(null);
     slot.sent = false;
     slot.wasUnknown |= slot.unknown != null;
-    if (isRowSpecific(cause.failure())) {
-      RowToPut row = slot.row();
-      release(row);
-      window.settle(slot, Fate.REJECTED);
-      countRejected(row, String.valueOf(cause.getMessage()));
+    if (cause.failure() == Failure.LIMIT_EXCEEDED) {
+      reject(slot, String.valueOf(cause.getMessage()));
+    } else if (cause.failure() == Failure.INVALID_ARGUMENT) {
+      throw source.refusal(slot.row(), String.valueOf(cause.getMessage()));
     } else if (slot.unknown == null && !cause.failure().retryable()) {
       throw cause;
     } else {
@@ -306,9 +317,14 @@ final class Loader {
     }
   }
 
-  /** Returns true if the failure is specific to one row, so that other rows may still succeed. */
-  private static boolean isRowSpecific(Failure failure) {
-    return failure == Failure.LIMIT_EXCEEDED || failure == Failure.INVALID_ARGUMENT;
+  /** Rejects a row, or leaves it to a resumed load if too many have already been rejected. */
+  private void reject(Slot slot, String reason) throws IOException {
+    RowToPut row = slot.row();
+    release(row);
+    if (end != End.TOO_MANY_REJECTED) {
+      window.settle(slot, Fate.REJECTED);
+      countRejected(row, reason);
+    }
   }
 
   private void retryLater(Slot slot, CapstanException cause) {
@@ -326,6 +342,7 @@ final class Loader {
   private void countRejected(LoadedLine line, String reason) throws IOException {
     events.rejected(line, reason);
     rejected++;
+    lastRejection = reason;
     if (rejected > bounds.rejects()) {
       end = End.TOO_MANY_REJECTED;
     }

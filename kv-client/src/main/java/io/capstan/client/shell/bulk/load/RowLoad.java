@@ -76,6 +76,12 @@ public record RowLoad(Terminal terminal, Duration retryTimeout, String retry) {
     }
   }
 
+  private static CommandFailed rejection(LoadedLine line, String reason, String retry) {
+    return CommandFailed.usage(
+        "the cluster rejected row %d: %s".formatted(line.line(), reason),
+        "fix the cause, and " + retry);
+  }
+
   /** An adapter that uses the row number as the line number and the total bytes as the offset. */
   private static final class NumberedSource implements Loader.Source {
     private final Rows rows;
@@ -104,6 +110,11 @@ public record RowLoad(Terminal terminal, Duration retryTimeout, String retry) {
     }
 
     @Override
+    public CommandFailed refusal(RowToPut row, String reason) {
+      return rejection(row, reason, retry);
+    }
+
+    @Override
     public String advice() {
       return "see: kv admin node list   (then " + retry + ")";
     }
@@ -112,9 +123,7 @@ public record RowLoad(Terminal terminal, Duration retryTimeout, String retry) {
   private record ProgressListener(ProgressMeter pace, String retry) implements Loader.Events {
     @Override
     public void rejected(LoadedLine line, String reason) {
-      throw CommandFailed.usage(
-          "the cluster rejected row %d: %s".formatted(line.line(), reason),
-          "fix the cause, and " + retry);
+      throw rejection(line, reason, retry);
     }
 
     @Override
