@@ -275,6 +275,26 @@ class CoordinatorTest {
   }
 
   @Test
+  void aFullDiskAdmitsConditionalDeletesAndRenewals() {
+    node.fillDisk();
+    var delete = Operation.newBuilder();
+    delete.getCompareAndSetBuilder().setKey(text("k")).setPresent(true).setDelete(true);
+    var batch = Operation.newBuilder();
+    batch.getBatchWriteBuilder().addWritesBuilder().setCompareAndSet(delete.getCompareAndSet());
+    var touch = Operation.newBuilder();
+    touch.getTouchBuilder().setKey(text("k")).setTtlMillis(1000);
+    for (Operation.Builder frees : List.of(delete, batch, touch)) {
+      assertEquals("", node.outcome(frees.build()).getError().getMessage());
+    }
+    assertEquals(3, node.shard.written.size());
+
+    delete.getCompareAndSetBuilder().setValue(text(""));
+    batch.getBatchWriteBuilder().addWritesBuilder().setCompareAndSet(delete.getCompareAndSet());
+    assertRefused(Failure.DISK_FULL, "bytes free", node.outcome(delete.build()));
+    assertRefused(Failure.DISK_FULL, "bytes free", node.outcome(batch.build()));
+  }
+
+  @Test
   void aValueLongerThanTheKeyspaceAllowsIsRefused() {
     node.change(
         MetadataCommand.newBuilder()

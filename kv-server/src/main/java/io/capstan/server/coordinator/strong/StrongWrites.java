@@ -295,13 +295,15 @@ public final class StrongWrites {
     return result.build();
   }
 
-  /** Returns true if the write can increase disk usage. */
+  /** Returns true if the write can add data. Deletes and changes of an expiry cannot. */
   public static boolean grows(Operation operation) {
     return switch (operation.getKindCase()) {
-      case DELETE, DELETE_RANGE -> false;
+      case DELETE, DELETE_RANGE, TOUCH -> false;
+      case COMPARE_AND_SET -> !operation.getCompareAndSet().hasDelete();
       case GET_AND_SET -> !operation.getGetAndSet().hasDelete();
       case BATCH_WRITE ->
-          !operation.getBatchWrite().getWritesList().stream().allMatch(BatchWrite.Write::hasDelete);
+          !operation.getBatchWrite().getWritesList().stream()
+              .allMatch(write -> write.hasDelete() || write.getCompareAndSet().hasDelete());
       case HISTORY_WRITE ->
           operation.getHistoryWrite().hasGrant()
               || !HistoryRequests.puts(operation.getHistoryWrite()).isEmpty();
