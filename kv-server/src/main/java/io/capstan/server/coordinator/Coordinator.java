@@ -212,9 +212,7 @@ public final class Coordinator {
   /** Resolves the keyspace of a pack, or returns null if the pack must be deferred. */
   private @Nullable Keyspace keyspaceOfPack(ClusterState state, OperationRequest first) {
     Routing.checkCluster(state, first.context());
-    return PackingRules.allowsRequest(state, rates, first)
-        ? Routing.namedKeyspace(state, first)
-        : null;
+    return Routing.isBehind(state, first) ? null : Routing.namedKeyspace(state, first);
   }
 
   private CompletionStage<OperationResponse> routeOrRefuse(OperationRequest request) {

@@ -3,9 +3,6 @@ package io.capstan.server.coordinator;
 import com.google.protobuf.Descriptors.Descriptor;
 import com.google.protobuf.Descriptors.FieldDescriptor;
 import com.google.protobuf.Message;
-import io.capstan.server.cluster.metadata.ClusterState;
-import io.capstan.server.coordinator.admission.RequestRates;
-import io.capstan.server.coordinator.request.OperationRequest;
 import io.capstan.server.coordinator.request.Routing;
 import io.capstan.v1.Keyspace;
 import io.capstan.v1.KeyspaceOptions;
@@ -85,11 +82,6 @@ final class PackingRules {
           KeyspaceOptions.SYNC_INTERVAL_MILLIS_FIELD_NUMBER);
 
   private PackingRules() {}
-
-  /** Returns true if a pack needs neither newer metadata nor a rate check for each operation. */
-  static boolean allowsRequest(ClusterState state, RequestRates rates, OperationRequest first) {
-    return !Routing.isBehind(state, first) && !rates.limits(first.header().getKeyspace());
-  }
 
   static boolean allowsGets(Keyspace keyspace, OperationHeader header) {
     boolean mayWriteBack =

@@ -144,6 +144,10 @@ public final class OneNode {
   private final InstantSource clock = this::now;
 
   public OneNode() {
+    this(new RequestRates(0, Map.of(), Ticker.system()));
+  }
+
+  public OneNode(RequestRates rates) {
     for (int id = 0; id < 2; id++) {
       replicas.put(
           id,
@@ -160,7 +164,6 @@ public final class OneNode {
             Duration.ofSeconds(1),
             () -> 0,
             diskChecks);
-    RequestRates rates = new RequestRates(0, Map.of(), Ticker.system());
     strong = strong(guard);
     coordinator =
         new Coordinator(

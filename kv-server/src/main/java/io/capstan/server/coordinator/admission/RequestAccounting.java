@@ -12,6 +12,7 @@ import io.capstan.server.coordinator.request.PackPositions;
 import io.capstan.server.coordinator.request.PackedGetsResponse;
 import io.capstan.server.coordinator.request.PackedPutsResponse;
 import io.capstan.server.coordinator.request.PackedPutsResponse.Answered;
+import io.capstan.server.coordinator.request.PackedPutsResponse.Deferred;
 import io.capstan.server.coordinator.request.PackedPutsResponse.Logged;
 import io.capstan.server.coordinator.request.RequestSpans;
 import io.capstan.server.observability.metrics.Metrics;
@@ -21,6 +22,7 @@ import io.capstan.v1.Outcome;
 import io.capstan.v1.OutcomeHeader;
 import io.capstan.v1.PackedGets;
 import io.capstan.v1.PackedPuts;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -76,14 +78,14 @@ public final class RequestAccounting {
   public PackPart<PackedGetsResponse> chargeGets(
       OperationRequest first, PackedGets gets, long beganNanos, PackPart<PackedGetsResponse> part) {
     var charge = new GetsCharge(first, gets.getKeysList(), part.positions(), beganNanos);
-    return new PackPart<>(part.positions(), () -> charge.run(request -> part.start()));
+    return new PackPart<>(part.positions(), () -> charge.run(request -> charge.start(part)));
   }
 
   /** Wraps a part of packed puts, which are likewise recorded unless they are deferred. */
   public PackPart<PackedPutsResponse> chargePuts(
       OperationRequest first, PackedPuts puts, long beganNanos, PackPart<PackedPutsResponse> part) {
     var charge = new PutsCharge(first, puts, part.positions(), beganNanos);
-    return new PackPart<>(part.positions(), () -> charge.run(request -> part.start()));
+    return new PackPart<>(part.positions(), () -> charge.run(request -> charge.start(part)));
   }
 
   /** One request's share of the in-flight limits. It is its own callback, to save an allocation. */
@@ -105,8 +107,8 @@ public final class RequestAccounting {
     /** Returns the number of charged operations that succeeded. */
     abstract int successes(R response);
 
-    /** Counts the keys of an admitted pack, which has bypassed {@link RequestRates#admit}. */
-    void countKeys(R response) {}
+    /** Completes the rate accounting of a pack, which has bypassed {@link RequestRates#admit}. */
+    void settle(R response) {}
 
     abstract void record(R response, long nowNanos);
 
@@ -134,7 +136,7 @@ public final class RequestAccounting {
       long now = ticker.nanos();
       release(failure == null ? successes(response) : 0, now);
       if (failure == null) {
-        countKeys(response);
+        settle(response);
         record(response, now);
       }
     }
@@ -197,12 +199,52 @@ public final class RequestAccounting {
     }
   }
 
-  private final class GetsCharge extends Charge<PackedGetsResponse> {
+  /** The charge for a part of a pack, which also pays the rate limits before it starts. */
+  private abstract class PackCharge<R> extends Charge<R> {
     private final List<ByteString> keys;
+    private final R allDeferred;
+    private Prepayment payment = Prepayment.FREE;
 
+    PackCharge(
+        OperationRequest first, List<ByteString> keys, long bytes, long beganNanos, R allDeferred) {
+      super(first, keys.size(), bytes, beganNanos);
+      this.keys = keys;
+      this.allDeferred = allDeferred;
+    }
+
+    /** Returns true if an operation returns singly, and is then charged and counted again. */
+    abstract boolean isDeferred(R response, int index);
+
+    /** Starts the part, or defers it near a rate limit, which then refuses only the excess. */
+    final CompletionStage<R> start(PackPart<R> part) {
+      Prepayment paid = rates.prepay(keyspace(), keys);
+      if (paid == null) {
+        return CompletableFuture.completedFuture(allDeferred);
+      }
+      payment = paid;
+      return part.start();
+    }
+
+    @Override
+    final void settle(R response) {
+      List<ByteString> deferred = new ArrayList<>();
+      for (int i = 0; i < operations; i++) {
+        if (isDeferred(response, i)) {
+          deferred.add(keys.get(i));
+        } else {
+          rates.count(keyspace(), keys.get(i));
+        }
+      }
+      if (!deferred.isEmpty()) {
+        rates.refund(payment, deferred);
+      }
+    }
+  }
+
+  private final class GetsCharge extends PackCharge<PackedGetsResponse> {
     GetsCharge(OperationRequest first, List<ByteString> keys, PackPositions part, long beganNanos) {
-      super(first, part.size(), part.bytes(keys), beganNanos);
-      this.keys = part.select(keys);
+      super(
+          first, part.select(keys), part.bytes(keys), beganNanos, PackedGetsResponse.ALL_DEFERRED);
     }
 
     @Override
@@ -220,12 +262,8 @@ public final class RequestAccounting {
     }
 
     @Override
-    void countKeys(PackedGetsResponse response) {
-      for (int i = 0; i < operations; i++) {
-        if (response.result(i) != null) {
-          rates.count(keyspace(), keys.get(i));
-        }
-      }
+    boolean isDeferred(PackedGetsResponse response, int index) {
+      return response.error() == null && response.result(index) == null;
     }
 
     @Override
@@ -240,16 +278,14 @@ public final class RequestAccounting {
     }
   }
 
-  private final class PutsCharge extends Charge<PackedPutsResponse> {
-    private final List<ByteString> keys;
-
+  private final class PutsCharge extends PackCharge<PackedPutsResponse> {
     PutsCharge(OperationRequest first, PackedPuts puts, PackPositions part, long beganNanos) {
       super(
           first,
-          part.size(),
+          part.select(puts.getKeysList()),
           part.bytes(puts.getKeysList()) + part.bytes(puts.getValuesList()),
-          beganNanos);
-      this.keys = part.select(puts.getKeysList());
+          beganNanos,
+          Deferred.UNSENT);
     }
 
     @Override
@@ -268,13 +304,9 @@ public final class RequestAccounting {
     }
 
     @Override
-    void countKeys(PackedPutsResponse response) {
-      for (int i = 0; i < operations; i++) {
-        if (response instanceof Answered
-            || (response instanceof Logged logged && !logged.isDeferred(i))) {
-          rates.count(keyspace(), keys.get(i));
-        }
-      }
+    boolean isDeferred(PackedPutsResponse response, int index) {
+      return response instanceof Deferred
+          || (response instanceof Logged logged && logged.isDeferred(index));
     }
 
     @Override

@@ -12,7 +12,6 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
-import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
@@ -75,9 +74,23 @@ public final class RequestRates {
         "this keyspace is limited to %d requests per second per node (limit-keyspace-rates)");
   }
 
-  /** Returns true if {@link #admit} may reject a request to the keyspace. */
-  public boolean limits(String keyspace) {
-    return keyRate > 0 || keyspaceLimits.containsKey(keyspace);
+  /**
+   * Charges each operation of a pack as one request. If a limit has no room for all of them,
+   * charges nothing and returns null: the caller must then {@link #admit} them singly.
+   */
+  @Nullable Prepayment prepay(String keyspace, List<ByteString> keys) {
+    Map<HotKeys.Key, RateLimit> keyLimits = limited.limits();
+    RateLimit keyspaceLimit = keyspaceLimits.get(keyspace);
+    if (keyspaceLimit == null && keyLimits.isEmpty()) {
+      return Prepayment.FREE;
+    }
+    return Prepayment.of(
+        keys, keyspaceLimit, key -> keyLimits.get(new HotKeys.Key(keyspace, key)), ticker.nanos());
+  }
+
+  /** Takes back the charges for a pack's deferred operations, which are admitted again singly. */
+  void refund(Prepayment payment, List<ByteString> keys) {
+    payment.refund(keys, ticker.nanos());
   }
 
   /** Counts a request toward hot key detection and the load of its shard. */
@@ -92,7 +105,7 @@ public final class RequestRates {
   }
 
   private void require(@Nullable RateLimit limit, String refusal) {
-    if (limit != null && !limit.admit(ticker.nanos())) {
+    if (limit != null && limit.charge(1, ticker.nanos()).isEmpty()) {
       refused.increment();
       throw CapstanException.of(
               Failure.OVERLOADED, String.format(Locale.ROOT, refusal, limit.perSecond()))
@@ -126,38 +139,5 @@ public final class RequestRates {
 
   public long refused() {
     return refused.sum();
-  }
-
-  /** A rate limiter (generic cell rate algorithm) that allows a one-second burst. Thread-safe. */
-  private static final class RateLimit {
-    private static final long BURST_NANOS = 1_000_000_000;
-
-    private final int perSecond;
-
-    /** The theoretical arrival time: when the admitted requests are paid off at the steady rate. */
-    private final AtomicLong dueNanos;
-
-    RateLimit(int perSecond, long nowNanos) {
-      this.perSecond = perSecond;
-      this.dueNanos = new AtomicLong(nowNanos);
-    }
-
-    int perSecond() {
-      return perSecond;
-    }
-
-    /** Admits and counts one request, or returns false if the rate is exceeded. */
-    boolean admit(long nowNanos) {
-      while (true) {
-        long due = dueNanos.get();
-        long ahead = Math.max(0, due - nowNanos) + BURST_NANOS / perSecond;
-        if (ahead > BURST_NANOS) {
-          return false;
-        }
-        if (dueNanos.compareAndSet(due, nowNanos + ahead)) {
-          return true;
-        }
-      }
-    }
   }
 }
