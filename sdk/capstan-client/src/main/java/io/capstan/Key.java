@@ -1,5 +1,6 @@
 package io.capstan;
 
+import io.capstan.tuple.Tuple;
 import java.time.Instant;
 import java.util.Arrays;
 import java.util.List;
@@ -49,7 +50,7 @@ public final class Key {
     if (component instanceof Float number) {
       return number.doubleValue();
     }
-    TupleCodec.checkType(component);
+    Tuple.checkType(component);
     return component;
   }
 

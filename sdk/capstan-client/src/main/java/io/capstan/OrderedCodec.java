@@ -1,123 +1,36 @@
 package io.capstan;
 
-import java.time.DateTimeException;
+import io.capstan.tuple.OrderedText;
 import java.time.Instant;
-import java.time.format.DateTimeFormatter;
-import java.time.format.DateTimeFormatterBuilder;
-import java.util.HexFormat;
-import java.util.Locale;
 import java.util.UUID;
-import java.util.function.Function;
 
-/**
- * A codec whose ASCII text sorts like the values, and in which no value's text is a prefix of
- * another's. Applications store these encodings, so they must never change; docs/guide/keys.md
- * specifies them.
- */
+/** A codec whose bytes sort like the values. */
 final class OrderedCodec<T> implements Codec<T> {
-  static final OrderedCodec<Long> NUMBERS =
-      new OrderedCodec<>(Long.class, OrderedCodec::formatNumber, OrderedCodec::parseNumber);
-  static final OrderedCodec<Double> DOUBLES =
-      new OrderedCodec<>(Double.class, OrderedCodec::formatDouble, OrderedCodec::parseDouble);
-  static final OrderedCodec<Instant> INSTANTS =
-      new OrderedCodec<>(Instant.class, OrderedCodec::formatInstant, OrderedCodec::parseInstant);
-  static final OrderedCodec<UUID> UUIDS =
-      new OrderedCodec<>(UUID.class, UUID::toString, UUID::fromString);
+  static final OrderedCodec<Long> NUMBERS = new OrderedCodec<>(OrderedText.NUMBERS);
+  static final OrderedCodec<Double> DOUBLES = new OrderedCodec<>(OrderedText.DOUBLES);
+  static final OrderedCodec<Instant> INSTANTS = new OrderedCodec<>(OrderedText.INSTANTS);
+  static final OrderedCodec<UUID> UUIDS = new OrderedCodec<>(OrderedText.UUIDS);
 
-  /** Sorts before the digits, and keeps what follows from being read as an ordinary number. */
-  private static final String NEGATIVE = "-~";
+  private final OrderedText<T> encoding;
 
-  private static final Instant YEAR_0 = Instant.parse("0000-01-01T00:00:00Z");
-  private static final Instant YEAR_10000 = Instant.parse("+10000-01-01T00:00:00Z");
-  private static final DateTimeFormatter ISO_NANOS =
-      new DateTimeFormatterBuilder().appendInstant(9).toFormatter(Locale.ROOT);
-
-  private final Class<T> type;
-  private final Function<T, String> formatter;
-  private final Function<String, T> parser;
-
-  private OrderedCodec(Class<T> type, Function<T, String> formatter, Function<String, T> parser) {
-    this.type = type;
-    this.formatter = formatter;
-    this.parser = parser;
+  private OrderedCodec(OrderedText<T> encoding) {
+    this.encoding = encoding;
   }
 
   @Override
   public byte[] encode(T value) {
-    return TextCodec.UTF_8.encode(formatter.apply(value));
+    return TextCodec.UTF_8.encode(encoding.format(value));
   }
 
   @Override
   public T decode(byte[] bytes) {
-    return parse(TextCodec.UTF_8.decode(bytes));
-  }
-
-  boolean accepts(Object value) {
-    return type.isInstance(value);
-  }
-
-  String format(Object value) {
-    return formatter.apply(type.cast(value));
-  }
-
-  /** Accepts only what {@link #format} writes, so that a decoded key always names its row. */
-  T parse(String text) {
-    RuntimeException cause = null;
-    try {
-      T value = parser.apply(text);
-      if (formatter.apply(value).equals(text)) {
-        return value;
-      }
-    } catch (IllegalArgumentException | DateTimeException | ArithmeticException e) {
-      cause = e;
-    }
-    throw new IllegalArgumentException(
-        "'%s' is not an ordered %s; read it with the codec that wrote it"
-            .formatted(Failures.printed(text), type.getSimpleName()),
-        cause);
-  }
-
-  private static String formatNumber(long number) {
-    return number < 0 ? NEGATIVE + padded(number - Long.MIN_VALUE, 19) : padded(number, 19);
-  }
-
-  private static long parseNumber(String text) {
-    return text.startsWith(NEGATIVE)
-        ? Long.parseLong(text.substring(NEGATIVE.length())) + Long.MIN_VALUE
-        : Long.parseLong(text);
-  }
-
-  private static String formatDouble(double number) {
-    long bits = Double.doubleToLongBits(number);
-    return HexFormat.of().toHexDigits(bits < 0 ? ~bits : bits ^ Long.MIN_VALUE);
-  }
-
-  private static double parseDouble(String text) {
-    long bits = HexFormat.fromHexDigitsToLong(text);
-    return Double.longBitsToDouble(bits < 0 ? bits ^ Long.MIN_VALUE : ~bits);
-  }
-
-  /** ISO 8601 sorts only four-digit years, but {@link Instant#MAX} is a natural end of a range. */
-  private static String formatInstant(Instant instant) {
-    boolean early = instant.isBefore(YEAR_0);
-    if (!early && instant.isBefore(YEAR_10000)) {
-      return ISO_NANOS.format(instant);
-    }
-    String seconds = formatNumber(instant.getEpochSecond());
-    return (early ? "" : "~") + seconds + "." + padded(instant.getNano(), 9);
-  }
-
-  private static Instant parseInstant(String text) {
-    int point = text.indexOf('.');
-    if (point < 0 || text.endsWith("Z")) {
-      return Instant.parse(text);
-    }
-    long seconds = parseNumber(text.substring(text.startsWith("~") ? 1 : 0, point));
-    return Instant.ofEpochSecond(seconds, Long.parseLong(text.substring(point + 1)));
-  }
-
-  private static String padded(long number, int width) {
-    String digits = Long.toString(number);
-    return "0".repeat(width - digits.length()) + digits;
+    String text = TextCodec.UTF_8.decode(bytes);
+    return encoding
+        .parse(text)
+        .orElseThrow(
+            () ->
+                new IllegalArgumentException(
+                    "'%s' is not an ordered %s; read it with the codec that wrote it"
+                        .formatted(Failures.printed(text), encoding.type().getSimpleName())));
   }
 }
