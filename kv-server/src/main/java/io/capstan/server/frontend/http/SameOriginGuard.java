@@ -51,6 +51,9 @@ public record SameOriginGuard(Set<String> names) {
   /** Checks the values of the two headers. {@code action} is for the audit log. */
   public void check(String host, String origin, String address, String action) {
     String name = nameOf(host);
+    if (!isKnown(name) && (host.isEmpty() || host.contains(","))) {
+      throw CapstanException.of(Failure.INVALID_ARGUMENT, "send exactly one Host header");
+    }
     if (!isKnown(name)) {
       throw refusal(
           address,

@@ -13,10 +13,12 @@ import io.capstan.server.frontend.http.WebRequest;
 import io.capstan.server.frontend.http.WebResponse;
 import io.capstan.server.frontend.rest.call.Backend;
 import io.capstan.server.frontend.rest.call.Call;
+import io.capstan.server.frontend.rest.call.CutKeys;
 import io.capstan.server.frontend.rest.call.Errors;
 import io.capstan.server.frontend.rest.call.Query;
 import io.capstan.server.frontend.rest.call.Scalars;
 import io.capstan.server.frontend.rest.call.Target;
+import io.capstan.server.frontend.rest.watch.EventSources;
 import io.capstan.server.node.config.ServerConfig;
 import io.capstan.server.observability.metrics.ClientRequest;
 import io.capstan.server.observability.metrics.ClientRequest.Kind;
@@ -32,6 +34,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * The entry point of the HTTP API. A request is routed, authenticated and authorized before its
@@ -101,7 +104,7 @@ public final class RestApi implements AutoCloseable {
       sameOrigin.check(head);
       return route(head);
     } catch (CapstanException refusal) {
-      return refused(Errors.of(refusal, true));
+      return refused(EventSources.adapt(head, Errors.of(refusal, true)));
     }
   }
 
@@ -161,7 +164,11 @@ public final class RestApi implements AutoCloseable {
   }
 
   private static HeaderDecision wrongMethod(List<Route> routes) {
-    String methods = routes.stream().map(route -> route.method).collect(Collectors.joining(", "));
+    String methods =
+        routes.stream()
+            .flatMap(route -> Stream.of(route.method, "HEAD").filter(name -> serves(route, name)))
+            .distinct()
+            .collect(Collectors.joining(", "));
     return refused(
         Errors.refusal(405, "METHOD_NOT_ALLOWED", "this path supports only " + methods)
             .withHeader("Allow", methods));
@@ -173,11 +180,8 @@ public final class RestApi implements AutoCloseable {
             route.operation(), OperationHeader.newBuilder().setKeyspace(target.keyspace()).build());
     Caller caller = authorize(head, route, target);
     Query query = Query.parse(head.query(), route.parameters());
-    for (String name : route.refusedHeaders()) {
-      if (!head.headerValues(name).isEmpty()) {
-        throw Errors.invalid("this request does not support " + name);
-      }
-    }
+    CutKeys.checkEnd(target, head.rawPath(), head.query());
+    checkHeaders(head, route);
     if (route.bodyBytesMax() > 0 && head.hasOtherValue("Content-Encoding", "identity")) {
       return refused(
           Errors.refusal(
@@ -191,6 +195,17 @@ public final class RestApi implements AutoCloseable {
         route.bodyBytesMax(),
         request ->
             respond(route, () -> new Call(backend, request, caller, target, query, timeoutMax)));
+  }
+
+  private static void checkHeaders(WebRequest head, Route route) {
+    for (String name : route.refusedHeaders()) {
+      if (!head.headerValues(name).isEmpty()) {
+        throw Errors.invalid("this request does not support " + name);
+      }
+    }
+    Errors.require(
+        !(route.isUntaggedRead() && head.header("If-None-Match").equals("*")),
+        "this request does not support If-None-Match: *");
   }
 
   private Caller authorize(WebRequest head, Route route, Target target) {
@@ -247,7 +262,8 @@ public final class RestApi implements AutoCloseable {
     return completedFuture(call)
         .thenCompose(it -> dispatch(route, it))
         .exceptionally(call::failed)
-        .thenApply(call::withHeaders);
+        .thenApply(call::withHeaders)
+        .thenApply(response -> EventSources.adapt(call.request, response));
   }
 
   private CompletionStage<WebResponse> dispatch(Route route, Call call) {

@@ -1,6 +1,7 @@
 package io.capstan.server.frontend.rest;
 
 import io.capstan.limits.Limits;
+import io.capstan.server.frontend.rest.call.Query;
 import io.capstan.server.frontend.rest.call.Target;
 import io.capstan.server.security.Need;
 import io.capstan.v1.Operation.KindCase;
@@ -58,7 +59,9 @@ enum Route {
   }
 
   List<String> parameters() {
-    return PARAMETERS.computeIfAbsent(this, Route::listParameters);
+    return PARAMETERS.computeIfAbsent(
+        this,
+        route -> route.listParameters().stream().map(Query::forms).flatMap(List::stream).toList());
   }
 
   private List<String> listParameters() {
@@ -66,7 +69,16 @@ enum Route {
       case OPENAPI, KEYSPACES, GET_KEYSPACE -> List.of();
       case DROP_KEYSPACE -> List.of("confirm", "timeout");
       case SCAN ->
-          ofRead("prefix", "start", "end", "limit", "reverse", "keys_only", "cursor", "snapshot");
+          ofRead(
+              "prefix",
+              "start",
+              "end",
+              "limit",
+              "reverse",
+              "keys_only",
+              "cursor",
+              "snapshot",
+              "tuples");
       case GET, HEAD, GET_COUNTER, DELETE_COUNTER -> ofRead("key");
       case PUT -> List.of("key", "ttl", "keep_expiry", "quorum", "region", "timeout");
       case DELETE -> List.of("key", "quorum", "region", "timeout");
@@ -74,11 +86,21 @@ enum Route {
           List.of("prefix", "start", "end", "cursor", "quorum", "region", "timeout");
       case INCREMENT -> List.of("key", "by", "ttl", "timeout");
       case TOUCH -> List.of("key", "ttl", "forever", "timeout");
-      case BATCH -> ofRead();
-      case TRANSACT, ENSURE_KEYSPACE -> List.of("timeout");
+      case BATCH -> ofRead("tuples");
+      case TRANSACT -> List.of("tuples", "timeout");
+      case ENSURE_KEYSPACE -> List.of("timeout");
       case WATCH ->
           List.of(
-              "key", "prefix", "start", "end", "after", "from", "revision", "region", "timeout");
+              "key",
+              "prefix",
+              "start",
+              "end",
+              "after",
+              "from",
+              "revision",
+              "tuples",
+              "region",
+              "timeout");
       case ADD_TO_COUNTER -> List.of("key", "by", "quorum", "region", "timeout");
       case GET_SET, ADD_ELEMENT, REMOVE_ELEMENT -> ofRead("key", "element");
       case GET_MAP, REMOVE_FIELD -> ofRead("key", "field");
@@ -98,11 +120,17 @@ enum Route {
       case OPENAPI, KEYSPACES, GET_KEYSPACE, GET, HEAD -> List.of();
       case PUT, DELETE -> List.of("Content-Range", "If-Unmodified-Since");
       case WATCH -> List.of("Capstan-Forward");
+      case SCAN, GET_COUNTER, GET_SET, GET_MAP -> List.of("If-Match", "If-Unmodified-Since");
       case PUT_FIELD -> conditionsAnd("Content-Range");
       // A retry would also delete what was added or created after the first attempt.
       case DELETE_COUNTER, DROP_KEYSPACE -> conditionsAnd("Idempotency-Key");
       default -> List.of("If-Match", "If-None-Match", "If-Unmodified-Since");
     };
+  }
+
+  /** Returns true for the reads of rows that have no ETag, and so match no listed tag. */
+  boolean isUntaggedRead() {
+    return this == SCAN || this == GET_COUNTER || this == GET_SET || this == GET_MAP;
   }
 
   private static List<String> conditionsAnd(String header) {

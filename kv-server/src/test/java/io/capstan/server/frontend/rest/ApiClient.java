@@ -15,6 +15,8 @@ import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;
 import java.io.UncheckedIOException;
+import java.net.InetAddress;
+import java.net.Socket;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
@@ -37,6 +39,11 @@ import java.util.stream.IntStream;
  * "METHOD PATH"}, where a relative path starts with the keyspace.
  */
 public record ApiClient(HttpClient http, String origin) {
+  /** The headers of a browser's EventSource that reconnects. */
+  static final String[] EVENT_SOURCE = {
+    "Accept", "text/event-stream", "Cache-Control", "no-cache", "Last-Event-ID", "AA"
+  };
+
   private static final HttpClient PLAIN = HttpClient.newHttpClient();
 
   /** A complete response. */
@@ -204,6 +211,16 @@ public record ApiClient(HttpClient http, String origin) {
     HttpResponse<byte[]> response = exchange(request, BodyHandlers.ofByteArray());
     OpenApi.checkResponse(response, ByteString.copyFrom(response.body()));
     return new Reply(response);
+  }
+
+  /** Sends a request that the JDK's client would refuse or correct, and returns the response. */
+  String raw(String line, String... headers) throws IOException {
+    try (Socket socket = new Socket(InetAddress.getLoopbackAddress(), port())) {
+      String head = line + " HTTP/1.1\r\nConnection: close\r\n" + String.join("\r\n", headers);
+      socket.getOutputStream().write((head.strip() + "\r\n\r\n").getBytes(UTF_8));
+      socket.shutdownOutput();
+      return new String(socket.getInputStream().readAllBytes(), UTF_8);
+    }
   }
 
   public Watch watch(String path, String... headers) {

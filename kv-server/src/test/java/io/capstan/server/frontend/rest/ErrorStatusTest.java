@@ -168,6 +168,8 @@ class ErrorStatusTest implements LocalOperations {
     var inFlight = CompletableFuture.supplyAsync(() -> api.put("strong/keys/k", ""));
     Await.until("the write is in flight", () -> outcome.getNumberOfDependents() > 0);
     assertFalse(servers.get(0).drain(Duration.ofMillis(10)));
+    api.get("strong/watch", ApiClient.EVENT_SOURCE).expect(200, "event: failure", "is stopping");
+    api.get("strong/keys/watch", ApiClient.EVENT_SOURCE).expect(503);
     for (Route route : Route.values()) {
       api.send(OpenApiTest.line(route), OpenApiTest.body(route)).expect(503);
     }

@@ -192,7 +192,8 @@ class KeyRoutesTest {
   @ParameterizedTest
   @CsvSource({
     "If-Match,'',400",
-    "If-Match,'a,b',400",
+    "If-Match,'a,b',412",
+    "If-Match,'a,*',400",
     "If-Match,W/a,400",
     "If-None-Match,a,400",
     "Idempotency-Key,'',400",
@@ -226,5 +227,20 @@ class KeyRoutesTest {
       String response = RawClients.rest(clients.send(api.port(), Optional.empty(), request));
       assertTrue(response.contains(expected), response);
     }
+  }
+
+  @Test
+  void aWriteMatchesAnyOfSeveralTagsAndIsSafeToRetry() {
+    String path = "strong/keys/several";
+    String old = api.put(path, "1").header("ETag");
+    String tags = "\"00\", " + old + ", " + api.put(path, "2").header("ETag");
+    String[] headers = {"If-Match", tags, "Idempotency-Key", "several"};
+
+    String written = api.put(path, "3", headers).expect(200).header("ETag");
+    assertEquals(written, api.put(path, "3", headers).expect(200).header("ETag"));
+    api.put(path, "other", headers).expect(422);
+    assertEquals(written, api.put(path, "4", "If-Match", tags).expect(412).header("ETag"));
+    api.delete(path, "If-Match", tags + ", " + written).expect(200);
+    api.get(path).expect(404);
   }
 }

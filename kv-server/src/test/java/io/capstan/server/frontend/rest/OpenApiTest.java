@@ -11,6 +11,7 @@ import io.capstan.server.testing.Await;
 import io.capstan.server.testing.TestNode;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Locale;
 import java.util.Set;
@@ -54,9 +55,11 @@ class OpenApiTest {
         paths.keySet());
     for (String template : paths.keySet()) {
       String allowed = api.send("PATCH " + path(template), "").expect(405).header("Allow");
-      assertEquals(
-          OpenApi.at(paths, template).keySet(),
-          Set.of(allowed.toLowerCase(Locale.ROOT).split(", ", -1)));
+      Set<String> methods = new HashSet<>(OpenApi.at(paths, template).keySet());
+      if (api.send("HEAD " + path(template), "").status() != 405) {
+        methods.add("head");
+      }
+      assertEquals(methods, Set.of(allowed.toLowerCase(Locale.ROOT).split(", ", -1)));
     }
     assertEquals(
         Set.copyOf(BatchItem.FIELDS),
@@ -96,8 +99,27 @@ class OpenApiTest {
     try (Watch watch = api.watch("eventual/watch")) {
       watch.next("ready");
       assertEquals("1", api.get(malformed).expect(429, "http-watchers").header("Retry-After"));
+      api.get(malformed, "Accept", "text/event-stream").expect(429);
+      api.get(malformed, ApiClient.EVENT_SOURCE)
+          .expect(200, "retry: 1000\nevent: failure\n", "http-watchers", "\nid: AA\n\n");
     }
     Await.until("the slot is free", () -> api.get(malformed).status() == 400);
+    api.get(malformed, ApiClient.EVENT_SOURCE).expect(400);
+  }
+
+  @ParameterizedTest
+  @EnumSource(names = {"SCAN", "GET_COUNTER", "GET_SET", "GET_MAP"})
+  void aReadWithoutAnETagMatchesNoTag(Route route) {
+    api.send(line(route), "", "If-None-Match", "\"00\"").expect(200);
+    api.send(line(route), "", "If-None-Match", "*").expect(400);
+  }
+
+  @Test
+  void aMissingOrRepeatedHostIsMalformed() throws IOException {
+    String line = "GET /v1/keyspaces";
+    assertEquals("HTTP/1.1 400", api.raw(line).substring(0, 12));
+    assertEquals("HTTP/1.1 400", api.raw(line, "Host: a", "Host: b").substring(0, 12));
+    assertEquals("HTTP/1.1 403", api.raw(line, "Host: a").substring(0, 12));
   }
 
   @Test

@@ -48,6 +48,7 @@ public final class Call {
   public final WebRequest request;
   public final Caller caller;
   public final Query query;
+  public final KeyForm keyForm;
   public final Duration timeout;
 
   /** Completes when the request has its response, or its connection has closed. */
@@ -74,6 +75,7 @@ public final class Call {
     this.caller = caller;
     this.target = target;
     this.query = query;
+    this.keyForm = KeyForm.of(query);
     this.ended = new CompletableFuture<>();
     this.startNanos = backend.ticker().nanos();
     long millis =
@@ -97,6 +99,7 @@ public final class Call {
     this.caller = parent.caller;
     this.target = parent.target;
     this.query = parent.query;
+    this.keyForm = parent.keyForm;
     this.startNanos = parent.startNanos;
     this.timeout = parent.timeout;
     this.ended = parent.ended;

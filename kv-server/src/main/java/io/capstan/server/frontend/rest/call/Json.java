@@ -49,8 +49,8 @@ public final class Json {
     return size;
   }
 
-  public static void row(JsonWriter json, ByteString key, GetResult row) {
-    json.bytes("key", key).field("found", row.getFound());
+  public static void row(JsonWriter json, KeyForm form, ByteString key, GetResult row) {
+    form.write(json, key).field("found", row.getFound());
     if (row.getFound()) {
       json.bytes("value", row.getValue());
       version(json, row.getVersion());

@@ -3,6 +3,7 @@ package io.capstan.server.frontend.rest.call;
 import com.google.protobuf.ByteString;
 import io.capstan.server.frontend.http.PercentEncoding;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -12,27 +13,68 @@ import java.util.Set;
 /**
  * The parameters of a request, in form encoding.
  *
- * @param values each parameter's bytes, or empty if it has no equals sign
+ * @param values each parameter's bytes, or empty if it has no equals sign. A key has its plain
+ *     name, whatever its form
+ * @param encoded the keys that were given as a tuple or in Base64
  */
-public record Query(Map<String, Optional<ByteString>> values) {
+public record Query(Map<String, Optional<ByteString>> values, Set<String> encoded) {
+  /** The parameters that hold a key, and therefore have several {@link #forms}. */
+  static final List<String> KEYS = List.of("key", "prefix", "start", "end");
+
+  private static final String TUPLE = "_tuple";
+  private static final String BASE64 = "_base64";
+
+  /** Returns the names under which a parameter can be given. */
+  public static List<String> forms(String name) {
+    return KEYS.contains(name) ? List.of(name, name + TUPLE, name + BASE64) : List.of(name);
+  }
+
   /** Parses a query. Throws INVALID_ARGUMENT for an unknown or repeated parameter. */
   public static Query parse(String query, List<String> allowed) {
-    Map<String, Optional<ByteString>> values = new HashMap<>();
-    for (String parameter : query.replace('+', ' ').split("&", -1)) {
+    Query parsed = new Query(new HashMap<>(), new HashSet<>());
+    for (String parameter : query.split("&", -1)) {
       if (parameter.isEmpty()) {
         continue;
       }
       String[] parts = parameter.split("=", 2);
-      String name = PercentEncoding.decode(parts[0]).toStringUtf8();
+      String name = decode(parts[0]).toStringUtf8();
       if (!allowed.contains(name)) {
-        throw Errors.unknown("parameter", name, allowed);
+        throw Errors.invalid(
+            Errors.unknown("parameter", name, allowed).error().getMessage()
+                + ". Within a key, write & as %26 and ? as %3F");
       }
-      Errors.require(!values.containsKey(name), "the parameter " + name + " appears twice");
-      values.put(
-          name,
-          parts.length == 1 ? Optional.empty() : Optional.of(PercentEncoding.decode(parts[1])));
+      parsed.add(name, parts.length == 1 ? Optional.empty() : Optional.of(parts[1]));
     }
-    return new Query(values);
+    return parsed;
+  }
+
+  private void add(String form, Optional<String> raw) {
+    String name = form.replace(TUPLE, "").replace(BASE64, "");
+    Errors.require(!values.containsKey(name), "the parameter " + name + " appears twice");
+    values.put(name, raw.map(text -> value(form, text)));
+    if (!name.equals(form)) {
+      encoded.add(name);
+    }
+  }
+
+  private static ByteString value(String form, String raw) {
+    if (form.endsWith(TUPLE)) {
+      // A form encoder writes + for a space, but it also encodes the bracket.
+      Errors.require(
+          !(raw.startsWith("[") && raw.contains("+")),
+          form + " has an ambiguous +; write a plus sign as %2B, and a space as %20");
+      return TupleParser.parse(form, decode(raw));
+    }
+    return form.endsWith(BASE64) ? Scalars.base64(form, decode(raw).toStringUtf8()) : decode(raw);
+  }
+
+  static ByteString decode(String raw) {
+    return PercentEncoding.decode(raw.replace('+', ' '));
+  }
+
+  /** Returns true if a key was given as text, the only form that a URL can cut unnoticed. */
+  public boolean isText(String name) {
+    return has(name) && !encoded.contains(name);
   }
 
   public boolean has(String name) {

@@ -90,6 +90,11 @@ public final class Scalars {
     }
   }
 
+  /** Returns true if the text has no encoding in UTF-8. */
+  public static boolean hasUnpairedSurrogate(String text) {
+    return text.codePoints().anyMatch(c -> Character.getType(c) == Character.SURROGATE);
+  }
+
   public static String unquoted(String text) {
     boolean quoted = text.length() > 1 && text.startsWith("\"") && text.endsWith("\"");
     return quoted ? text.substring(1, text.length() - 1) : text;

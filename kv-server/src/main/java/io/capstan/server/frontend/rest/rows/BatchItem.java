@@ -6,6 +6,7 @@ import com.google.protobuf.ByteString;
 import io.capstan.limits.Limits;
 import io.capstan.server.frontend.rest.call.Errors;
 import io.capstan.server.frontend.rest.call.Scalars;
+import io.capstan.server.frontend.rest.call.TupleParser;
 import io.capstan.v1.BatchWrite;
 import io.capstan.v1.BoundedIncrement;
 import io.capstan.v1.Check;
@@ -34,6 +35,7 @@ public final class BatchItem {
           "keyspace",
           "key",
           "key_base64",
+          "key_tuple",
           "value",
           "value_base64",
           "ttl",
@@ -47,16 +49,20 @@ public final class BatchItem {
           "max",
           "prefix",
           "prefix_base64",
+          "prefix_tuple",
           "start",
           "start_base64",
+          "start_tuple",
           "end",
           "end_base64",
+          "end_tuple",
           "limit",
           "reverse",
           "keys_only",
           "rows");
 
-  private static final List<String> ROW_FIELDS = List.of("key", "key_base64", "version");
+  private static final List<String> ROW_FIELDS =
+      List.of("key", "key_base64", "key_tuple", "version");
 
   private final Map<String, String> unread = new LinkedHashMap<>();
   private final List<RangeCheck.Row> rows = new ArrayList<>();
@@ -73,8 +79,9 @@ public final class BatchItem {
       if (!allowed.contains(name)) {
         throw Errors.unknown("field", name, allowed);
       }
-      checkType(name, json.nextToken());
-      Errors.require(unread.put(name, json.getText()) == null, name + " appears twice");
+      json.nextToken();
+      String text = name.endsWith("_tuple") ? TupleParser.read(name, json) : scalar(name, json);
+      Errors.require(unread.put(name, text) == null, name + " appears twice");
       while (name.equals("rows") && json.nextToken() != JsonToken.END_ARRAY) {
         Limits.checkTransactionRows(rows.size() + 1);
         rows.add(new BatchItem(json, ROW_FIELDS).toRow());
@@ -82,7 +89,8 @@ public final class BatchItem {
     }
   }
 
-  private static void checkType(String name, JsonToken token) {
+  private static String scalar(String name, JsonParser json) throws IOException {
+    JsonToken token = json.currentToken();
     boolean isString = token == JsonToken.VALUE_STRING;
     switch (name) {
       case "if_exists", "keep_expiry", "reverse", "keys_only" ->
@@ -92,6 +100,7 @@ public final class BatchItem {
           Errors.require(isString || token.isNumeric(), name + " must be an integer");
       default -> Errors.require(isString, name + " must be a string");
     }
+    return json.getText();
   }
 
   private RangeCheck.Row toRow() {
@@ -257,13 +266,17 @@ public final class BatchItem {
 
   Optional<ByteString> bytes(String name) {
     String encoded = name + "_base64";
-    Optional<String> text = take(name);
+    Optional<String> tuple = take(name + "_tuple");
+    Errors.require(
+        tuple.isEmpty() || !unread.containsKey(name),
+        "the forms of " + name + " exclude each other");
+    Optional<String> text = take(name).or(() -> tuple);
     if (text.isEmpty()) {
       return take(encoded).map(base64 -> Scalars.base64(encoded, base64));
     }
-    Errors.require(!unread.containsKey(encoded), name + " and " + encoded + " exclude each other");
+    Errors.require(!unread.containsKey(encoded), "the forms of " + name + " exclude each other");
     Errors.require(
-        text.get().codePoints().noneMatch(c -> Character.getType(c) == Character.SURROGATE),
+        !Scalars.hasUnpairedSurrogate(text.get()),
         name + " has an unpaired surrogate; send bytes that are not text as " + encoded);
     return text.map(ByteString::copyFromUtf8);
   }

@@ -66,7 +66,7 @@ public record BatchRoute(Call call, BulkWork work) {
       bytes = bytes.thenCompose(before -> readInto(rows, part, before));
     }
     BiConsumer<JsonWriter, ByteString> row =
-        (json, key) -> Json.row(json, key, Objects.requireNonNull(rows.get(key)));
+        (json, key) -> Json.row(json, call.keyForm, key, Objects.requireNonNull(rows.get(key)));
     return bytes.thenApply(total -> json -> json.objects("rows", keys, row));
   }
 

@@ -4,6 +4,7 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import com.google.protobuf.ByteString;
 import io.capstan.limits.Limits;
+import io.capstan.server.coordinator.request.IdempotencyKeys;
 import io.capstan.server.frontend.http.WebResponse;
 import io.capstan.server.frontend.rest.call.Call;
 import io.capstan.server.frontend.rest.call.Errors;
@@ -11,6 +12,7 @@ import io.capstan.server.frontend.rest.call.Json;
 import io.capstan.server.frontend.rest.call.Scalars;
 import io.capstan.util.JsonWriter;
 import io.capstan.v1.CompareAndSet;
+import io.capstan.v1.CompareAndSetResult;
 import io.capstan.v1.Delete;
 import io.capstan.v1.Get;
 import io.capstan.v1.GetResult;
@@ -20,8 +22,8 @@ import io.capstan.v1.Outcome;
 import io.capstan.v1.Put;
 import io.capstan.v1.Touch;
 import java.time.Instant;
+import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 
 /** The operations on one key. They do little work, and run on the event loop. */
@@ -110,21 +112,41 @@ public final class KeyRoutes {
   private static CompletionStage<WebResponse> compareAndSet(
       Call call, Preconditions conditions, CompareAndSet.Builder update) {
     update.setKey(call.key());
-    Optional<CompareAndSet.Builder> condition = conditions.condition();
-    if (condition.isEmpty()) {
+    List<CompareAndSet> writes =
+        conditions.alternatives().stream()
+            .map(condition -> update.clone().mergeFrom(condition).build())
+            .toList();
+    if (writes.isEmpty()) {
       return completedFuture(
           Errors.conditionFailed("If-Match is not a version; send the ETag as it was received"));
     }
-    CompareAndSet write = update.mergeFrom(condition.get().build()).build();
-    return call.write(Operation.newBuilder().setCompareAndSet(write).build())
+    return firstThatHolds(call, writes, 0);
+  }
+
+  /**
+   * Tries the writes in turn. At most one can apply, because a version never recurs. Each has its
+   * own idempotency key, so that a retry reaches the recorded outcome of the one that applied.
+   */
+  private static CompletionStage<WebResponse> firstThatHolds(
+      Call call, List<CompareAndSet> writes, int index) {
+    CompareAndSet write = writes.get(index);
+    return call.write(
+            Operation.newBuilder().setCompareAndSet(write).build(),
+            (header, key) ->
+                header.setIdempotencyKey(index == 0 ? key : IdempotencyKeys.forShard(key, index)))
         .thenApply(Outcome::getCompareAndSet)
-        .thenApply(
+        .thenCompose(
             result ->
-                result.getApplied()
-                    ? written(
-                        WriteResultJson.of(write, result),
-                        write.hasDelete() ? ByteString.EMPTY : result.getVersion())
-                    : conditionFailed(result.getVersion()));
+                result.getApplied() || index == writes.size() - 1
+                    ? completedFuture(compared(write, result))
+                    : firstThatHolds(call, writes, index + 1));
+  }
+
+  private static WebResponse compared(CompareAndSet write, CompareAndSetResult result) {
+    ByteString version = write.hasDelete() ? ByteString.EMPTY : result.getVersion();
+    return result.getApplied()
+        ? written(WriteResultJson.of(write, result), version)
+        : conditionFailed(result.getVersion());
   }
 
   private static WebResponse written(JsonWriter.Fields result, ByteString version) {

@@ -7,7 +7,6 @@ import io.capstan.server.frontend.rest.call.Errors;
 import io.capstan.server.frontend.rest.call.Scalars;
 import io.capstan.v1.CompareAndSet;
 import java.util.List;
-import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
@@ -16,6 +15,7 @@ import java.util.stream.Stream;
  */
 record Preconditions(List<String> match, List<String> noneMatch) {
   private static final String ANY = "*";
+  private static final int TAGS_MAX = 16;
   private static final String WEAK = "W/";
   private static final Preconditions NONE = new Preconditions(List.of(), List.of());
 
@@ -67,17 +67,21 @@ record Preconditions(List<String> match, List<String> noneMatch) {
             .anyMatch(Scalars.hex(version)::equalsIgnoreCase);
   }
 
-  /** Returns the condition of a write, or empty if no row can satisfy it. */
-  Optional<CompareAndSet.Builder> condition() {
-    Errors.require(
-        match.size() + noneMatch.size() == 1 && noneMatch.stream().allMatch(ANY::equals),
-        "a write takes one condition: If-Match with one ETag or *, or If-None-Match: *");
-    CompareAndSet.Builder condition = CompareAndSet.newBuilder();
-    if (match.isEmpty()) {
-      return Optional.of(condition.setAbsent(true));
+  /** Returns the conditions of which a write needs one. Tags that no row can have are left out. */
+  List<CompareAndSet> alternatives() {
+    if (match.isEmpty() && noneMatch.equals(List.of(ANY))) {
+      return List.of(CompareAndSet.newBuilder().setAbsent(true).build());
     }
-    return match.contains(ANY)
-        ? Optional.of(condition.setPresent(true))
-        : Scalars.version(Scalars.unquoted(match.get(0))).map(condition::setVersion);
+    if (noneMatch.isEmpty() && match.equals(List.of(ANY))) {
+      return List.of(CompareAndSet.newBuilder().setPresent(true).build());
+    }
+    Errors.require(
+        noneMatch.isEmpty() && !match.contains(ANY) && match.size() <= TAGS_MAX,
+        "a write takes one condition: If-Match with * or up to %d ETags, or If-None-Match: *"
+            .formatted(TAGS_MAX));
+    return match.stream()
+        .flatMap(tag -> Scalars.version(Scalars.unquoted(tag)).stream())
+        .map(version -> CompareAndSet.newBuilder().setVersion(version).build())
+        .toList();
   }
 }

@@ -5,7 +5,6 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 import com.google.protobuf.ByteString;
 import io.capstan.protocol.Feature;
 import io.capstan.ring.CrdtKey;
-import io.capstan.ring.KeyRanges;
 import io.capstan.ring.PartKey;
 import io.capstan.server.coordinator.request.IdempotencyKeys;
 import io.capstan.server.coordinator.request.Scans;
@@ -13,9 +12,7 @@ import io.capstan.server.coordinator.strong.RangeDeletes;
 import io.capstan.server.frontend.http.WebResponse;
 import io.capstan.server.frontend.rest.call.BulkWork;
 import io.capstan.server.frontend.rest.call.Call;
-import io.capstan.server.frontend.rest.call.Errors;
 import io.capstan.server.frontend.rest.call.Json;
-import io.capstan.server.frontend.rest.call.Query;
 import io.capstan.server.frontend.rest.crdt.CrdtCall;
 import io.capstan.v1.Delete;
 import io.capstan.v1.DeleteRange;
@@ -46,31 +43,18 @@ public record RangeDeleteRoute(Call call, BulkWork work) {
       ByteString firstKey, Function<Call, CompletionStage<DeletionProgress>> write) {}
 
   public CompletionStage<WebResponse> serve() {
-    checkBounds(call.query);
+    DeletionBounds.check(call.query);
     Keyspace keyspace = call.pinKeyspace();
     PagedRange range = PagedRange.of(call, PagedRange.Purpose.DELETION);
     Scan rest = range.resume(call.query.text("cursor")).build();
-    var step =
-        keyspace.getMode() == Mode.MODE_EVENTUAL
-            ? deletePage(keyspace, rest)
-            : run(shards(keyspace, rest), ByteString.EMPTY);
-    return step.thenApply(progress -> response(range, progress));
-  }
-
-  /** Refuses open and empty bounds, which an unset variable in a script would produce. */
-  private static void checkBounds(Query query) {
-    for (String name : List.of("prefix", "start", "end")) {
-      Errors.require(
-          !query.has(name) || !query.bytes(name).isEmpty(),
-          name + " is empty; to delete every row, drop the keyspace");
-    }
-    boolean bounded = query.has("start") && query.has("end");
-    Errors.require(
-        bounded || query.has("prefix"),
-        "a range deletion needs a prefix, or both start and end; to delete every row, drop the keyspace");
-    Errors.require(
-        !bounded || KeyRanges.ORDER.compare(query.bytes("start"), query.bytes("end")) <= 0,
-        "start must not be greater than end");
+    return new DeletionBounds(call, work)
+        .checkRows()
+        .thenCompose(
+            checked ->
+                keyspace.getMode() == Mode.MODE_EVENTUAL
+                    ? deletePage(keyspace, rest)
+                    : run(shards(keyspace, rest), ByteString.EMPTY))
+        .thenApply(progress -> response(range, progress));
   }
 
   private static WebResponse response(PagedRange range, DeletionProgress progress) {

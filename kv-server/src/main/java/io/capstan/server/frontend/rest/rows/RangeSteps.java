@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 import io.capstan.limits.Limits;
 import io.capstan.ring.KeyRanges;
 import io.capstan.server.frontend.rest.call.Json;
+import io.capstan.server.frontend.rest.call.KeyForm;
 import io.capstan.util.JsonWriter;
 import io.capstan.v1.RangeCheck;
 import io.capstan.v1.RangeRead;
@@ -44,10 +45,11 @@ final class RangeSteps {
   }
 
   /** Returns a scan's rows, and the step that checks that they have not changed. */
-  static JsonWriter.Fields result(Transact.Step step, ScanResult page) {
+  static JsonWriter.Fields result(KeyForm form, Transact.Step step, ScanResult page) {
     boolean keysOnly = step.getScan().getScan().getKeysOnly();
     return json -> {
-      json.objects("rows", page.getRowsList(), (out, row) -> ScanRoute.row(out, row, keysOnly));
+      json.objects(
+          "rows", page.getRowsList(), (out, row) -> ScanRoute.row(out, form, row, keysOnly));
       writeBound(json, "next", page.getNext());
       json.object("check", check -> writeCheck(check, step, page));
     };

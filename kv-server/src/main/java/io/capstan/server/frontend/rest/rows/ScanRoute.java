@@ -9,6 +9,7 @@ import io.capstan.server.frontend.http.WebResponse;
 import io.capstan.server.frontend.rest.call.BulkWork;
 import io.capstan.server.frontend.rest.call.Call;
 import io.capstan.server.frontend.rest.call.Json;
+import io.capstan.server.frontend.rest.call.KeyForm;
 import io.capstan.server.frontend.rest.call.Query;
 import io.capstan.util.JsonWriter;
 import io.capstan.v1.Outcome;
@@ -55,7 +56,7 @@ public final class ScanRoute {
         call,
         () ->
             call.scan(scan, reverse)
-                .thenApply(outcome -> page(range, outcome.getScan(), scan.getKeysOnly())));
+                .thenApply(outcome -> page(call, range, outcome.getScan(), scan.getKeysOnly())));
   }
 
   /**
@@ -69,7 +70,8 @@ public final class ScanRoute {
     boolean needed = !request.getSnapshot().isEmpty();
     try {
       WebResponse response =
-          Json.response(200, page(range.in(snapshot), page, request.getScan().getKeysOnly()), body);
+          Json.response(
+              200, page(call, range.in(snapshot), page, request.getScan().getKeysOnly()), body);
       needed = !page.getNext().isEmpty();
       return response;
     } finally {
@@ -80,15 +82,16 @@ public final class ScanRoute {
     }
   }
 
-  private static JsonWriter.Fields page(PagedRange range, ScanResult page, boolean keysOnly) {
+  private static JsonWriter.Fields page(
+      Call call, PagedRange range, ScanResult page, boolean keysOnly) {
     return json -> {
-      json.objects("rows", page.getRowsList(), (out, row) -> row(out, row, keysOnly));
+      json.objects("rows", page.getRowsList(), (out, row) -> row(out, call.keyForm, row, keysOnly));
       range.writeCursor(json, page.getNext());
     };
   }
 
-  static void row(JsonWriter json, ScanResult.Row row, boolean keysOnly) {
-    json.bytes("key", row.getKey());
+  static void row(JsonWriter json, KeyForm form, ScanResult.Row row, boolean keysOnly) {
+    form.write(json, row.getKey());
     if (!keysOnly) {
       json.bytes("value", row.getValue());
     }

@@ -43,7 +43,7 @@ public record TransactRoute(Call call, BulkWork work) {
     return call.write(transaction).thenApply(outcome -> response(steps, outcome, new BodyBuffer()));
   }
 
-  private static WebResponse response(List<Transact.Step> steps, Outcome outcome, BodyBuffer body) {
+  private WebResponse response(List<Transact.Step> steps, Outcome outcome, BodyBuffer body) {
     TransactResult result = outcome.getTransact();
     if (!result.getApplied()) {
       return Errors.conditionFailed("steps", result.getFailedStep());
@@ -55,7 +55,7 @@ public record TransactRoute(Call call, BulkWork work) {
     return Json.response(200, json -> json.objects("results", results, JsonWriter::include), body);
   }
 
-  private static JsonWriter.Fields fields(Transact.Step step, TransactResult.StepResult result) {
+  private JsonWriter.Fields fields(Transact.Step step, TransactResult.StepResult result) {
     ByteString version = result.getVersion();
     return switch (step.getKindCase()) {
       case PUT -> WriteResultJson.of(PutResult.newBuilder().setVersion(version).build());
@@ -73,8 +73,8 @@ public record TransactRoute(Call call, BulkWork work) {
           WriteResultJson.of(
               IncrementResult.newBuilder().setVersion(version).setValue(result.getValue()).build());
       case CHECK -> json -> Json.version(json, version);
-      case GET -> json -> Json.row(json, step.getGet().getKey(), result.getRow());
-      case SCAN -> RangeSteps.result(step, result.getPage());
+      case GET -> json -> Json.row(json, call.keyForm, step.getGet().getKey(), result.getRow());
+      case SCAN -> RangeSteps.result(call.keyForm, step, result.getPage());
       case CHECK_RANGE, BOUNDED_INCREMENT -> json -> {};
       case KIND_NOT_SET -> throw new IllegalStateException("a step has no kind");
     };

@@ -3,6 +3,7 @@ package io.capstan.server.frontend.rest.watch;
 import com.google.protobuf.ByteString;
 import io.capstan.server.frontend.rest.call.Errors;
 import io.capstan.server.frontend.rest.call.Json;
+import io.capstan.server.frontend.rest.call.KeyForm;
 import io.capstan.server.frontend.rest.call.Scalars;
 import io.capstan.util.JsonWriter;
 import io.capstan.v1.Change;
@@ -30,11 +31,14 @@ final class Events {
     return event(name, position, json -> {});
   }
 
-  static ByteString change(WatchPosition position, JsonWriter.Fields origin, List<Change> changes) {
+  static ByteString change(
+      WatchPosition position, JsonWriter.Fields origin, KeyForm form, List<Change> changes) {
     return event(
         "change",
         position,
-        json -> json.include(origin).objects("changes", changes, Events::write));
+        json ->
+            json.include(origin)
+                .objects("changes", changes, (out, each) -> write(out, form, each)));
   }
 
   static ByteString failure(Throwable cause) {
@@ -51,8 +55,8 @@ final class Events {
         .concat(END);
   }
 
-  private static void write(JsonWriter json, Change change) {
-    json.field("op", change.hasAfter() ? "put" : "delete").bytes("key", change.getKey());
+  private static void write(JsonWriter json, KeyForm form, Change change) {
+    form.write(json.field("op", change.hasAfter() ? "put" : "delete"), change.getKey());
     if (change.hasAfter()) {
       json.bytes("value", change.getAfter().getValue());
     }

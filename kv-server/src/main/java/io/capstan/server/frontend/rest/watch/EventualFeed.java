@@ -9,6 +9,7 @@ import io.capstan.ring.ShardLayout;
 import io.capstan.ring.SliceRanges;
 import io.capstan.server.cluster.metadata.ClusterState;
 import io.capstan.server.frontend.rest.call.Backend;
+import io.capstan.server.frontend.rest.call.KeyForm;
 import io.capstan.v1.Change;
 import io.capstan.v1.FeedPosition;
 import io.capstan.v1.KeyRange;
@@ -40,6 +41,7 @@ final class EventualFeed implements ChangeFeed {
   private static final int WAIT_MILLIS = 1000;
 
   private final Backend backend;
+  private final KeyForm keyForm;
   private final ReadMergesRequest request;
   private final LongSupplier rememberedBytesMax;
   private final Map<String, FeedPosition> next = new ConcurrentHashMap<>();
@@ -55,9 +57,11 @@ final class EventualFeed implements ChangeFeed {
       Backend backend,
       Keyspace keyspace,
       KeyRange keys,
+      KeyForm keyForm,
       WatchPosition origin,
       LongSupplier rememberedBytesMax) {
     this.backend = backend;
+    this.keyForm = keyForm;
     this.request =
         ReadMergesRequest.newBuilder()
             .setKeyspace(keyspace.getName())
@@ -178,7 +182,9 @@ final class EventualFeed implements ChangeFeed {
     cursor.advance(node, page);
     requireCovered();
     List<Change> changes = cursor.deliver(page.getChangesList(), rememberedBytesMax.getAsLong());
-    return changes.isEmpty() ? ByteString.EMPTY : Events.change(position(), json -> {}, changes);
+    return changes.isEmpty()
+        ? ByteString.EMPTY
+        : Events.change(position(), json -> {}, keyForm, changes);
   }
 
   private void requireCovered() {

@@ -8,6 +8,7 @@ import io.capstan.runtime.Futures;
 import io.capstan.runtime.Timers;
 import io.capstan.server.frontend.http.BodyReservation;
 import io.capstan.server.frontend.rest.call.Json;
+import io.capstan.server.frontend.rest.call.KeyForm;
 import io.capstan.v1.Change;
 import java.time.Duration;
 import java.util.List;
@@ -36,14 +37,21 @@ final class PageFetcher {
 
   private final BodyReservation memory;
   private final long headroom;
+  private final KeyForm keyForm;
   private final Timers timers;
   private final Consumer<Arrival> arrivals;
   private volatile boolean stopped;
 
   /** Creates a fetcher that leaves {@code headroom} bytes of the budget to other requests. */
-  PageFetcher(BodyReservation memory, long headroom, Timers timers, Consumer<Arrival> arrivals) {
+  PageFetcher(
+      BodyReservation memory,
+      long headroom,
+      KeyForm keyForm,
+      Timers timers,
+      Consumer<Arrival> arrivals) {
     this.memory = memory;
     this.headroom = headroom;
+    this.keyForm = keyForm;
     this.timers = timers;
     this.arrivals = arrivals;
   }
@@ -101,9 +109,9 @@ final class PageFetcher {
     }
   }
 
-  private static long encodedSize(Change change) {
+  private long encodedSize(Change change) {
     return EVENT_BYTES
-        + Json.encodedSize(change.getKey())
+        + keyForm.encodedSize(change.getKey())
         + Json.encodedSize(change.getAfter().getValue());
   }
 

@@ -2,6 +2,7 @@ package io.capstan.server.frontend.rest.watch;
 
 import com.google.protobuf.ByteString;
 import io.capstan.server.coordinator.gateway.KeyspaceWatch;
+import io.capstan.server.frontend.rest.call.KeyForm;
 import io.capstan.util.JsonWriter;
 import io.capstan.v1.ChangesResult;
 import io.capstan.v1.WatchPosition;
@@ -10,7 +11,7 @@ import java.util.ArrayList;
 import java.util.List;
 
 /** The events of a keyspace with history or a change feed. */
-record StrongFeed(KeyspaceWatch watch) implements ChangeFeed {
+record StrongFeed(KeyspaceWatch watch, KeyForm keyForm) implements ChangeFeed {
   /** The estimated size of the fields that only a change feed has. */
   private static final int DETAILS_BYTES = 200;
 
@@ -50,7 +51,7 @@ record StrongFeed(KeyspaceWatch watch) implements ChangeFeed {
           page.hasFeed()
               ? json -> {}
               : json -> json.field("shard", part.shard()).field("revision", revision);
-      events.add(Events.change(group.next(), origin, group.changes()));
+      events.add(Events.change(group.next(), origin, keyForm, group.changes()));
     }
     if (wasScanning && !WatchPositions.isScanning(position())) {
       events.add(Events.marker("scanned", position()));

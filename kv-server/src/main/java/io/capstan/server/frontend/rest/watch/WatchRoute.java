@@ -32,7 +32,7 @@ import java.util.stream.Stream;
 /** The opening of watches, within the node's limit. Thread-safe. */
 public final class WatchRoute {
   // X-Accel-Buffering tells nginx to pass each event on immediately.
-  private static final Map<String, String> HEADERS =
+  static final Map<String, String> HEADERS =
       Map.of("Content-Type", "text/event-stream; charset=utf-8", "X-Accel-Buffering", "no");
 
   private final HttpConfig config;
@@ -79,7 +79,7 @@ public final class WatchRoute {
       return call.backend
           .gateway()
           .watch(call.caller, request, call.timeout)
-          .thenApply(StrongFeed::new);
+          .thenApply(watch -> new StrongFeed(watch, call.keyForm));
     }
     WatchPosition origin =
         WatchPosition.newBuilder()
@@ -92,7 +92,8 @@ public final class WatchRoute {
             && resume.filter(WatchPositions::isScanning).isEmpty(),
         "an EVENTUAL keyspace has no change feed, so its watch cannot scan or start at the oldest change");
     Errors.require(revision == 0, "an EVENTUAL keyspace has no revisions; omit revision");
-    return new EventualFeed(call.backend, keyspace, keys, origin, this::rememberedBytesMax)
+    return new EventualFeed(
+            call.backend, keyspace, keys, call.keyForm, origin, this::rememberedBytesMax)
         .open(resume, call.region());
   }
 

@@ -45,7 +45,8 @@ final class WatchStream implements BodyStream {
     this.work = work;
     this.onClose = onClose;
     this.pages =
-        new PageFetcher(call.request.memory(), headroom, call.backend.timers(), this::offer);
+        new PageFetcher(
+            call.request.memory(), headroom, call.keyForm, call.backend.timers(), this::offer);
   }
 
   @Override
