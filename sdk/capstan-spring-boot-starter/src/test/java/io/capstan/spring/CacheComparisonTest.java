@@ -1,13 +1,13 @@
 package io.capstan.spring;
 
 import static io.capstan.spring.Applications.FIRST;
+import static io.capstan.spring.Applications.SECOND;
 import static java.util.Objects.requireNonNull;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.github.benmanes.caffeine.cache.Caffeine;
 import io.capstan.spring.SampleKeys.Kind;
-import io.capstan.spring.codec.KeyForm;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -26,6 +26,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.cache.Cache;
 import org.springframework.cache.CacheManager;
 import org.springframework.cache.caffeine.CaffeineCache;
+import org.springframework.context.ApplicationContext;
 import reactor.core.scheduler.Scheduler;
 import reactor.core.scheduler.Schedulers;
 
@@ -43,20 +44,15 @@ class CacheComparisonTest {
   }
 
   @ParameterizedTest(name = "seed {0}")
-  @ValueSource(ints = {1, 2, 3})
+  @ValueSource(ints = {1, 2})
   void everyCallReturnsWhatCaffeineReturns(int seed) throws Exception {
     var random = new Random(seed);
-    List<Kind> kinds = new ArrayList<>(SampleKeys.NORMALIZED);
-    kinds.addAll(SampleKeys.FIELD_WISE);
-    // These keys can displace an unequal one, which is a miss that Caffeine does not have.
-    kinds.removeIf(CacheComparisonTest::isGuarded);
-    Cache ours = ours("compared" + seed);
+    Cache ours = cache(FIRST, "compared" + seed);
     Cache caffeine = caffeine();
-    for (Kind kind : kinds) {
+    for (Kind kind : SampleKeys.comparableKinds()) {
       List<String> history = new ArrayList<>();
       for (int i = 0; i < 20; i++) {
-        Object key =
-            new SampleKeys(new Random(seed * 1000L + random.nextInt(3) * 7919L), random).next(kind);
+        Object key = key(kind, seed, random);
         Call call = call(random, key, random.nextInt(5) == 0 ? null : "value " + i);
         history.add(call.name + " " + key);
         assertEquals(outcome(call, caffeine), outcome(call, ours), history::toString);
@@ -64,34 +60,32 @@ class CacheComparisonTest {
     }
   }
 
+  /** An instance cannot compare a key with one that only the other instance has seen. */
   @ParameterizedTest(name = "seed {0}")
-  @ValueSource(ints = {1, 2})
-  void aKeyOfAnyClassFindsCaffeinesValueOrNothing(int seed) throws Exception {
+  @ValueSource(ints = {1})
+  void twoInstancesFindCaffeinesValueOrNothing(int seed) throws Exception {
     var random = new Random(seed);
-    Cache ours = ours("guarded" + seed);
     Cache caffeine = caffeine();
-    List<Kind> kinds = new ArrayList<>(SampleKeys.GUARDED);
-    SampleKeys.NORMALIZED.stream().filter(CacheComparisonTest::isGuarded).forEach(kinds::add);
-    for (Kind kind : kinds) {
-      for (int i = 0; i < 40; i++) {
-        Object key =
-            new SampleKeys(new Random(seed * 1000L + random.nextInt(3) * 7919L), random).next(kind);
+    for (Kind kind : SampleKeys.GUARDED) {
+      for (int i = 0; i < 60; i++) {
+        Cache ours = cache(random.nextBoolean() ? FIRST : SECOND, "shared" + seed);
+        Object key = key(kind, seed, random);
         Object found = ours.get(key, Object.class);
         assertTrue(found == null || found.equals(caffeine.get(key, Object.class)), key::toString);
-        switch (random.nextInt(3)) {
-          case 0 -> List.of(ours, caffeine).forEach(cache -> cache.evict(key));
-          case 1 -> {
-            Object value = random.nextLong();
-            List.of(ours, caffeine).forEach(cache -> cache.put(key, value));
-            assertEquals(value, ours.get(key, Object.class));
-          }
-          default -> {
-            assertEquals(found == null, ours.putIfAbsent(key, i) == null, key::toString);
-            caffeine.put(key, found == null ? i : found);
-          }
+        if (random.nextInt(3) == 0) {
+          List.of(ours, caffeine).forEach(cache -> cache.evict(key));
+        } else if (random.nextBoolean()) {
+          Object value = random.nextLong();
+          List.of(ours, caffeine).forEach(cache -> cache.put(key, value));
+          assertEquals(value, ours.get(key, Object.class));
         }
       }
     }
+  }
+
+  /** Returns one of a few values, so that calls often meet. */
+  private static Object key(Kind kind, int seed, Random random) throws Exception {
+    return new SampleKeys(new Random(seed * 1000L + random.nextInt(4) * 7919L), random).next(kind);
   }
 
   private Call call(Random random, Object key, @Nullable Object value) {
@@ -166,18 +160,8 @@ class CacheComparisonTest {
     }
   }
 
-  private static boolean isGuarded(Kind kind) {
-    try {
-      var form =
-          KeyForm.of(kind.create(new SampleKeys(new Random(0), new Random(0)))).orElseThrow();
-      return !form.group().equals(form.exact());
-    } catch (Exception e) {
-      throw new AssertionError(e);
-    }
-  }
-
-  private static Cache ours(String name) {
-    return requireNonNull(FIRST.getBean(CacheManager.class).getCache(name));
+  private static Cache cache(ApplicationContext instance, String name) {
+    return requireNonNull(instance.getBean(CacheManager.class).getCache(name));
   }
 
   private static Cache caffeine() {

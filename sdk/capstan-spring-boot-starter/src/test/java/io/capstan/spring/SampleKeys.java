@@ -24,6 +24,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Random;
 import java.util.TimeZone;
+import java.util.stream.Stream;
 import javax.management.ObjectName;
 import javax.naming.ldap.LdapName;
 import javax.security.auth.x500.X500Principal;
@@ -44,6 +45,10 @@ record SampleKeys(Random values, Random details) {
     Object create(SampleKeys from) throws Exception;
   }
 
+  /** Unequal keys that have the same row, and so replace each other's entries. */
+  private static final Kind ARRAYS =
+      from -> new SimpleKey(from.values.nextBoolean() ? new int[] {1} : new Integer[] {1}, 0);
+
   /** The keys that worked in release 4. */
   static final List<Kind> FIELD_WISE =
       List.of(
@@ -59,7 +64,7 @@ record SampleKeys(Random values, Random details) {
           from -> new SimpleKey(new int[] {from.number()}, from.word()),
           from -> URI.create("http://example.test/" + from.word()));
 
-  /** The keys for which equal keys find each other's entries. */
+  /** The keys for which equal keys have the same row. */
   static final List<Kind> NORMALIZED =
       List.of(
           from -> new LdapName(from.anyCase("uid=" + from.word()) + ",dc=test"),
@@ -78,6 +83,7 @@ record SampleKeys(Random values, Random details) {
           from -> User.withUsername(from.word()).password("").roles(from.detail()).build(),
           from -> new Entity(from.number(), from.detail()),
           from -> from.details.nextBoolean() ? new Entity(7, "") : new Entity(7, "") {},
+          from -> from.details.nextBoolean() ? new Entity(7, "") : new Reference(new Entity(7, "")),
           from -> new Hidden(from.word()),
           from -> from.used(new Lazy(from.word())),
           from -> from.used(new MediaType("text", from.word())),
@@ -88,18 +94,26 @@ record SampleKeys(Random values, Random details) {
                   BigDecimal.valueOf(from.number()).setScale(from.details.nextInt(3)),
                   Currency.getInstance("EUR")));
 
-  /** The keys for which equal keys only replace and evict each other's entries. */
+  /** The keys for which equal keys may have different rows. */
   static final List<Kind> GUARDED =
       List.of(
           from -> Fraction.of(1 + from.number(), 1 + from.details.nextInt(3)),
           from ->
               from.details.nextBoolean() ? new Edge(from.word(), "z") : new Edge("z", from.word()),
           from -> from.details.nextBoolean() ? new Cat(from.number()) : new Dog(from.number()),
-          from -> new SimpleKey(from.values.nextBoolean() ? new int[] {1} : new Integer[] {1}, 0),
+          ARRAYS,
           from -> new QName("space", from.word(), from.detail()),
           from -> new ObjectName("a:" + (from.details.nextBoolean() ? "b=1,c=2" : "c=2,b=1")),
           from -> new MathContext(from.number()),
           from -> new Tagged(from.word()));
+
+  /** Returns the kinds for which one instance has exactly the hits of an in-memory cache. */
+  static List<Kind> comparableKinds() {
+    return Stream.of(FIELD_WISE, NORMALIZED, GUARDED)
+        .flatMap(List::stream)
+        .filter(kind -> !kind.equals(ARRAYS))
+        .toList();
+  }
 
   /** Returns a key of a kind, which may be nested in another key. */
   Object next(Kind kind) throws Exception {
@@ -194,7 +208,7 @@ record SampleKeys(Random values, Random details) {
 
     @Override
     public int hashCode() {
-      return Objects.hash(name.charAt(0), day);
+      return Objects.hash(name, day);
     }
   }
 
@@ -207,15 +221,36 @@ record SampleKeys(Random values, Random details) {
       this.name = name;
     }
 
+    @Nullable Integer getId() {
+      return id;
+    }
+
     @Override
     public boolean equals(@Nullable Object object) {
       return this == object
-          || (object instanceof Entity other && id != null && id.equals(other.id));
+          || (object instanceof Entity other
+              && getId() != null
+              && Objects.equals(getId(), other.getId()));
     }
 
     @Override
     public int hashCode() {
       return Entity.class.hashCode();
+    }
+  }
+
+  /** A proxy like those of a persistence provider. */
+  static final class Reference extends Entity {
+    private final Entity target;
+
+    Reference(Entity target) {
+      super(null, "");
+      this.target = target;
+    }
+
+    @Override
+    @Nullable Integer getId() {
+      return target.getId();
     }
   }
 

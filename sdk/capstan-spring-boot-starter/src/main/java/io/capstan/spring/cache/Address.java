@@ -2,18 +2,13 @@ package io.capstan.spring.cache;
 
 import io.capstan.spring.codec.KeyForm;
 import io.capstan.spring.codec.KeyText;
-import java.nio.charset.StandardCharsets;
 import org.jspecify.annotations.Nullable;
 
 /**
  * The rows of one cache key.
  *
- * <p>If equal keys may have different rows, they share a guard: a row that names the only one of
- * them whose entry is valid. A put claims the guard, and an eviction blanks it. Without a guard, an
- * entry is valid, because release 4 wrote none.
- *
  * @param row the row with the value
- * @param guard the guard's row, if the key needs one
+ * @param guard the row that equal keys share if they may have different rows; see {@link Guards}
  * @param exact a text that only equal keys share
  * @param formerRow the row that release 4 uses for the key, if that is another one
  */
@@ -38,8 +33,8 @@ record Address(String row, @Nullable String guard, String exact, @Nullable Strin
     return guard == null ? row : guard;
   }
 
-  /** Returns the value of a guard that names this key. */
-  byte[] claim() {
-    return exact.getBytes(StandardCharsets.UTF_8);
+  /** Returns the text by which a guard names this key. */
+  String claim() {
+    return KeyText.sha256(exact);
   }
 }

@@ -4,44 +4,35 @@ import io.capstan.Codec;
 import io.capstan.Keyspace;
 import io.capstan.spring.codec.KeyForm;
 import io.capstan.spring.codec.KeyText;
-import java.nio.ByteBuffer;
 import java.time.Duration;
-import java.util.Arrays;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Function;
 import java.util.function.Supplier;
-import org.apache.commons.logging.Log;
-import org.apache.commons.logging.LogFactory;
 import org.jspecify.annotations.Nullable;
 import org.springframework.cache.support.AbstractValueAdaptingCache;
-import org.springframework.cache.support.NullValue;
 
 /**
- * A cache whose entries are the rows under one key prefix. A value is a format byte followed by the
- * codec's bytes, or empty for null. An entry that cannot be decoded is a miss. Thread-safe.
+ * A cache whose entries are the rows under one key prefix. Thread-safe.
  *
  * <p>On an event loop, {@code put}, {@code evict} and {@code clear} return before the cluster has
  * answered. On other threads, they block.
  */
 final class CapstanCache extends AbstractValueAdaptingCache {
-  private static final Log LOG = LogFactory.getLog(CapstanCache.class);
-  private static final byte FORMAT = 1;
-  private static final int VALUE_BYTES_MAX = 1 << 20;
 
   private final String name;
   private final String prefix;
   private final Keyspace<String, byte[]> rows;
-  private final Codec<Object> codec;
+  private final ValueFormat format;
+  private final Guards guards;
   private final OrderedEntries entries;
   private final Statistics statistics =
       new Statistics(new LongAdder(), new LongAdder(), new LongAdder());
-  private final Set<String> warnings = ConcurrentHashMap.newKeySet();
+  private final Warnings warnings;
 
   /**
    * The loads in flight, by shared row. A write removes its key's load, whose result may be stale.
@@ -60,8 +51,10 @@ final class CapstanCache extends AbstractValueAdaptingCache {
     this.name = name;
     this.prefix = KeyText.of(name) + ":";
     this.rows = rows;
-    this.codec = codec;
-    this.entries = new OrderedEntries(name, prefix, ttl, outage);
+    this.warnings = new Warnings(name);
+    this.format = new ValueFormat(codec, warnings);
+    this.guards = new Guards(prefix);
+    this.entries = new OrderedEntries(name, prefix, ttl, outage, guards);
   }
 
   @Override
@@ -84,14 +77,14 @@ final class CapstanCache extends AbstractValueAdaptingCache {
 
   @Override
   protected @Nullable Object lookup(Object key) {
-    return count(decode(Stages.join(read(address(key), true))));
+    return count(format.decode(Stages.join(read(address(key), true))));
   }
 
   /** Runs the loader on this thread, which has the caller's transaction and security context. */
   @Override
   public <T> @Nullable T get(Object key, Callable<T> loader) {
     Address at = address(key);
-    Object cached = count(decode(Stages.join(read(at, true))));
+    Object cached = count(format.decode(Stages.join(read(at, true))));
     if (cached != null) {
       return userValue(cached);
     }
@@ -115,7 +108,8 @@ final class CapstanCache extends AbstractValueAdaptingCache {
 
   @Override
   public CompletableFuture<?> retrieve(Object key) {
-    return read(address(key), false).thenApply(bytes -> toValueWrapper(count(decode(bytes))));
+    return read(address(key), false)
+        .thenApply(bytes -> toValueWrapper(count(format.decode(bytes))));
   }
 
   @Override
@@ -127,7 +121,7 @@ final class CapstanCache extends AbstractValueAdaptingCache {
     return read(at, false)
         .thenCompose(
             bytes -> {
-              Object cached = count(decode(bytes));
+              Object cached = count(format.decode(bytes));
               if (cached != null) {
                 return CompletableFuture.completedFuture(cached);
               }
@@ -154,7 +148,7 @@ final class CapstanCache extends AbstractValueAdaptingCache {
         Stages.of(() -> entries.read(at, block))
             .thenCompose(
                 bytes -> {
-                  Object cached = decode(bytes);
+                  Object cached = format.decode(bytes);
                   return cached != null
                       ? CompletableFuture.completedFuture(cached)
                       : load.run(loader).thenCompose(value -> store(load, value, block));
@@ -166,8 +160,8 @@ final class CapstanCache extends AbstractValueAdaptingCache {
 
   /** Stores a loaded value if possible. After a failure, the next caller loads it again. */
   private CompletableFuture<Object> store(Load load, Object value, boolean block) {
-    byte[] bytes = encode(fromStoreValue(value));
-    if (loads.get(load.address.sharedRow()) != load || !fits(bytes)) {
+    byte[] bytes = format.encode(fromStoreValue(value));
+    if (loads.get(load.address.sharedRow()) != load || !format.fits(bytes)) {
       return CompletableFuture.completedFuture(value);
     }
     return entries
@@ -177,7 +171,7 @@ final class CapstanCache extends AbstractValueAdaptingCache {
               if (failure == null) {
                 statistics.puts().increment();
               } else {
-                warnOnce("could not store a loaded value", failure);
+                warnings.once("could not store a loaded value", failure);
               }
               return value;
             });
@@ -194,8 +188,8 @@ final class CapstanCache extends AbstractValueAdaptingCache {
   @Override
   public void put(Object key, @Nullable Object value) {
     Address at = addressToWrite(key);
-    byte[] bytes = encode(value);
-    if (at == null || !fits(bytes)) {
+    byte[] bytes = format.encode(value);
+    if (at == null || !format.fits(bytes)) {
       evict(key);
       return;
     }
@@ -207,17 +201,17 @@ final class CapstanCache extends AbstractValueAdaptingCache {
   @Override
   public @Nullable ValueWrapper putIfAbsent(Object key, @Nullable Object value) {
     Address at = addressToWrite(key);
-    byte[] bytes = encode(value);
-    if (at == null || !fits(bytes)) {
-      return toValueWrapper(decode(Stages.join(read(at, true))));
+    byte[] bytes = format.encode(value);
+    if (at == null || !format.fits(bytes)) {
+      return toValueWrapper(format.decode(Stages.join(read(at, true))));
     }
     Optional<byte[]> present =
-        entries.writeIfAbsent(at, bytes, stored -> decode(Optional.of(stored)) != null);
+        entries.writeIfAbsent(at, bytes, stored -> format.decode(Optional.of(stored)) != null);
     if (present.isEmpty()) {
       loads.remove(at.sharedRow());
       statistics.puts().increment();
     }
-    return toValueWrapper(decode(present));
+    return toValueWrapper(format.decode(present));
   }
 
   @Override
@@ -270,14 +264,16 @@ final class CapstanCache extends AbstractValueAdaptingCache {
   private @Nullable Address address(Object key) {
     KeyForm form = KeyForm.of(key).orElse(null);
     if (form == null) {
-      warnOnce("skips a key that equals no copy of itself", key.getClass().getName());
+      warnings.once("skips a key that equals no copy of itself", key.getClass().getName());
       return null;
     } else if (form.lacksPortableHash()) {
-      warnOnce(
-          "keeps only the latest entry of a key class whose equals computes, and whose hashCode is constant or differs between JVMs; use a record as the key",
+      warnings.once(
+          "keeps few entries for a key class whose equals computes, and whose hashCode is constant or differs between JVMs; use a record as the key",
           key.getClass().getName());
     }
-    return Address.of(prefix, form);
+    Address at = Address.of(prefix, form);
+    guards.remember(at, key);
+    return at;
   }
 
   private @Nullable Address addressToWrite(Object key) {
@@ -293,40 +289,5 @@ final class CapstanCache extends AbstractValueAdaptingCache {
   private @Nullable Object count(@Nullable Object cached) {
     (cached == null ? statistics.misses() : statistics.hits()).increment();
     return cached;
-  }
-
-  private byte[] encode(@Nullable Object value) {
-    if (value == null) {
-      return new byte[0];
-    }
-    byte[] bytes = codec.encode(value);
-    return ByteBuffer.allocate(1 + bytes.length).put(FORMAT).put(bytes).array();
-  }
-
-  /** Returns null for a miss, and {@link NullValue} for a cached null. */
-  private @Nullable Object decode(Optional<byte[]> row) {
-    byte[] bytes = row.orElse(null);
-    if (bytes == null || bytes.length == 0) {
-      return bytes == null ? null : NullValue.INSTANCE;
-    }
-    try {
-      return bytes[0] == FORMAT ? codec.decode(Arrays.copyOfRange(bytes, 1, bytes.length)) : null;
-    } catch (RuntimeException e) {
-      warnOnce("treats an undecodable entry as a miss", e);
-      return null;
-    }
-  }
-
-  private boolean fits(byte[] bytes) {
-    if (bytes.length > VALUE_BYTES_MAX) {
-      warnOnce("skips a value over 1 MiB", bytes.length + " bytes");
-    }
-    return bytes.length <= VALUE_BYTES_MAX;
-  }
-
-  private void warnOnce(String problem, Object detail) {
-    if (warnings.add(problem)) {
-      LOG.warn("Cache '" + name + "' " + problem + " (logged only once): " + detail);
-    }
   }
 }

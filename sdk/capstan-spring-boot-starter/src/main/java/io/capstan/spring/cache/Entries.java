@@ -4,10 +4,12 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import io.capstan.AsyncKeyspace;
 import io.capstan.Conditional;
+import io.capstan.Entry;
 import io.capstan.Keyspace;
 import io.capstan.Version;
 import java.time.Duration;
-import java.util.Arrays;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
@@ -19,9 +21,8 @@ import java.util.function.Predicate;
  * @param blocking whether each method blocks and returns a completed future. Such calls do not
  *     depend on the client's callback executor, whose threads may be the callers.
  */
-record Entries(Outage outage, String prefix, Duration ttl, boolean blocking) {
+record Entries(Outage outage, Guards guards, String prefix, Duration ttl, boolean blocking) {
   private static final int ATTEMPTS_MAX = 100;
-  private static final byte[] BLANK = {};
 
   CompletableFuture<Optional<byte[]>> read(Address at) {
     String guard = at.guard();
@@ -30,7 +31,11 @@ record Entries(Outage outage, String prefix, Duration ttl, boolean blocking) {
     }
     return get(guard)
         .thenCompose(
-            claim -> admits(claim, at) ? get(at.row()) : completedFuture(Optional.empty()));
+            claims ->
+                guards
+                    .validRow(at, claims)
+                    .map(this::get)
+                    .orElse(completedFuture(Optional.empty())));
   }
 
   /** Writes the value before the guard, which would otherwise revive an evicted value. */
@@ -45,6 +50,10 @@ record Entries(Outage outage, String prefix, Duration ttl, boolean blocking) {
    */
   Optional<byte[]> writeIfAbsent(Address at, byte[] value, Predicate<byte[]> usable) {
     if (at.guard() != null) {
+      Optional<byte[]> present = Stages.join(read(at)).filter(usable);
+      if (present.isPresent()) {
+        return present;
+      }
       takeOver(at, at.guard());
     }
     String row = at.row();
@@ -72,30 +81,18 @@ record Entries(Outage outage, String prefix, Duration ttl, boolean blocking) {
   /** Claims the guard for an absent entry. The version spares a concurrent caller's new value. */
   private void takeOver(Address at, String guard) {
     var outdated = now(at.row(), false, rows -> rows.entry(at.row()));
-    if (!admits(Stages.join(get(guard)), at)) {
+    if (!guards.validRow(at, Stages.join(get(guard))).equals(Optional.of(at.row()))) {
       outdated.ifPresent(row -> now(at.row(), true, rows -> rows.delete(at.row(), row.version())));
-      Stages.join(put(guard, at.claim()));
+      Stages.join(updateGuard(at, guard, List.of(at.claim())));
     }
   }
 
   /** Removes the entry of a key and of all equal keys. The result is whether there was one. */
   CompletableFuture<Boolean> remove(Address at) {
-    String guard = at.guard();
-    CompletableFuture<Boolean> removed;
-    if (guard == null) {
-      removed = delete(at.row());
-    } else {
-      removed =
-          send(
-                  guard,
-                  true,
-                  r -> r.getAndSet(guard, BLANK, ttl),
-                  r -> r.getAndSet(guard, BLANK, ttl))
-              .thenCompose(
-                  claim ->
-                      delete(at.row())
-                          .thenApply(own -> admits(claim, at) ? own : claim.get().length > 0));
-    }
+    CompletableFuture<Boolean> removed =
+        at.guard() == null
+            ? delete(at.row())
+            : updateGuard(at, at.guard(), List.of()).thenCompose(guard -> deleteGuarded(at, guard));
     return removed.thenCompose(existed -> deleteFormerRow(at).thenApply(former -> existed));
   }
 
@@ -104,14 +101,51 @@ record Entries(Outage outage, String prefix, Duration ttl, boolean blocking) {
         .thenApply(count -> count > 0);
   }
 
-  private static boolean admits(Optional<byte[]> claim, Address at) {
-    return claim.isEmpty() || Arrays.equals(claim.get(), at.claim());
+  /** Deletes the key's own row, which release 4 reads, and that of the equal key with the entry. */
+  private CompletableFuture<Boolean> deleteGuarded(Address at, Optional<byte[]> formerGuard) {
+    String valid = guards.validRow(at, formerGuard).orElse(null);
+    return delete(at.row())
+        .thenCompose(
+            own ->
+                valid == null || valid.equals(at.row())
+                    ? completedFuture(own && valid != null)
+                    : delete(valid));
   }
 
   private CompletableFuture<Boolean> claim(Address at) {
     return at.guard() == null
         ? deleteFormerRow(at)
-        : put(at.guard(), at.claim()).thenCompose(version -> deleteFormerRow(at));
+        : updateGuard(at, at.guard(), List.of(at.claim())).thenCompose(old -> deleteFormerRow(at));
+  }
+
+  /**
+   * Replaces the claims of a key and of all that may equal it. After a conflict it drops the other
+   * claims too, which is always safe. The result is the guard's previous value.
+   */
+  private CompletableFuture<Optional<byte[]>> updateGuard(
+      Address at, String guard, List<String> own) {
+    return send(guard, false, rows -> rows.entry(guard), rows -> rows.entry(guard))
+        .thenCompose(
+            found ->
+                found
+                    .map(old -> keepUnrelatedClaims(at, old, own))
+                    .orElse(completedFuture(false))
+                    .thenCompose(
+                        kept -> kept ? completedFuture(null) : put(guard, Guards.encode(own)))
+                    .thenApply(version -> found.map(Entry::value)));
+  }
+
+  private CompletableFuture<Boolean> keepUnrelatedClaims(
+      Address at, Entry<String, byte[]> old, List<String> own) {
+    List<String> claims = new ArrayList<>(own);
+    claims.addAll(guards.unrelatedClaims(at, old.value()));
+    byte[] value = Guards.encode(claims);
+    return send(
+            old.key(),
+            true,
+            rows -> rows.replace(old.key(), old.version(), value, ttl),
+            rows -> rows.replace(old.key(), old.version(), value, ttl))
+        .thenApply(Conditional::applied);
   }
 
   /** Keeps instances of release 4 from reading an outdated value during a deployment. */

@@ -45,11 +45,11 @@ final class OrderedEntries {
   private CompletableFuture<?> lastClear = completedFuture(true);
   private int queued;
 
-  OrderedEntries(String name, String prefix, Duration ttl, Outage outage) {
+  OrderedEntries(String name, String prefix, Duration ttl, Outage outage, Guards guards) {
     this.name = name;
     this.outage = outage;
-    this.blocking = new Entries(outage, prefix, ttl, true);
-    this.async = new Entries(outage, prefix, ttl, false);
+    this.blocking = new Entries(outage, guards, prefix, ttl, true);
+    this.async = new Entries(outage, guards, prefix, ttl, false);
     outage.afterEachRecovery(this::evictStale);
   }
 

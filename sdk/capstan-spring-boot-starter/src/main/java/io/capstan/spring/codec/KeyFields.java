@@ -2,6 +2,7 @@ package io.capstan.spring.codec;
 
 import java.lang.reflect.Array;
 import java.lang.reflect.Field;
+import java.lang.reflect.Method;
 import java.lang.reflect.Modifier;
 import java.lang.reflect.RecordComponent;
 import java.math.BigDecimal;
@@ -20,6 +21,7 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.springframework.objenesis.SpringObjenesis;
 import org.springframework.util.ReflectionUtils;
+import org.springframework.util.StringUtils;
 
 /**
  * The state of an object, from which copies can be made to experiment with its {@code equals}.
@@ -74,24 +76,49 @@ record KeyFields(Class<?> type, Map<Field, @Nullable Object> values) {
    * not matter are null or zero, and strings and decimals are normalized where that does not matter
    * either. The result is empty if the key equals no copy of itself, like an entity without an ID.
    */
-  static Optional<KeyFields> simplest(Object key, EqualsCode code) {
+  static Optional<KeyFields> simplest(Object key) {
     if (!of(key).isEqualTo(key)) {
       return Optional.empty();
     }
-    KeyFields state = of(key); // The comparison may have filled lazily computed fields.
-    for (Class<?> type = key.getClass().getSuperclass();
-        type != Object.class;
-        type = type.getSuperclass()) {
-      if (!Modifier.isAbstract(type.getModifiers()) && of(key, type).isEqualTo(key)) {
-        state = of(key, type);
-      }
-    }
+    KeyFields state = mostGeneral(key);
+    EqualsCode code = EqualsCode.of(state.type);
     // A field that is not final may be derived from the others, so it is dropped first.
     Comparator<Field> finalLast = Comparator.comparing(f -> Modifier.isFinal(f.getModifiers()));
     for (Field field : state.values.keySet().stream().sorted(finalLast).toList()) {
       state = code.mayRead(field.getName()) ? state.simplify(field, key) : state;
     }
     return Optional.of(state.without(field -> !code.mayRead(field.getName())));
+  }
+
+  private static KeyFields mostGeneral(Object key) {
+    KeyFields state = of(key); // A comparison may have filled lazily computed fields.
+    for (Class<?> type = key.getClass().getSuperclass();
+        type != Object.class;
+        type = type.getSuperclass()) {
+      if (!Modifier.isAbstract(type.getModifiers())) {
+        KeyFields general = of(key, type);
+        general = general.isEqualTo(key) ? general : general.fromOverridingGetters(key);
+        state = general.isEqualTo(key) ? general : state;
+      }
+    }
+    return state;
+  }
+
+  /** Returns the state that a proxy presents, which overrides getters and leaves fields empty. */
+  private KeyFields fromOverridingGetters(Object proxy) {
+    var presented = new KeyFields(type, new LinkedHashMap<>(values));
+    for (Field field : values.keySet()) {
+      String name = "get" + StringUtils.capitalize(field.getName());
+      Method getter = ReflectionUtils.findMethod(proxy.getClass(), name);
+      if (getter != null
+          && !getter.getDeclaringClass().isAssignableFrom(type)
+          && getter.getReturnType() == field.getType()
+          && EqualsCode.of(type).mayRead(field.getName())
+          && getter.trySetAccessible()) {
+        presented.values.put(field, ReflectionUtils.invokeMethod(getter, proxy));
+      }
+    }
+    return presented;
   }
 
   private KeyFields simplify(Field field, Object key) {

@@ -178,10 +178,11 @@ public record KeyForm(String text, String exact, String group, boolean hashesIde
         boolean byIdentity = code.hash() == Hash.USELESS || declarerOfEquals(value) == Object.class;
         return new KeyForm(form.text, form.exact, form.group, form.hashesIdentity || byIdentity);
       }
-      return compared(KeyFields.simplest(value, code).orElseThrow(EqualToNothing::new), code);
+      return compared(KeyFields.simplest(value).orElseThrow(EqualToNothing::new));
     }
 
-    private KeyForm compared(KeyFields state, EqualsCode code) {
+    private KeyForm compared(KeyFields state) {
+      EqualsCode code = EqualsCode.of(state.type());
       Map<Field, KeyForm> fields = new Walk(depth, code.kind() == Kind.COMPUTED).fields(state);
       KeyForm form = layOut(state, fields);
       if (code.kind() == Kind.COMPUTED) {

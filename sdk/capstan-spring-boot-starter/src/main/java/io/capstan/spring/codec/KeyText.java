@@ -169,7 +169,8 @@ public final class KeyText {
     return quoted.append('"').toString();
   }
 
-  static String sha256(String text) {
+  /** Returns the SHA-256 hash of a text, in hexadecimal digits. */
+  public static String sha256(String text) {
     try {
       return HexFormat.of()
           .formatHex(
