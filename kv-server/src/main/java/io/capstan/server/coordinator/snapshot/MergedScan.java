@@ -21,6 +21,9 @@ import org.jspecify.annotations.Nullable;
 final class MergedScan {
   private static final int SPARE_ROWS = 8;
 
+  /** The check of a small range allows fewer bytes than there are shards. */
+  private static final int SHARE_BYTES_MIN = 4 << 10;
+
   private final PinReader pins;
   private final SnapshotCommand.Range range;
   private final Map<Integer, SliceRange> shards;
@@ -50,7 +53,7 @@ final class MergedScan {
   CompletionStage<ScanResult> read(int refillsMax) {
     int rows =
         Math.min(range.getRowsMax(), range.getRowsMax() * 5 / 4 / shards.size() + SPARE_ROWS);
-    int share = range.getBytesMax() * 5 / 4 / shards.size();
+    int share = Math.max(SHARE_BYTES_MIN, range.getBytesMax() * 5 / 4 / shards.size());
     return PinCalls.each(shards.keySet(), shard -> fetch(shard, range.getKeys(), rows, share))
         .thenCompose(done -> merge(refillsMax));
   }
