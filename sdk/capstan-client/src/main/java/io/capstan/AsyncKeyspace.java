@@ -8,6 +8,7 @@ import io.capstan.client.ScanRange;
 import io.capstan.client.Value;
 import io.capstan.client.WriteResult;
 import io.capstan.ring.KeyRanges;
+import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.Map;
@@ -600,15 +601,15 @@ public final class AsyncKeyspace<K, V> {
   }
 
   K decodedKey(byte[] bytes) {
-    return decoded(keys, bytes, "a key");
+    return decodedKey(bytes, () -> "a key");
   }
 
   K decodedKey(byte[] bytes, Supplier<String> what) {
-    return decoded(keys, bytes, what);
+    return decoded(keys, bytes, bytes, what);
   }
 
   V decodedValue(Object key, byte[] bytes) {
-    return decoded(values, bytes, () -> "the value of " + Failures.printed(key));
+    return decoded(values, bytes, key, () -> "the value of " + Failures.printed(key));
   }
 
   byte[] key(K key) {
@@ -632,16 +633,19 @@ public final class AsyncKeyspace<K, V> {
   }
 
   <T> T decoded(Codec<T> codec, byte[] bytes, String what) {
-    return decoded(codec, bytes, () -> what);
+    return decoded(codec, bytes, "", () -> what);
   }
 
-  private <T> T decoded(Codec<T> codec, byte[] bytes, Supplier<String> what) {
+  private <T> T decoded(Codec<T> codec, byte[] bytes, Object key, Supplier<String> what) {
     try {
       return Objects.requireNonNull(codec.decode(bytes), "the codec returned null");
     } catch (RuntimeException e) {
+      String row =
+          key instanceof byte[] raw ? new String(raw, StandardCharsets.UTF_8) : key.toString();
       throw new CodecException(
           "Cannot decode %s in keyspace %s (%d bytes): %s"
-              .formatted(what.get(), name(), bytes.length, e.getMessage()),
+              .formatted(
+                  what.get(), name(), bytes.length, Recipe.explainRow(row).orElse(e.getMessage())),
           e);
     }
   }

@@ -25,7 +25,12 @@ import org.jspecify.annotations.Nullable;
  */
 final class ReadModifyWrite {
   /** A function from a row's value to its change, or to empty if nothing is to be written. */
-  interface Modifier extends Function<Optional<ByteString>, Optional<RowChange>> {}
+  interface Modifier extends Function<Optional<ByteString>, Optional<RowChange>> {
+    /** Fetches whatever else the function needs for this value. Not called for an UPDATE. */
+    default CompletableFuture<?> prepare(Optional<ByteString> input) {
+      return CompletableFuture.allOf();
+    }
+  }
 
   enum Kind {
     /** A change by the application's function, which runs on the caller's executor. */
@@ -113,7 +118,13 @@ final class ReadModifyWrite {
    */
   CompletableFuture<Evaluation> evaluate(Optional<ByteString> input, Optional<Value> read) {
     if (kind != Kind.UPDATE) {
-      return CompletableFuture.completedFuture(apply(input));
+      return modifier
+          .prepare(input)
+          .handle(
+              (ready, thrown) ->
+                  thrown == null
+                      ? apply(input)
+                      : new Evaluation(input, Optional.empty(), Futures.unwrap(thrown)));
     }
     Source current = new Source(read);
     boolean reusable = source != null && source.isSameOrTouched(current);
