@@ -126,6 +126,17 @@ public final class Admin {
     return new KeyspaceRun(survey, limit).ensure(List.copyOf(required));
   }
 
+  /**
+   * Like {@link #ensureKeyspaces}, but for an application's start, which an operator's changes must
+   * not prevent. The alterable options of an existing keyspace may differ. A required change feed
+   * is turned on, or else the call fails. If the caller's role and the cluster allow it, a feed is
+   * also extended, and a conflict journal turned on.
+   */
+  public CompletionStage<List<Keyspace>> provideKeyspaces(
+      List<KeyspaceDefinition> required, Duration limit) {
+    return new KeyspaceAlterations(survey, limit).provide(List.copyOf(required));
+  }
+
   /** Returns the keyspaces in the newest view of any reachable member, ordered by name. */
   public CompletionStage<List<Keyspace>> listKeyspaces(Duration limit) {
     return new KeyspaceRun(survey, limit).list();
@@ -273,11 +284,25 @@ public final class Admin {
                     (address, limit) -> calls.alterKeyspace(address, request, limit),
                     (view, changed) -> view.epoch() >= changed.getFeed().getVersion()))
         .thenApply(changed -> request.getPin() ? requirePinned(changed) : changed)
-        .thenApply(changed -> requireFeed(request, changed));
+        .thenApply(changed -> requireFeed(request, changed))
+        // Clients learn of a feed from the nodes that they use, and then stop combining updates.
+        .thenCompose(
+            changed ->
+                request.getFeedRetentionMillis() == 0
+                    ? CompletableFuture.completedFuture(changed)
+                    : survey.spread(deadline).thenApply(done -> changed));
+  }
+
+  /**
+   * Changes the options that a definition sets, and waits briefly until all responding members know
+   * them. Fails with KEYSPACE_EXISTS if it sets a permanent property that the keyspace lacks.
+   */
+  public CompletionStage<Keyspace> alterKeyspace(KeyspaceDefinition definition, Duration limit) {
+    return new KeyspaceAlterations(survey, limit).alter(definition);
   }
 
   private static Keyspace requireFeed(AlterKeyspaceRequest request, Keyspace keyspace) {
-    if (!FeedOptions.areApplied(request, keyspace)) {
+    if (!request.getFeedAtLeast() && !FeedOptions.areApplied(request, keyspace)) {
       throw CapstanException.of(
           Failure.VERSION_UNSUPPORTED,
           "keyspace '%s' exists, but a node of an earlier release ignored its change feed; upgrade all nodes, run kv admin upgrade --finish, then kv keyspace alter --feed"

@@ -8,6 +8,7 @@ import io.capstan.error.GrpcErrors;
 import io.capstan.protocol.KeyspaceComparison;
 import io.capstan.protocol.KeyspaceDefinition;
 import io.capstan.protocol.RegionalQuorums;
+import io.capstan.v1.AlterKeyspaceRequest;
 import io.capstan.v1.DropKeyspaceRequest;
 import io.capstan.v1.Keyspace;
 import java.time.Duration;
@@ -17,6 +18,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiFunction;
+import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
@@ -52,17 +54,40 @@ final class KeyspaceRun {
                     .toList()));
   }
 
+  /** Creates the missing keyspaces, and fails if another one differs from its definition. */
   CompletableFuture<List<Keyspace>> ensure(List<KeyspaceDefinition> required) {
+    return ensure(view -> required);
+  }
+
+  /** Like {@link #ensure(List)}, but ignores the alterable options of existing keyspaces. */
+  CompletableFuture<List<Keyspace>> ensureExistence(List<KeyspaceDefinition> required) {
+    AlterKeyspaceRequest any = AlterKeyspaceRequest.getDefaultInstance();
+    return ensure(
+        view ->
+            required.stream()
+                .map(
+                    each ->
+                        view.keyspace(each.name()).isPresent()
+                            ? new KeyspaceDefinition(each.permanent(), any)
+                            : each)
+                .toList());
+  }
+
+  private CompletableFuture<List<Keyspace>> ensure(
+      Function<ClusterView, List<KeyspaceDefinition>> definitions) {
     // Some kinds of keyspace are unsupported until every member has started and responds.
     return attempt(
         0,
         failure -> failure.retryable() || failure == Failure.VERSION_UNSUPPORTED,
-        (found, address) -> ensure(required, found, address));
+        (found, address) -> ensure(definitions, found, address));
   }
 
   private CompletableFuture<List<Keyspace>> ensure(
-      List<KeyspaceDefinition> required, MetadataSurvey.Result found, String address) {
+      Function<ClusterView, List<KeyspaceDefinition>> definitions,
+      MetadataSurvey.Result found,
+      String address) {
     ClusterView view = found.newest();
+    List<KeyspaceDefinition> required = definitions.apply(view);
     requireMatches(required, view);
     if (isComplete(required, view)) {
       return finish(required, found);
@@ -76,7 +101,7 @@ final class KeyspaceRun {
     }
     return changes
         .thenCompose(done -> survey.take(left()))
-        .thenCompose(after -> finish(required, after));
+        .thenCompose(after -> finish(definitions.apply(after.newest()), after));
   }
 
   private static void requireMatches(List<KeyspaceDefinition> required, ClusterView view) {
@@ -237,7 +262,7 @@ final class KeyspaceRun {
   }
 
   /** Runs a step with a new survey, and with the address of each responding member in turn. */
-  private <T> CompletableFuture<T> attempt(
+  <T> CompletableFuture<T> attempt(
       int number,
       Predicate<Failure> isTransient,
       BiFunction<MetadataSurvey.Result, String, CompletableFuture<T>> step) {
@@ -258,7 +283,7 @@ final class KeyspaceRun {
   }
 
   /** Returns the time left, but enough for a started attempt to finish. */
-  private Duration left() {
+  Duration left() {
     return Duration.ofNanos(Math.max(ATTEMPT_MIN.toNanos(), endNanos - survey.ticker().nanos()));
   }
 }

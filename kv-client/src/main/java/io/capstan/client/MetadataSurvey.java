@@ -123,6 +123,14 @@ record MetadataSurvey(
             });
   }
 
+  /** Waits briefly until all who respond know every acknowledged change. Never fails. */
+  CompletableFuture<Void> spread(Duration limit) {
+    return take(limit)
+        .thenCompose(
+            found -> propagate(found, view -> view.epoch() >= found.newest().epoch(), limit))
+        .exceptionally(failure -> null);
+  }
+
   /** Returns a member's own view, after a read through the leader, whose result it adopts. */
   private CompletableFuture<ClusterView> catchUp(String address, Duration limit) {
     return settled(Stream.of(calls.latestCluster(address, limit)))

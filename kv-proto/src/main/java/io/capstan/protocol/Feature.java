@@ -160,6 +160,10 @@ public enum Feature {
   FOLLOWER_READS(10, "a STRONG read at a follower", "Only leaders serve STRONG reads."),
   PACKED_PUTS(10, "a pack of puts in a shard's log", "Concurrent STRONG puts use more CPU."),
 
+  FEED_MINIMUMS(
+      11,
+      "a minimum for a change feed",
+      "If `ensure` lengthens a change feed while someone else does, the shorter of the two retentions can win."),
   SHARED_EXPIRING_CHECKS(
       11,
       "sharing the lock of a row with a TTL",

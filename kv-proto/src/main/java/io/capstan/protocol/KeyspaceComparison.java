@@ -19,10 +19,13 @@ import java.util.stream.Collectors;
  *
  * <p>Permanent properties must be equal, because they determine which operations work. An option
  * that operators can alter is compared only if the definition sets it, so that tuning a keyspace
- * does not prevent its applications from starting.
+ * does not prevent its applications from starting. A change feed may be longer and larger than
+ * required.
  */
 public final class KeyspaceComparison {
   private static final String PINNED = "pinned";
+  private static final String FEED = "feed";
+  private static final String FEED_BYTES = "feed-bytes";
 
   /**
    * A property whose existing value is not the requested one.
@@ -70,11 +73,11 @@ public final class KeyspaceComparison {
               "sync-interval", o -> o.hasSyncIntervalMillis(), o -> o.getSyncIntervalMillis()),
           alterable("conflict-journal", o -> o.hasConflictJournal(), o -> o.getConflictJournal()),
           alterable(
-              "feed",
+              FEED,
               o -> o.hasFeedRetentionMillis(),
               o -> FeedOptions.retentionText(o.getFeedRetentionMillis())),
           alterable(
-              "feed-bytes",
+              FEED_BYTES,
               o -> o.hasFeedMaxBytes(),
               o -> FeedOptions.bytesText(o.getFeedMaxBytes())));
 
@@ -100,9 +103,45 @@ public final class KeyspaceComparison {
     KeyspaceDefinition actual = KeyspaceDefinition.of(existing);
     return PROPERTIES.stream()
         .filter(property -> !property.alterable() || property.isSet().test(requested))
+        .filter(property -> !exceeds(existing, requested.options(), property))
         .map(p -> new Difference(p.option(), p.in(actual), p.in(requested), p.alterable()))
         .filter(difference -> !difference.existing().equals(difference.requested()))
         .toList();
+  }
+
+  private static boolean exceeds(Keyspace existing, AlterKeyspaceRequest asked, Property property) {
+    return switch (property.option()) {
+      case FEED ->
+          asked.getFeedRetentionMillis() > 0
+              && existing.getFeed().getRetentionMillis() > asked.getFeedRetentionMillis();
+      case FEED_BYTES ->
+          asked.getFeedMaxBytes() >= 0
+              && existing.getFeed().getMaxBytes() > FeedOptions.maxBytes(asked.getFeedMaxBytes());
+      default -> false;
+    };
+  }
+
+  /**
+   * Returns the request that gives a keyspace at least the requested change feed, or turns on the
+   * requested conflict journal. It is empty if the keyspace lacks neither.
+   */
+  public static Optional<AlterKeyspaceRequest> extension(
+      KeyspaceDefinition requested, Keyspace existing) {
+    AlterKeyspaceRequest asked = requested.options();
+    var change = AlterKeyspaceRequest.newBuilder();
+    if (asked.getFeedRetentionMillis() > existing.getFeed().getRetentionMillis()) {
+      change.setFeedRetentionMillis(asked.getFeedRetentionMillis());
+    }
+    if (asked.getFeedMaxBytes() > existing.getFeed().getMaxBytes()
+        && (FeedOptions.isOn(existing) || change.hasFeedRetentionMillis())) {
+      change.setFeedMaxBytes(asked.getFeedMaxBytes());
+    }
+    if (asked.getConflictJournal() != 0 && existing.getOptions().getConflictJournal() == 0) {
+      change.setConflictJournal(asked.getConflictJournal());
+    }
+    return change.build().equals(AlterKeyspaceRequest.getDefaultInstance())
+        ? Optional.empty()
+        : Optional.of(change.setName(requested.name()).build());
   }
 
   /**
@@ -125,7 +164,22 @@ public final class KeyspaceComparison {
 
   /** Returns a message with each difference and the remedy, or empty if there is no difference. */
   public static Optional<String> mismatch(KeyspaceDefinition requested, Keyspace existing) {
-    List<Difference> differences = differences(requested, existing);
+    return message(requested, differences(requested, existing));
+  }
+
+  /** Like {@link #mismatch}, but for only the permanent properties that the definition sets. */
+  public static Optional<String> unalterable(KeyspaceDefinition requested, Keyspace existing) {
+    List<String> set =
+        PROPERTIES.stream().filter(p -> p.isSet().test(requested)).map(Property::option).toList();
+    return message(
+        requested,
+        differences(requested, existing).stream()
+            .filter(difference -> !difference.alterable() && set.contains(difference.option()))
+            .toList());
+  }
+
+  private static Optional<String> message(
+      KeyspaceDefinition requested, List<Difference> differences) {
     if (differences.isEmpty()) {
       return Optional.empty();
     }

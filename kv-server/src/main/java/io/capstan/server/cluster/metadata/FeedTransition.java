@@ -57,6 +57,10 @@ public final class FeedTransition {
     FeedSettings before = keyspace.getFeed();
     long millis = retentionMillis(keyspace, change);
     long bytes = change.hasFeedMaxBytes() ? change.getFeedMaxBytes() : before.getMaxBytes();
+    if (change.getFeedAtLeast() && before.getRetentionMillis() != 0) {
+      millis = Math.max(millis, before.getRetentionMillis());
+      bytes = Math.max(FeedOptions.maxBytes(bytes), before.getMaxBytes());
+    }
     FeedSettings.Builder after =
         before.toBuilder()
             .setRetentionMillis(millis)

@@ -24,6 +24,9 @@ final class MetadataFormats {
 
   /** Returns the feature of a command that needs the cluster-wide format, or else null. */
   static @Nullable Feature clusterWide(MetadataCommand command) {
+    if (command.getAlterKeyspace().getFeedAtLeast()) {
+      return Feature.FEED_MINIMUMS;
+    }
     if (usesRegions(command)) {
       return Feature.REGIONS;
     }
@@ -149,6 +152,9 @@ final class MetadataFormats {
     }
     if (!Feature.PINS.isIn(format)) {
       request.clearPin();
+    }
+    if (!Feature.FEED_MINIMUMS.isIn(format)) {
+      request.clearFeedAtLeast();
     }
     if (!Feature.CHANGE_FEEDS.isIn(format)) {
       request.clearFeedRetentionMillis().clearFeedMaxBytes();

@@ -96,6 +96,7 @@ class KeyspaceRoutesTest {
   void aChangeFeedIsCreatedAndCompared() {
     api.ensure("fed", "{'mode':'strong','feed_millis':60000}")
         .expect(201, "'feed_millis':60000,'feed_max_bytes':1073741824");
+    api.ensure("fed", "{'mode':'strong','feed_millis':1000}").expect(200, "'feed_millis':60000");
     api.ensure("fed", "{'mode':'strong','feed_millis':0}").expect(409, "feed is 1m instead of off");
     api.delete("fed?confirm=fed").expect(200);
   }

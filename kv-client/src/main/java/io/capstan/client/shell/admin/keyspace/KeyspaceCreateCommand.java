@@ -94,7 +94,7 @@ final class KeyspaceCreateCommand implements Callable<Integer> {
       names = "--if-not-exists",
       description =
           "Succeeds if the keyspace exists with the same permanent properties and the given"
-              + " options. Otherwise names the differences.")
+              + " options, or a longer feed. Otherwise names the differences.")
   private boolean ifNotExists;
 
   private final Terminal terminal;

@@ -1,0 +1,185 @@
+package io.capstan.client;
+
+import io.capstan.client.routing.ClusterView;
+import io.capstan.error.CapstanException;
+import io.capstan.error.Failure;
+import io.capstan.error.GrpcErrors;
+import io.capstan.protocol.Feature;
+import io.capstan.protocol.FeedOptions;
+import io.capstan.protocol.KeyspaceComparison;
+import io.capstan.protocol.KeyspaceDefinition;
+import io.capstan.protocol.RegionalQuorums;
+import io.capstan.v1.AlterKeyspaceRequest;
+import io.capstan.v1.Keyspace;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.BiFunction;
+
+/** One call that changes the options of keyspaces to those of their definitions. */
+final class KeyspaceAlterations {
+  /** The longest delay of an application's start for a change that it can do without. */
+  private static final Duration OPTIONAL_MAX = Duration.ofSeconds(5);
+
+  /** The longest wait for one node, after which another is tried. */
+  private static final Duration REQUEST_MAX = Duration.ofSeconds(10);
+
+  private final MetadataSurvey survey;
+  private final KeyspaceRun run;
+
+  KeyspaceAlterations(MetadataSurvey survey, Duration limit) {
+    this.survey = survey;
+    this.run = new KeyspaceRun(survey, limit);
+  }
+
+  /** Implements {@link Admin#provideKeyspaces}. */
+  CompletableFuture<List<Keyspace>> provide(List<KeyspaceDefinition> required) {
+    CompletableFuture<List<Keyspace>> result =
+        run.ensureExistence(required).thenApply(ArrayList::new);
+    for (int i = 0; i < required.size(); i++) {
+      int index = i;
+      result =
+          result.thenCompose(
+              all ->
+                  extend(required.get(index), all.get(index))
+                      .thenAccept(extended -> all.set(index, extended))
+                      .thenApply(done -> all));
+    }
+    return result.thenApply(List::copyOf);
+  }
+
+  private CompletableFuture<Keyspace> extend(KeyspaceDefinition definition, Keyspace existing) {
+    if (KeyspaceComparison.extension(definition, existing).isEmpty()) {
+      return CompletableFuture.completedFuture(existing);
+    }
+    boolean needed =
+        definition.options().getFeedRetentionMillis() > 0 && !FeedOptions.isOn(existing);
+    KeyspaceRun attempts =
+        needed ? run : new KeyspaceRun(survey, Collections.min(List.of(OPTIONAL_MAX, run.left())));
+    return AdminRetries.asRead(
+            change(attempts, definition.name(), (view, now) -> extension(definition, view, now)))
+        .toCompletableFuture()
+        .exceptionally(
+            thrown -> {
+              if (needed) {
+                throw withoutFeed(definition, existing, GrpcErrors.fromStatus(thrown));
+              }
+              return existing;
+            });
+  }
+
+  private static Optional<AlterKeyspaceRequest> extension(
+      KeyspaceDefinition definition, ClusterView view, Keyspace existing) {
+    boolean supported = Feature.FEED_MINIMUMS.isIn(view.toProto());
+    return KeyspaceComparison.extension(definition, existing)
+        .map(c -> c.toBuilder().setFeedAtLeast(supported && FeedOptions.areIn(c)).build());
+  }
+
+  private static CapstanException withoutFeed(
+      KeyspaceDefinition definition, Keyspace existing, CapstanException cause) {
+    return cause.failure() == Failure.PERMISSION_DENIED
+        ? CapstanException.of(
+            Failure.KEYSPACE_EXISTS,
+            KeyspaceComparison.mismatch(definition, existing).orElseThrow()
+                + " (this user lacks the admin role to turn the feed on)")
+        : CapstanException.of(
+            cause.failure(),
+            "while turning on the change feed of keyspace '%s': %s"
+                .formatted(definition.name(), cause.error().getMessage()));
+  }
+
+  /** Implements {@link Admin#alterKeyspace(KeyspaceDefinition, Duration)}. */
+  CompletableFuture<Keyspace> alter(KeyspaceDefinition definition) {
+    AlterKeyspaceRequest request =
+        definition.options().toBuilder()
+            .setName(definition.name())
+            .setPin(definition.permanent().getPinned())
+            .build();
+    return change(
+        run,
+        definition.name(),
+        (view, existing) -> {
+          Optional<String> problem = KeyspaceComparison.unalterable(definition, existing);
+          if (problem.isPresent()) {
+            throw CapstanException.of(Failure.KEYSPACE_EXISTS, problem.get());
+          }
+          if (RegionalQuorums.areIn(request)) {
+            Admin.requireRegions(view);
+          }
+          return Optional.of(request);
+        });
+  }
+
+  /** Sends the request that {@code plan} derives from the keyspace, which is safe to repeat. */
+  private CompletableFuture<Keyspace> change(
+      KeyspaceRun attempts,
+      String name,
+      BiFunction<ClusterView, Keyspace, Optional<AlterKeyspaceRequest>> plan) {
+    AtomicBoolean unknown = new AtomicBoolean();
+    return attempts
+        .attempt(
+            0,
+            Failure::retryable,
+            (found, address) -> {
+              Keyspace existing = found.newest().keyspace(name).orElseThrow(() -> missing(name));
+              return plan.apply(found.newest(), existing)
+                  .map(request -> send(address, request, attempts.left(), unknown))
+                  .orElseGet(() -> CompletableFuture.completedFuture(existing));
+            })
+        .exceptionally(
+            thrown -> {
+              throw finalFailure(name, GrpcErrors.fromStatus(thrown), unknown.get());
+            })
+        .thenCompose(changed -> survey.spread(attempts.left()).thenApply(done -> changed));
+  }
+
+  private CompletableFuture<Keyspace> send(
+      String address, AlterKeyspaceRequest request, Duration left, AtomicBoolean unknown) {
+    return survey
+        .calls()
+        .alterKeyspace(address, request, Collections.min(List.of(REQUEST_MAX, left)))
+        .exceptionally(
+            thrown -> {
+              CapstanException cause = GrpcErrors.fromStatus(thrown);
+              if (cause.failure().definite() && cause.failure() != Failure.DEADLINE_EXCEEDED) {
+                throw cause;
+              }
+              unknown.set(true);
+              throw CapstanException.of(Failure.UNAVAILABLE, cause.error().getMessage());
+            })
+        .thenApply(changed -> requireApplied(request, changed));
+  }
+
+  /** Detects a node of an earlier release, which ignores the options that it does not know. */
+  private static Keyspace requireApplied(AlterKeyspaceRequest request, Keyspace changed) {
+    if ((!request.getFeedAtLeast() && !FeedOptions.areApplied(request, changed))
+        || (request.getPin() && !changed.getPinned() && !changed.hasHistory())
+        || (request.hasConflictJournal()
+            && request.getConflictJournal() != changed.getOptions().getConflictJournal())) {
+      throw CapstanException.of(
+          Failure.VERSION_UNSUPPORTED,
+          "a node of an earlier release ignored the feed, pin or conflict journal of keyspace '%s', and applied any other option; upgrade all nodes, run kv admin upgrade --finish, then try again"
+              .formatted(request.getName()));
+    }
+    return changed;
+  }
+
+  private static CapstanException missing(String name) {
+    return CapstanException.of(
+        Failure.KEYSPACE_UNKNOWN, "there is no keyspace '%s'; create it first".formatted(name));
+  }
+
+  private static CapstanException finalFailure(
+      String name, CapstanException last, boolean unknown) {
+    return unknown && last.failure().retryable()
+        ? CapstanException.of(
+            Failure.OUTCOME_UNKNOWN,
+            "keyspace '%s' may or may not have been altered, and the call can be repeated: %s"
+                .formatted(name, last.error().getMessage()))
+        : last;
+  }
+}
