@@ -418,6 +418,14 @@ public final class AsyncKeyspace {
   }
 
   /**
+   * Returns false if a response has announced newer metadata than {@link #described} returns. The
+   * client is then fetching it.
+   */
+  public boolean isDescriptionCurrent() {
+    return requests.isViewCurrent();
+  }
+
+  /**
    * Returns a stepwise deletion of a range across all shards. Nothing is deleted until the first
    * step is requested.
    *

@@ -5,6 +5,7 @@ import com.google.protobuf.UnsafeByteOperations;
 import io.capstan.client.Answer;
 import io.capstan.client.Value;
 import io.capstan.client.contention.WritePacing;
+import io.capstan.protocol.FeedOptions;
 import io.capstan.runtime.Futures;
 import io.capstan.runtime.Ticker;
 import io.capstan.runtime.Timers;
@@ -53,6 +54,9 @@ final class CombinedAttempt {
   /** The time by which the most urgent staged call needs the write to be sent. */
   private long writeAt;
 
+  /** Whether the keyspace has a change feed or history, or may just have got a feed. */
+  private boolean watchable;
+
   private long stagedBytes;
   private boolean full;
   private long requestNanos;
@@ -90,11 +94,13 @@ final class CombinedAttempt {
               requestNanos = ticker.nanos() - start;
               read = answer;
               value = answer.value().map(row -> UnsafeByteOperations.unsafeWrap(row.bytes()));
+              watchable = !keyspace.isDescriptionCurrent();
               return keyspace.described();
             })
         .thenCompose(
             described -> {
               metadata = described.orElse(metadata);
+              watchable |= metadata.hasHistory() || FeedOptions.isOn(metadata);
               return evaluate();
             })
         .exceptionally(
@@ -137,10 +143,9 @@ final class CombinedAttempt {
     return staged.isEmpty() || (hasTime && !full && !isAlone(call));
   }
 
-  /** In a keyspace with history, each change needs its own revision, which watches deliver. */
+  /** Watches deliver only what is written, so each change that they can see needs its own write. */
   private boolean isAlone(ReadModifyWrite call) {
-    return call.writesAlone()
-        || (metadata.hasHistory() && call.kind() != ReadModifyWrite.Kind.RECIPE);
+    return call.writesAlone() || (watchable && call.kind() != ReadModifyWrite.Kind.RECIPE);
   }
 
   /** Starts a call's function, or returns null if the call has failed. */

@@ -6,14 +6,18 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.capstan.server.testing.Await;
 import io.capstan.server.testing.TestNode;
+import io.capstan.v1.AlterKeyspaceRequest;
+import io.capstan.v1.Operation.KindCase;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.LongStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -73,6 +77,23 @@ class ContendedRowTest {
     assertEquals(
         LongStream.rangeClosed(1, 100).boxed().toList(), results.stream().sorted().toList());
     assertRequestsAtMost(100);
+  }
+
+  @Test
+  void updatesStopSharingWritesBeforeTheClientHasFetchedANewFeed() {
+    client.keyspaces().ensure(KeyspaceSpec.strong("fed"));
+    var rows = client.keyspace("fed", Codec.utf8(), Codec.number());
+    rows.put("count", 0L);
+    var unused = gate.hold(KindCase.KIND_NOT_SET); // the responses with the cluster's metadata
+    var feed = AlterKeyspaceRequest.newBuilder().setName("fed").setFeedRetentionMillis(60_000);
+    node.admin().alterKeyspace(feed.build());
+
+    Stream.generate(() -> rows.async().update("count", old -> old.map(n -> n + 1)))
+        .limit(10)
+        .toList()
+        .forEach(CompletableFuture::join);
+
+    assertEquals(10, gate.writes.get());
   }
 
   @Test

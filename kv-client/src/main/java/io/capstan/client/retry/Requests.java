@@ -133,6 +133,11 @@ public final class Requests implements AutoCloseable {
     return viewWhere(view -> view.keyspace(keyspace).isPresent(), deadlineNanos);
   }
 
+  /** Returns true if the cached view is as new as every response that has arrived. */
+  public boolean isViewCurrent() {
+    return context.views.isCurrent();
+  }
+
   /** Like {@link #viewWith}, but refreshes a view that is not {@code suitable}. */
   public CompletableFuture<ClusterView> viewWhere(
       Predicate<ClusterView> suitable, long deadlineNanos) {

@@ -16,6 +16,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
 import java.util.function.Function;
@@ -43,6 +44,7 @@ public final class ClusterViews {
   private final Consumer<ClusterView> beforeUse;
   private final AtomicReference<@Nullable CompletableFuture<ClusterView>> refreshInFlight =
       new AtomicReference<>();
+  private final AtomicLong announcedEpoch = new AtomicLong();
   private volatile @Nullable ClusterView current;
   private volatile @Nullable String answeredLast;
 
@@ -72,6 +74,12 @@ public final class ClusterViews {
   /** Returns the latest view, or null before the first response. */
   public @Nullable ClusterView current() {
     return current;
+  }
+
+  /** Returns true if the view is as new as every response that has arrived. */
+  public boolean isCurrent() {
+    ClusterView view = current;
+    return view != null && view.epoch() >= announcedEpoch.get();
   }
 
   /** Fetches the current view, or joins the refresh in progress. */
@@ -109,7 +117,11 @@ public final class ClusterViews {
     if (view != null) {
       refresh.complete(view);
     } else if (failure != null) {
-      refresh.completeExceptionally(GrpcErrors.fromStatus(failure));
+      CapstanException cause = GrpcErrors.fromStatus(failure);
+      if (cause.failure() == Failure.WRONG_CLUSTER) {
+        announcedEpoch.set(0); // the view may never reach another cluster's epoch
+      }
+      refresh.completeExceptionally(cause);
     }
   }
 
@@ -120,8 +132,11 @@ public final class ClusterViews {
    */
   public void epochSeen(long epoch, String address) {
     ClusterView view = current;
-    if (view != null && epoch > view.epoch() && refreshInFlight.get() == null) {
-      Futures.ignoreFailure(refresh(address));
+    if (view != null && epoch > view.epoch()) {
+      announcedEpoch.accumulateAndGet(epoch, Math::max);
+      if (refreshInFlight.get() == null) {
+        Futures.ignoreFailure(refresh(address));
+      }
     }
   }
 
