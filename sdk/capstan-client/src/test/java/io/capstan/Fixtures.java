@@ -22,8 +22,12 @@ final class Fixtures {
   }
 
   static TestNode startNode(Path directory, Seams seams) throws IOException {
+    return startNode(directory, seams, 4);
+  }
+
+  static TestNode startNode(Path directory, Seams seams, int shards) throws IOException {
     TestNode node = new TestNode(directory);
-    node.start(seams, "--strong-shards=4", "--eventual-clock-skew-max=1h");
+    node.start(seams, "--strong-shards=" + shards, "--eventual-clock-skew-max=1h");
     return node;
   }
 

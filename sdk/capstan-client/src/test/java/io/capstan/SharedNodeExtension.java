@@ -1,5 +1,6 @@
 package io.capstan;
 
+import io.capstan.server.node.Seams;
 import io.capstan.server.testing.TestNode;
 import io.capstan.v1.CreateKeyspaceRequest;
 import io.capstan.v1.DropKeyspaceRequest;
@@ -23,6 +24,8 @@ import org.junit.jupiter.api.extension.ParameterResolver;
  * <p>Thread safety: for one class at a time.
  */
 public final class SharedNodeExtension implements BeforeAllCallback, ParameterResolver {
+  static final int SHARDS = Integer.getInteger("capstan.shards", 4);
+
   public SharedNodeExtension() {}
 
   @Override
@@ -61,7 +64,9 @@ public final class SharedNodeExtension implements BeforeAllCallback, ParameterRe
     /** Starts the node, or replaces the previous class's keyspaces. */
     void prepare() throws IOException {
       if (node == null) {
-        node = Fixtures.startNode(Files.createTempDirectory("capstan-shared-node"));
+        node =
+            Fixtures.startNode(
+                Files.createTempDirectory("capstan-shared-node"), Seams.system(), SHARDS);
         return;
       }
       var admin = node.admin();
