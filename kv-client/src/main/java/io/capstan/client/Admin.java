@@ -27,6 +27,7 @@ import io.capstan.v1.DropKeyspaceRequest;
 import io.capstan.v1.ExportUsersResponse;
 import io.capstan.v1.ExportedUser;
 import io.capstan.v1.GetNodeStatusResponse;
+import io.capstan.v1.HeldSnapshots;
 import io.capstan.v1.HotKey;
 import io.capstan.v1.Keyspace;
 import io.capstan.v1.KeyspaceOptions;
@@ -473,6 +474,24 @@ public final class Admin {
    */
   public CompletionStage<Compaction> compact(String nodeId, String keyspace) {
     return readAt(nodeId, address -> calls.compact(address, keyspace, deadline));
+  }
+
+  /**
+   * Returns the held snapshots of which a node keeps a part. Needs the admin role in all keyspaces.
+   * Releases 1 to 4 fail with VERSION_UNSUPPORTED.
+   */
+  public CompletionStage<HeldSnapshots> heldSnapshots(String nodeId) {
+    return readAt(nodeId, address -> calls.listSnapshots(address, deadline));
+  }
+
+  /**
+   * Releases a node's part of a held snapshot, whose reads then fail with SNAPSHOT_EXPIRED. Safe to
+   * repeat. Needs the same role and release as {@link #heldSnapshots}.
+   *
+   * @return the released part, or no snapshots if the node had none with this id
+   */
+  public CompletionStage<HeldSnapshots> releaseSnapshot(String nodeId, long id) {
+    return readAt(nodeId, address -> calls.releaseSnapshot(address, id, deadline));
   }
 
   /**

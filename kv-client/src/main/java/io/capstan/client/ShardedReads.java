@@ -126,11 +126,18 @@ final class ShardedReads {
 
   /** Sends a transaction without writes, whose first step is in this keyspace. */
   CompletableFuture<Completion> read(Transact.Builder transaction) {
+    return read(transaction, deadlineNanos);
+  }
+
+  CompletableFuture<Completion> read(Transact.Builder transaction, long nanos) {
     ByteString first = TransactSteps.key(transaction.getSteps(0));
     return send(
-        view -> view.targetOf(keyspace(), first),
-        SnapshotRequests.operation(transaction),
-        deadlineNanos);
+        view -> view.targetOf(keyspace(), first), SnapshotRequests.operation(transaction), nanos);
+  }
+
+  /** Sends a hold, and returns its confirmed snapshot. */
+  CompletionStage<ByteString> hold(Transact.Builder hold) {
+    return new SnapshotHold(requests, this, hold, deadlineNanos).take();
   }
 
   /** Addresses all keys to the first key's shard, whose leader reads the other shards. */

@@ -37,9 +37,9 @@ import org.jspecify.annotations.Nullable;
  * }</pre>
  *
  * <p>A keyspace argument supplies a read's deadline, session and receipts, but not its level. Reads
- * fail with SNAPSHOT_EXPIRED once the snapshot is closed, has exceeded its time or space, or was
- * lost in a node's restart. They fail with INVALID_ARGUMENT for a keyspace that it was not opened
- * with.
+ * fail with SNAPSHOT_EXPIRED once the snapshot is closed, has exceeded its time or space, was
+ * released by an administrator, or was lost in a node's restart. They fail with INVALID_ARGUMENT
+ * for a keyspace that it was not opened with.
  */
 public final class Snapshot implements AutoCloseable {
   private final ByteString id;
@@ -51,8 +51,8 @@ public final class Snapshot implements AutoCloseable {
   private final AtomicBoolean closed = new AtomicBoolean();
   private final CompletableFuture<Boolean> released = new CompletableFuture<>();
 
-  private Snapshot(Completion hold, Transact.Step route, List<ShardedReads> keyspaces) {
-    this.id = hold.outcome().getTransact().getSnapshot();
+  private Snapshot(ByteString id, Transact.Step route, List<ShardedReads> keyspaces) {
+    this.id = id;
     this.route = route.toBuilder().clearKeyspace().build();
     this.keyspaces = keyspaces;
   }
@@ -91,7 +91,7 @@ public final class Snapshot implements AutoCloseable {
         SnapshotRequests.scan(range.toBuilder().setLimit(1).setKeysOnly(true).build(), false)
             .setHoldMillis(Math.toIntExact(lifetime.toMillis()))
             .setHoldStepsOnly(true);
-    return reads.read(hold).thenApply(done -> new Snapshot(done, hold.getSteps(0), List.of(reads)));
+    return reads.hold(hold).thenApply(id -> new Snapshot(id, hold.getSteps(0), List.of(reads)));
   }
 
   private static CompletionStage<Snapshot> hold(Duration lifetime, List<ShardedReads> keyspaces) {
@@ -107,9 +107,9 @@ public final class Snapshot implements AutoCloseable {
               if (!Feature.SNAPSHOT_READS.isIn(view.toProto())) {
                 throw Feature.SNAPSHOT_READS.refusal();
               }
-              return first.read(hold);
+              return first.hold(hold);
             })
-        .thenApply(done -> new Snapshot(done, hold.getSteps(0), keyspaces));
+        .thenApply(id -> new Snapshot(id, hold.getSteps(0), keyspaces));
   }
 
   private static boolean allowsSnapshot(ClusterView view, List<String> names) {

@@ -44,15 +44,18 @@ final class TransactionAttempt {
 
   /**
    * Fetches the rows that a conflicted attempt read. They are validated only if they are read
-   * again.
+   * again. A reader gets them from one snapshot, which it keeps for other rows if it {@code holds}.
    */
-  CompletableFuture<?> prefetch(TransactionAttempt previous) {
+  CompletableFuture<?> prefetch(TransactionAttempt previous, boolean holds) {
     List<TransactionKey> keys = previous.readKeys();
-    return (previous.hasWrites() ? reads.prefetchEach(keys) : reads.prefetchSnapshot(keys))
+    return (previous.hasWrites() ? reads.prefetchEach(keys) : reads.prefetchSnapshot(keys, holds))
         .thenAccept(responses -> responses.forEach(this::cache));
   }
 
-  /** Like {@link #prefetch(TransactionAttempt)}, but starts from the rows of a locking read. */
+  /**
+   * Like {@link #prefetch(TransactionAttempt, boolean)}, but starts from the rows of a locking
+   * read.
+   */
   CompletableFuture<?> prefetch(
       TransactionAttempt previous, Map<TransactionKey, GetResult> locked) {
     cache(new Read<>(locked, ReadSet.UNCONFIRMED));
@@ -264,6 +267,10 @@ final class TransactionAttempt {
 
   synchronized boolean readsOneSnapshot() {
     return buffer.reads().isOneSnapshot();
+  }
+
+  synchronized boolean hasScanned() {
+    return !buffer.reads().usedRanges().isEmpty();
   }
 
   synchronized LockSet lockSet() {

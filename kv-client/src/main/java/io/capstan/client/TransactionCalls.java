@@ -50,6 +50,7 @@ final class TransactionCalls {
   private final Optional<HeldToken> session;
   private final Duration limit;
   private final long endNanos;
+  private final TransactionTime time;
 
   /** Fixed at each keyspace's first use, so that a transaction cannot reach a recreated one. */
   private final Map<String, Integer> incarnations = new ConcurrentHashMap<>();
@@ -71,6 +72,15 @@ final class TransactionCalls {
     this.session = session;
     this.limit = limit;
     this.endNanos = requests.endAfter(limit.toNanos());
+    this.time = new TransactionTime(limit, this::leftNanos);
+  }
+
+  TransactionTime time() {
+    return time;
+  }
+
+  long randomId() {
+    return requests.randomId();
   }
 
   Duration limit() {
@@ -87,15 +97,8 @@ final class TransactionCalls {
 
   void requireTimeLeft() {
     if (TimeUnit.NANOSECONDS.toMillis(leftNanos()) == 0) {
-      throw overdue();
+      throw time.overdue();
     }
-  }
-
-  CapstanException overdue() {
-    return CapstanException.of(
-        Failure.LIMIT_EXCEEDED,
-        "the transaction exceeded its time limit of %d ms, and wrote nothing; move slow work out of it"
-            .formatted(limit.toMillis()));
   }
 
   private long requestNanos() {
@@ -134,13 +137,13 @@ final class TransactionCalls {
     if (incarnations.containsKey(name) && (feature == null || isEnabled(feature))) {
       return CompletableFuture.allOf();
     }
-    return requests
-        .view(requestNanos())
+    return time.waitingFor(requests.view(requestNanos()))
         .thenCompose(
             cached ->
                 refusal(cached, name, feature) == null
                     ? completedFuture(cached)
-                    : fresh.within(Duration.ofNanos(requestNanos())))
+                    : time.waitingFor(
+                        fresh.within(Duration.ofNanos(requestNanos())).toCompletableFuture()))
         .thenAccept(
             view -> {
               CapstanException refusal = refusal(view, name, feature);
@@ -209,8 +212,7 @@ final class TransactionCalls {
       beginRequest(false);
       Request request =
           request(key.keyspace(), key.bytes(), Operations.get(key.bytes()), requestNanos());
-      return requests
-          .submit(unconfirmed ? unconfirmed(request) : request)
+      return time.waitingFor(requests.submit(unconfirmed ? unconfirmed(request) : request))
           .thenApply(done -> done.outcome().getGet());
     } catch (RuntimeException e) {
       return failedFuture(e);
@@ -255,8 +257,7 @@ final class TransactionCalls {
       Request request = request(transact, nanos);
       boolean writes = request.isWrite();
       beginRequest(writes);
-      return requests
-          .submit(request)
+      return time.waitingFor(requests.submit(request))
           .handle(
               (done, thrown) -> {
                 CapstanException failure = thrown == null ? null : CapstanException.from(thrown);

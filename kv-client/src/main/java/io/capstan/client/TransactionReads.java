@@ -71,17 +71,20 @@ final class TransactionReads {
   }
 
   /**
-   * Reads keys from a snapshot, and holds it for later reads, so that a reader cannot conflict. A
-   * hold needs every shard and a finished upgrade; without one, only these keys are consistent.
+   * Reads keys from one snapshot. If that is held for later reads, a reader cannot conflict. A hold
+   * needs every shard and a finished upgrade; without one, only these keys are consistent.
+   *
+   * @param holds false to hold the snapshot only if the rows exceed one response
    */
   CompletableFuture<List<Read<Map<TransactionKey, GetResult>>>> prefetchSnapshot(
-      List<TransactionKey> keys) {
-    return tryHold()
-        .thenCompose(tried -> keys.isEmpty() ? completedFuture(List.of()) : fetchIfSmall(keys));
+      List<TransactionKey> keys, boolean holds) {
+    return (holds ? tryHold() : CompletableFuture.allOf())
+        .thenCompose(
+            tried -> keys.isEmpty() ? completedFuture(List.of()) : fetchIfSmall(keys, holds));
   }
 
   private CompletableFuture<List<Read<Map<TransactionKey, GetResult>>>> fetchIfSmall(
-      List<TransactionKey> keys) {
+      List<TransactionKey> keys, boolean triedHold) {
     return fetch(keys)
         .thenApply(List::of)
         .exceptionallyCompose(
@@ -89,7 +92,10 @@ final class TransactionReads {
               if (!isTooLarge(failure)) {
                 return failedFuture(failure);
               }
-              return hold.get() == null ? prefetchEach(keys) : completedFuture(List.of());
+              return (triedHold ? CompletableFuture.allOf() : tryHold())
+                  .thenCompose(
+                      tried ->
+                          hold.get() == null ? prefetchEach(keys) : completedFuture(List.of()));
             });
   }
 
@@ -99,12 +105,16 @@ final class TransactionReads {
     }
     List<String> keyspaces = calls.keyspaces();
     long millis = Math.min(TimeUnit.NANOSECONDS.toMillis(calls.leftNanos()) + 1, HOLD_MILLIS_MAX);
+    long id = calls.randomId();
+    var request = naming(keyspaces).setHoldMillis((int) millis).setProvisional(true).setHoldId(id);
     return calls
-        .send(naming(keyspaces).setHoldMillis((int) millis).build(), nanosBeforeFallback())
+        .send(request.build(), nanosBeforeFallback())
         .handle(
             (result, failure) -> {
               if (failure == null && !result.getSnapshot().isEmpty()) {
                 hold.set(new Hold(result.getSnapshot(), keyspaces));
+              } else if (calls.isEnabled(Feature.PROVISIONAL_SNAPSHOTS)) {
+                calls.sendAndForget(naming(keyspaces).setHoldId(id).setRelease(true).build());
               }
               if (released) {
                 release();
@@ -133,7 +143,13 @@ final class TransactionReads {
     }
     return calls
         .send(request.toBuilder().setSnapshot(held.id).build(), nanosBeforeFallback())
-        .thenApply(result -> new Read<>(result, HELD))
+        .thenApply(
+            result -> {
+              if (!result.getSnapshot().isEmpty()) { // this read has confirmed the snapshot
+                hold.compareAndSet(held, new Hold(result.getSnapshot(), held.keyspaces));
+              }
+              return new Read<>(result, HELD);
+            })
         .exceptionallyCompose(
             failure -> {
               if (isTooLarge(failure)) {

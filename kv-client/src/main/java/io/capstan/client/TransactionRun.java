@@ -58,6 +58,7 @@ final class TransactionRun<T> {
   private long leftAtStart;
   private long bodyNanos;
   private int conflicts;
+  private boolean triedHold;
   private boolean restarted;
 
   /**
@@ -92,6 +93,7 @@ final class TransactionRun<T> {
 
   private TransactionAttempt newAttempt() {
     leftAtStart = calls.leftNanos();
+    calls.time().beginAttempt();
     // The body can run again, so a stale row costs the first attempt only a retry.
     return new TransactionAttempt(
         calls, new TransactionReads(calls, conflicts == 0), environment.clock.millis());
@@ -119,8 +121,9 @@ final class TransactionRun<T> {
           environment.timers.schedule(
               BODY_GRACE.plusNanos(calls.leftNanos()),
               () -> {
-                if (calls.abort(calls.overdue())) {
-                  finish(() -> result.completeExceptionally(calls.overdue()));
+                CapstanException overdue = calls.time().overdue();
+                if (calls.abort(overdue)) {
+                  finish(() -> result.completeExceptionally(overdue));
                 }
               });
       Futures.onCompletion(
@@ -156,6 +159,7 @@ final class TransactionRun<T> {
         turn -> {
           if (turn.isPresent() && turn.get().stale() != null && hasTimeForBody()) {
             contended = turn.get().stale();
+            calls.time().conflicted(contended, conflicts, false);
             runBodyIn(turn.get());
           } else {
             leftAtStart = calls.leftNanos() + bodyNanos;
@@ -217,7 +221,7 @@ final class TransactionRun<T> {
     if (contended != null
         && (attempt.hasWrites() || !attempt.readsOneSnapshot())
         && commits.spareNanos(left, calls.limit().dividedBy(2)) <= 0) {
-      throw outOfTime(contended);
+      throw calls.time().tooLateToRetry(contended);
     }
     then(
         attempt.commit(turns.onlyHotRow(locks)),
@@ -238,6 +242,7 @@ final class TransactionRun<T> {
     calls.requireNotAborted();
     conflicts++;
     contended = conflict;
+    calls.time().conflicted(conflict, conflicts, mayRetryFromSnapshot());
     long attemptNanos = leftAtStart - calls.leftNanos();
     attempts.record(attemptNanos);
     if (attempt.hasWrites() && turns.areAvailable()) {
@@ -256,11 +261,12 @@ final class TransactionRun<T> {
     TransactionAttempt previous = attempt;
     long spare = spareNanos();
     // A reader retries from a snapshot, so it needs neither a pause nor time for a commit.
-    boolean fromSnapshot = conflicts == 1 && !previous.hasWrites();
-    boolean mayRetryLate = fromSnapshot && calls.isEnabled(Feature.SNAPSHOT_READS);
-    if (spare <= 0 && !(mayRetryLate && hasTimeForBody())) {
-      throw outOfTime(conflict);
+    boolean fromSnapshot = !triedHold && !previous.hasWrites();
+    if (spare <= 0 && !(fromSnapshot && mayRetryFromSnapshot() && hasTimeForBody())) {
+      throw calls.time().tooLateToRetry(conflict);
     }
+    boolean holds = needsHold(attemptNanos);
+    triedHold |= fromSnapshot && holds;
     CompletableFuture<?> pause =
         fromSnapshot
             ? CompletableFuture.allOf()
@@ -272,8 +278,23 @@ final class TransactionRun<T> {
         pause,
         paused -> {
           attempt = newAttempt();
-          runBodyAfter(attempt.prefetch(previous));
+          runBodyAfter(attempt.prefetch(previous, holds));
         });
+  }
+
+  private boolean mayRetryFromSnapshot() {
+    return !attempt.hasWrites() && calls.isEnabled(Feature.SNAPSHOT_READS);
+  }
+
+  /**
+   * Returns false if a reader should first try a snapshot of the keys that it has read. A hold
+   * involves every shard, and is needed only if the body reads other rows this time.
+   */
+  private boolean needsHold(long attemptNanos) {
+    return conflicts > 1
+        || !mayRetryFromSnapshot()
+        || attempt.hasScanned()
+        || spareNanos() <= 2 * attemptNanos;
   }
 
   private <R> void then(CompletableFuture<R> stage, Consumer<R> next) {
@@ -314,13 +335,6 @@ final class TransactionRun<T> {
     } catch (RuntimeException rejected) {
       completion.run(); // the outcome of a commit must not be lost
     }
-  }
-
-  private CapstanException outOfTime(TransactionConflict last) {
-    return CapstanException.of(
-        Failure.TRANSACTION_CONFLICT,
-        "the transaction conflicted in all %d attempts within %d ms, last on %s, and wrote nothing; read fewer contended keys, or allow a longer deadline"
-            .formatted(Math.max(1, conflicts), calls.limit().toMillis(), last.describe()));
   }
 
   /** Returns false for an interrupt, outage or unknown outcome, which reads cannot cause. */

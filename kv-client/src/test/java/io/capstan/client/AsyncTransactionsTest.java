@@ -184,14 +184,69 @@ final class AsyncTransactionsTest {
   }
 
   @Test
-  void aReaderRetriesFromAHeldSnapshotAndReleasesIt() {
-    cluster.node(1).next(Behaviour.honest(), failedAt(0));
+  void aReaderOfTheSameKeysRetriesWithoutAHold() {
+    cluster.node(1).next(applied(), Behaviour.honest(), failedAt(0));
+    cluster.node(1).always(applied());
+    await(
+        run(
+            tx ->
+                tx.getAll("bank", List.of(KEY, OTHER))
+                    .thenCompose(
+                        read ->
+                            runs.get() == 1
+                                ? tx.get("bank", new byte[3])
+                                : completedFuture(Optional.empty()))));
+    assertEquals(2, runs.get());
+    assertTrue(sent.stream().allMatch(request -> request.getHoldMillis() == 0));
+  }
+
+  @Test
+  void aReaderOfOtherRowsRetriesFromAHeldSnapshotAndReleasesIt() {
+    conflictTwice();
     cluster.node(1).always(applied());
     await(run(this::readMoreOnRetry));
-    time.runUntil(() -> sent.size() == 5);
-    assertTrue(sent.get(1).getHoldMillis() > 0);
-    assertTrue(sent.stream().skip(2).allMatch(request -> request.getSnapshot().equals(SNAPSHOT)));
-    assertTrue(sent.get(4).getRelease());
+    time.runUntil(() -> sent.size() == 7);
+    assertTrue(sent.get(3).getHoldMillis() > 0 && sent.get(3).getProvisional());
+    assertTrue(sent.stream().skip(4).allMatch(request -> request.getSnapshot().equals(SNAPSHOT)));
+    assertTrue(sent.get(6).getRelease());
+  }
+
+  @Test
+  void aTransactionWhoseRequestsUsedItsTimeIsUnavailable() throws Exception {
+    var read = new CompletableFuture<Runnable>();
+    cluster
+        .node(1)
+        .next((item, link) -> read.complete(() -> Behaviour.honest().handle(item, link)));
+    var gate = new CompletableFuture<Boolean>();
+    var arrived = new CompletableFuture<Boolean>();
+    var result =
+        run(
+            tx ->
+                tx.get("bank", KEY)
+                    .thenRun(() -> arrived.complete(true))
+                    .thenCompose(row -> gate)
+                    .thenCompose(open -> write(tx)));
+    Runnable respond = Outcomes.done(read);
+    time.advance(Duration.ofMillis(4900));
+    respond.run();
+    Outcomes.done(arrived);
+    time.advance(Duration.ofMillis(100));
+    gate.complete(true);
+    assertEquals(Failure.UNAVAILABLE, codeOf(result));
+  }
+
+  @Test
+  void aReadersLateRetryThatRunsOutOfTimeReportsItsConflict() throws Exception {
+    cluster.node(1).next(Behaviour.honest(), failedAt(0), applied(), applied());
+    cluster.node(1).always(applied());
+    var gates = List.of(new CompletableFuture<Boolean>(), new CompletableFuture<Boolean>());
+    var result = run(tx -> gates.get(runs.get() - 1).thenCompose(open -> tx.get("bank", KEY)));
+    time.advance(Duration.ofMillis(2200));
+    gates.get(0).complete(true);
+    time.runUntil(() -> runs.get() == 2);
+    time.advance(Duration.ofMillis(2800));
+    gates.get(1).complete(true);
+    assertEquals(Failure.TRANSACTION_CONFLICT, codeOf(result));
   }
 
   @Test
@@ -211,24 +266,21 @@ final class AsyncTransactionsTest {
 
   @Test
   void aReaderThatLosesItsSnapshotIsValidated() {
-    cluster
-        .node(1)
-        .next(
-            Behaviour.honest(),
-            failedAt(0),
-            applied(),
-            applied(),
-            Behaviour.refuse(Failure.SNAPSHOT_EXPIRED));
+    conflictTwice();
+    cluster.node(1).next(applied(), applied(), Behaviour.refuse(Failure.SNAPSHOT_EXPIRED));
     cluster.node(1).always(applied());
     await(run(this::readMoreOnRetry));
     assertTrue(sent.get(sent.size() - 1).getSteps(1).hasCheckRange());
-    assertEquals(2, runs.get());
+    assertEquals(3, runs.get());
   }
 
   @Test
   void aReaderThatCannotHoldASnapshotStillFinishes() {
-    cluster.node(1).next(Behaviour.honest(), failedAt(0), Behaviour.refuse(Failure.LIMIT_EXCEEDED));
-    assertTrue(await(run(tx -> tx.get("bank", KEY))).isEmpty());
+    conflictTwice();
+    cluster
+        .node(1)
+        .next(Behaviour.refuse(Failure.LIMIT_EXCEEDED), Behaviour.honest(), applied(), applied());
+    assertTrue(await(run(this::readMoreOnRetry)).isEmpty());
   }
 
   @Test
@@ -259,6 +311,13 @@ final class AsyncTransactionsTest {
     time.advance(Duration.ofSeconds(1));
     conflict.run();
     return read;
+  }
+
+  /** Answers the first two attempts of {@link #readMoreOnRetry}. */
+  private void conflictTwice() {
+    cluster
+        .node(1)
+        .next(Behaviour.honest(), failedAt(0), Behaviour.honest(), applied(), failedAt(0));
   }
 
   private CompletionStage<List<Row>> readMoreOnRetry(AsyncTransactionContext tx) {
@@ -297,7 +356,7 @@ final class AsyncTransactionsTest {
 
   /** Succeeds as a cluster without rows would. */
   private Behaviour applied() {
-    var empty = Collections.nCopies(2, TransactResult.StepResult.getDefaultInstance());
+    var empty = Collections.nCopies(3, TransactResult.StepResult.getDefaultInstance());
     return answer(
         TransactResult.newBuilder().setApplied(true).setSnapshot(SNAPSHOT).addAllResults(empty));
   }

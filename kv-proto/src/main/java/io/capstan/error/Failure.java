@@ -360,7 +360,7 @@ public enum Failure {
       NEVER_HAPPENS,
       FINAL,
       Exit.REFUSED,
-      "A held snapshot has exceeded its time or space, or its node has restarted; start the read again."),
+      "A held snapshot was released, has exceeded its time or space, or its node has restarted; start the read again."),
   OUT_OF_BOUNDS(
       ErrorCode.ERROR_CODE_OUT_OF_BOUNDS,
       Status.Code.OUT_OF_RANGE,

@@ -167,7 +167,11 @@ public enum Feature {
   SHARED_EXPIRING_CHECKS(
       11,
       "sharing the lock of a row with a TTL",
-      "Transactions across shards that read the same row with a TTL take turns on it. That is much slower, and with many callers some fail with `UNAVAILABLE`.");
+      "Transactions across shards that read the same row with a TTL take turns on it. That is much slower, and with many callers some fail with `UNAVAILABLE`."),
+  PROVISIONAL_SNAPSHOTS(
+      11,
+      "a provisional snapshot",
+      "A call that takes a snapshot and times out can leave it held until its lifetime ends, or until `kv admin snapshot release`.");
 
   /** The latest metadata format, in which new clusters start. */
   public static final byte LATEST_FORMAT = 11;

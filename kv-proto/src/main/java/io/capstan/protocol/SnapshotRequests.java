@@ -12,6 +12,7 @@ import io.capstan.v1.RangeRead;
 import io.capstan.v1.Scan;
 import io.capstan.v1.ScanResult;
 import io.capstan.v1.Transact;
+import io.capstan.v1.TransactOrBuilder;
 import java.util.List;
 
 /** The transactions with which clients and gateways hold, scan and release snapshots. */
@@ -50,6 +51,7 @@ public final class SnapshotRequests {
     return transact.getStepsCount() == 1
         && transact.getSteps(0).hasScan()
         && !transact.getRelease()
+        && !transact.getConfirm()
         && !transact.hasReserve();
   }
 
@@ -83,6 +85,11 @@ public final class SnapshotRequests {
         .addSteps(Transact.Step.newBuilder().setGet(ANY_KEY))
         .setSnapshot(snapshot)
         .setRelease(true);
+  }
+
+  /** Returns a transaction that is routed like a hold, for a later request about its snapshot. */
+  public static Transact.Builder routedLike(TransactOrBuilder hold) {
+    return Transact.newBuilder().addSteps(hold.getSteps(0));
   }
 
   public static Operation operation(Transact.Builder transaction) {

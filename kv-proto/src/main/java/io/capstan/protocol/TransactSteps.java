@@ -47,7 +47,8 @@ public final class TransactSteps {
   public static boolean usesHeldSnapshot(Transact transaction) {
     return transaction.getHoldMillis() != 0
         || !transaction.getSnapshot().isEmpty()
-        || transaction.getRelease();
+        || transaction.getRelease()
+        || transaction.getConfirm();
   }
 
   public static boolean anyWrites(Transact transaction) {

@@ -37,13 +37,14 @@ public final class Requests implements AutoCloseable {
   private static final long OPEN_SESSION_NANOS_MAX = TimeUnit.SECONDS.toNanos(30);
 
   private final CallContext context;
+  private final RandomGenerator random;
 
   /**
    * Creates an instance. Timeouts do not fire until {@link #startSweeps} is called.
    *
    * @param token the default session's token, which responses advance
    * @param stamps the stamp generator for writes in EVENTUAL keyspaces
-   * @param random the source of backoff jitter
+   * @param random the source of backoff jitter and ids
    * @param callsMax the approximate limit on calls in flight, which does not apply to retries of
    *     unknown writes
    */
@@ -56,6 +57,7 @@ public final class Requests implements AutoCloseable {
       Timers timeouts,
       RandomGenerator random,
       int callsMax) {
+    this.random = random;
     this.context =
         new CallContext(
             cluster,
@@ -67,6 +69,11 @@ public final class Requests implements AutoCloseable {
             new CallLimit(callsMax, ticker.nanos()),
             ticker,
             timeouts);
+  }
+
+  /** Returns a random number other than 0. */
+  public long randomId() {
+    return random.nextLong() | 1;
   }
 
   /** Sets the listener that runs when a write ends in any way, before its caller is notified. */

@@ -25,9 +25,11 @@ import io.capstan.v1.GetClusterRequest;
 import io.capstan.v1.GetClusterResponse;
 import io.capstan.v1.GetNodeStatusRequest;
 import io.capstan.v1.GetNodeStatusResponse;
+import io.capstan.v1.HeldSnapshots;
 import io.capstan.v1.Keyspace;
 import io.capstan.v1.ListConflictsRequest;
 import io.capstan.v1.ListConflictsResponse;
+import io.capstan.v1.ListSnapshotsRequest;
 import io.capstan.v1.ListUsersRequest;
 import io.capstan.v1.ListUsersResponse;
 import io.capstan.v1.MarkRequest;
@@ -39,6 +41,7 @@ import io.capstan.v1.RebuildShardRequest;
 import io.capstan.v1.RebuildShardResponse;
 import io.capstan.v1.RecoverShardsRequest;
 import io.capstan.v1.RecoveryReport;
+import io.capstan.v1.ReleaseSnapshotRequest;
 import io.capstan.v1.RemoveNodeRequest;
 import io.capstan.v1.RemoveUserRequest;
 import io.capstan.v1.ReplaceKeyspaceRequest;
@@ -124,6 +127,16 @@ public final class AdminCalls {
   public CompletableFuture<Compaction> compact(String address, String keyspace, Duration limit) {
     CompactRequest request = CompactRequest.newBuilder().setKeyspace(keyspace).build();
     return call(stub(address, limit), AdminStub::compact, request);
+  }
+
+  public CompletableFuture<HeldSnapshots> listSnapshots(String address, Duration limit) {
+    return call(
+        stub(address, limit), AdminStub::listSnapshots, ListSnapshotsRequest.getDefaultInstance());
+  }
+
+  public CompletableFuture<HeldSnapshots> releaseSnapshot(String address, long id, Duration limit) {
+    ReleaseSnapshotRequest request = ReleaseSnapshotRequest.newBuilder().setId(id).build();
+    return call(stub(address, limit), AdminStub::releaseSnapshot, request);
   }
 
   public CompletableFuture<Keyspace> createKeyspace(

@@ -21,15 +21,19 @@ import io.capstan.v1.GetClusterRequest;
 import io.capstan.v1.GetClusterResponse;
 import io.capstan.v1.GetNodeStatusRequest;
 import io.capstan.v1.GetNodeStatusResponse;
+import io.capstan.v1.HeldSnapshot;
+import io.capstan.v1.HeldSnapshots;
 import io.capstan.v1.Keyspace;
 import io.capstan.v1.KeyspaceSpace;
 import io.capstan.v1.ListConflictsRequest;
 import io.capstan.v1.ListConflictsResponse;
+import io.capstan.v1.ListSnapshotsRequest;
 import io.capstan.v1.MarkRequest;
 import io.capstan.v1.MarkResponse;
 import io.capstan.v1.ReadMergesRequest;
 import io.capstan.v1.ReadMergesResponse;
 import io.capstan.v1.ReadStaleness;
+import io.capstan.v1.ReleaseSnapshotRequest;
 import io.capstan.v1.ShardDigest;
 import io.grpc.Context;
 import io.grpc.Deadline;
@@ -61,6 +65,7 @@ final class FakeAdmin extends AdminGrpc.AdminImplBase {
   private volatile List<ReadStaleness> staleness = List.of();
   private volatile boolean describesNothing;
   private volatile Duration describedAfter = Duration.ZERO;
+  volatile @Nullable List<HeldSnapshot> snapshots;
   volatile Duration statusDelay = Duration.ZERO;
   volatile String shardPolicy = "";
 
@@ -202,6 +207,29 @@ final class FakeAdmin extends AdminGrpc.AdminImplBase {
       super.compact(request, response);
     } else {
       answer(() -> compaction(size).setRunning(true).build(), response);
+    }
+  }
+
+  @Override
+  public void listSnapshots(ListSnapshotsRequest request, StreamObserver<HeldSnapshots> response) {
+    List<HeldSnapshot> held = snapshots;
+    if (held == null) {
+      super.listSnapshots(request, response);
+    } else {
+      answer(() -> HeldSnapshots.newBuilder().addAllSnapshots(held).build(), response);
+    }
+  }
+
+  @Override
+  public void releaseSnapshot(
+      ReleaseSnapshotRequest request, StreamObserver<HeldSnapshots> response) {
+    List<HeldSnapshot> held = snapshots;
+    if (held == null) {
+      super.releaseSnapshot(request, response);
+    } else {
+      snapshots = held.stream().filter(each -> each.getId() != request.getId()).toList();
+      var released = held.stream().filter(each -> each.getId() == request.getId()).toList();
+      answer(() -> HeldSnapshots.newBuilder().addAllSnapshots(released).build(), response);
     }
   }
 

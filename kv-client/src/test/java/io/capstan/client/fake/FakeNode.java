@@ -5,6 +5,7 @@ import io.capstan.error.Failure;
 import io.capstan.session.SessionToken;
 import io.capstan.v1.Conflict;
 import io.capstan.v1.Error;
+import io.capstan.v1.HeldSnapshot;
 import io.capstan.v1.KeyValueGrpc;
 import io.capstan.v1.KeyspaceSpace;
 import io.capstan.v1.Level;
@@ -169,6 +170,11 @@ public final class FakeNode {
 
   public void reportsStatusAfter(Duration delay) {
     admin.statusDelay = delay;
+  }
+
+  /** Sets the held snapshots. Until then, the node lacks their methods, as release 4 does. */
+  public void holds(HeldSnapshot... snapshots) {
+    admin.snapshots = List.of(snapshots);
   }
 
   public void reportsShardPolicy(String status) {

@@ -147,6 +147,7 @@ final class Listeners {
             parts.access,
             users,
             parts.backups.drops(),
+            parts.transactions.pins().table(),
             parts.threads.workers()),
         new BackupService(
             parts.backups.checkpoints(),

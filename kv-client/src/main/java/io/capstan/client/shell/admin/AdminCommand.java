@@ -46,6 +46,7 @@ public final class AdminCommand extends CommandGroup {
             .addSubcommand(new RebuildCommand(terminal))
             .addSubcommand(new ReplicationCommand(terminal))
             .addSubcommand(ShardCommand.create(terminal))
+            .addSubcommand(SnapshotCommand.create(terminal))
             .addSubcommand(new UpgradeCommand(terminal));
     ServiceLoader.load(KvCommand.class).stream()
         .map(ServiceLoader.Provider::get)

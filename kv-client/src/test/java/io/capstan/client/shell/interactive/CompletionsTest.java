@@ -62,6 +62,7 @@ final class CompletionsTest {
             "rebuild",
             "replication",
             "shard",
+            "snapshot",
             "upgrade"),
         after("admin "));
   }

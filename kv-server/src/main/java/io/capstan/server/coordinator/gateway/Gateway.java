@@ -122,8 +122,10 @@ public final class Gateway {
   private CompletionStage<OperationResponse> inSession(
       ClusterState state, Caller caller, OperationRequest request) {
     SessionToken session = state.session(request.header().getSession());
-    return relay
-        .execute(caller, request)
+    return ForwardedHolds.execute(
+            request,
+            each -> relay.execute(caller, each),
+            snapshot -> release(caller, request.header().getKeyspace(), snapshot))
         .thenApply(response -> Sessions.merged(state, session, response));
   }
 
@@ -225,7 +227,7 @@ public final class Gateway {
   }
 
   /** Releases a held snapshot in the background. If that fails, the snapshot expires later. */
-  private void release(Caller caller, String keyspace, ByteString snapshot) {
+  public void release(Caller caller, String keyspace, ByteString snapshot) {
     OperationHeader header = OperationHeader.newBuilder().setKeyspace(keyspace).build();
     Futures.ignoreFailure(
         execute(

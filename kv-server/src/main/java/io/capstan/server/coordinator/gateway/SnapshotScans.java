@@ -48,14 +48,14 @@ public final class SnapshotScans {
     return SnapshotRequests.operation(
         SnapshotRequests.scan(request.getScan(), request.getReverse())
             .setSnapshot(request.getSnapshot())
+            .setProvisional(request.getProvisional())
             .setHoldMillis(request.getSnapshot().isEmpty() ? request.getHoldMillis() : 0));
   }
 
   /** Returns the snapshot from which a {@link #held} page was read. */
   public static ByteString snapshot(ScanKeyspaceRequest request, Outcome outcome) {
-    return request.getSnapshot().isEmpty()
-        ? outcome.getTransact().getSnapshot()
-        : request.getSnapshot();
+    ByteString returned = outcome.getTransact().getSnapshot();
+    return returned.isEmpty() ? request.getSnapshot() : returned;
   }
 
   /** Returns the transaction that reads a scan's page from a new snapshot. */

@@ -17,6 +17,8 @@ import java.util.function.IntFunction;
 record PinCalls(ShardCalls shards, Ticker ticker, Timers timers) {
   private static final Duration RELEASE_TIMEOUT = Duration.ofSeconds(2);
 
+  private static final SnapshotCommand TICK = SnapshotCommand.newBuilder().setTick(true).build();
+
   /** Sends one command. The stage ends by the deadline, and its failures are definite. */
   CompletionStage<SnapshotReply> send(int shard, SnapshotCommand command, long deadlineNanos) {
     return CompletableFuture.completedFuture(Command.newBuilder().setSnapshot(command).build())
@@ -24,10 +26,17 @@ record PinCalls(ShardCalls shards, Ticker ticker, Timers timers) {
         .thenApply(WriteOutcome::getSnapshot);
   }
 
+  CompletionStage<?> tick(Collection<Integer> ticked, long deadlineNanos) {
+    return each(ticked, shard -> send(shard, TICK, deadlineNanos));
+  }
+
   /** Sends a release, which never fails, because an unreachable node lets the pin expire. */
   CompletionStage<Boolean> release(int shard, String node, long id) {
-    SnapshotCommand release =
-        SnapshotCommand.newBuilder().setId(id).setNode(node).setRelease(true).build();
+    return release(
+        shard, SnapshotCommand.newBuilder().setId(id).setNode(node).setRelease(true).build());
+  }
+
+  CompletionStage<Boolean> release(int shard, SnapshotCommand release) {
     return send(shard, release, ticker.nanos() + RELEASE_TIMEOUT.toNanos())
         .handle((done, failure) -> true);
   }

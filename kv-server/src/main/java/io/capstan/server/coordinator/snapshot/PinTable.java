@@ -1,25 +1,41 @@
 package io.capstan.server.coordinator.snapshot;
 
+import com.google.common.collect.EvictingQueue;
+import com.google.common.collect.Queues;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.log.v1.SnapshotCommand;
+import io.capstan.log.v1.SnapshotCommand.Hold;
 import io.capstan.runtime.Futures;
 import io.capstan.runtime.Ticker;
 import io.capstan.runtime.Timers;
 import io.capstan.server.coordinator.strong.ShardReplica;
 import io.capstan.server.strong.apply.Pin;
+import io.capstan.v1.HeldSnapshot;
+import io.capstan.v1.HeldSnapshots;
 import java.time.Duration;
+import java.util.List;
 import java.util.Map;
+import java.util.Queue;
+import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** This node's pins, which it closes when they exceed their time or space. Thread-safe. */
-final class PinTable {
+public final class PinTable {
   /** The growth of the store at which a pin is closed. */
   static final long GROWTH_BYTES_MAX = 4L << 30;
+
+  /** The time for which a provisional pin waits for its confirmation. */
+  static final Duration PROVISIONAL_LIFETIME = Duration.ofSeconds(10);
+
+  /** The number of snapshots whose readers learn that an administrator released them. */
+  private static final int REVOKED_MAX = 1024;
 
   private static final int PINS_MAX = 8192;
 
@@ -29,6 +45,7 @@ final class PinTable {
   private static final Duration CHECK_INTERVAL = Duration.ofSeconds(1);
 
   private final Map<Id, Lease> leases = new ConcurrentHashMap<>();
+  private final Queue<Long> revoked = Queues.synchronizedQueue(EvictingQueue.create(REVOKED_MAX));
   private final BooleanSupplier hasDiskSpace;
   private final Ticker ticker;
   private final Timers timers;
@@ -52,7 +69,7 @@ final class PinTable {
     }
   }
 
-  PinTable(BooleanSupplier hasDiskSpace, Ticker ticker, Timers timers, Executor workers) {
+  public PinTable(BooleanSupplier hasDiskSpace, Ticker ticker, Timers timers, Executor workers) {
     this.hasDiskSpace = hasDiskSpace;
     this.ticker = ticker;
     this.timers = timers;
@@ -65,13 +82,18 @@ final class PinTable {
 
   /** Takes over a reference to the pin. Keeps an earlier entry with the same id. */
   void add(Id id, Entry entry, Duration lifetime) {
+    add(id, entry, Hold.newBuilder().setMillis((int) lifetime.toMillis()).build());
+  }
+
+  /** Adds a pin on the terms of a hold. */
+  void add(Id id, Entry entry, Hold terms) {
     if (leases.size() >= (entry.held == null ? PINS_MAX : HELD_PINS_MAX)) {
       entry.pin.close();
       throw CapstanException.of(
           Failure.OVERLOADED,
           "the node has too many open snapshots; close those that are no longer needed");
     }
-    Lease lease = new Lease(id, entry, ticker.nanos() + lifetime.toNanos());
+    Lease lease = new Lease(id, entry, terms);
     if (leases.putIfAbsent(id, lease) == null) {
       lease.scheduleCheck();
     } else {
@@ -81,11 +103,65 @@ final class PinTable {
 
   /** Returns the entry, or throws SNAPSHOT_EXPIRED. */
   Entry get(Id id) {
+    return live(id).entry;
+  }
+
+  private Lease live(Id id) {
     Lease lease = leases.get(id);
     if (lease == null || lease.isOver()) {
-      throw expired(id);
+      throw revoked.contains(id.snapshot) ? releasedByAdministrator(id) : expired(id);
     }
-    return lease.entry;
+    return lease;
+  }
+
+  /**
+   * Gives a pin its full lifetime, and releases those that other copies of its request took. Throws
+   * SNAPSHOT_EXPIRED if it is too late.
+   */
+  void keep(Id id) {
+    Lease lease = live(id);
+    if (lease.provisional) {
+      lease.provisional = false;
+      abandon(id.shard, lease.terms);
+    }
+  }
+
+  /** Releases a shard's provisional pins that have the request's hold id and owner. */
+  void abandon(int shard, Hold request) {
+    if (request.getHoldId() != 0) {
+      leases.values().stream()
+          .filter(lease -> lease.provisional && lease.id.shard == shard)
+          .filter(lease -> lease.terms.getHoldId() == request.getHoldId())
+          .filter(lease -> lease.terms.getOwner().equals(request.getOwner()))
+          .forEach(Lease::release);
+    }
+  }
+
+  /** Returns this node's part of each held snapshot. */
+  public HeldSnapshots held() {
+    return describe(heldLeases().toList());
+  }
+
+  /** Releases this node's part of a held snapshot for an administrator, and returns that part. */
+  public HeldSnapshots revoke(long snapshot) {
+    List<Lease> pins = heldLeases().filter(lease -> lease.id.snapshot == snapshot).toList();
+    revoked.add(snapshot);
+    pins.forEach(Lease::release);
+    return describe(pins);
+  }
+
+  private Stream<Lease> heldLeases() {
+    return leases.values().stream().filter(lease -> lease.entry.held != null && !lease.isOver());
+  }
+
+  private static HeldSnapshots describe(List<Lease> pins) {
+    Map<Long, HeldSnapshot.Builder> snapshots = new TreeMap<>();
+    for (Lease pin : pins) {
+      snapshots.computeIfAbsent(pin.id.snapshot, unused -> pin.describe()).addShards(pin.id.shard);
+    }
+    HeldSnapshots.Builder all = HeldSnapshots.newBuilder();
+    snapshots.values().forEach(all::addSnapshots);
+    return all.build();
   }
 
   void release(Id id) {
@@ -98,26 +174,51 @@ final class PinTable {
   static CapstanException expired(Id id) {
     return CapstanException.of(
         Failure.SNAPSHOT_EXPIRED,
-        "shard %d no longer holds the snapshot: it was released, its time has passed, the node's data has grown by %d GiB or filled the disk, or the replica has restarted or moved; start the read again"
-            .formatted(id.shard, GROWTH_BYTES_MAX >> 30));
+        "shard %d no longer holds the snapshot: it was released, its time has passed, it was provisional and not used within %d s, the node's data has grown by %d GiB or filled the disk, or the replica has restarted or moved; start the read again"
+            .formatted(id.shard, PROVISIONAL_LIFETIME.toSeconds(), GROWTH_BYTES_MAX >> 30));
+  }
+
+  private static CapstanException releasedByAdministrator(Id id) {
+    return CapstanException.of(
+        Failure.SNAPSHOT_EXPIRED,
+        "an administrator has released snapshot %016x; start the read again"
+            .formatted(id.snapshot));
   }
 
   private final class Lease {
     private final Id id;
     private final Entry entry;
-    private final long endNanos;
+    private final Hold terms;
+    private final long startNanos = ticker.nanos();
+    private volatile boolean provisional;
     private volatile Timers.Timer nextCheck = () -> {};
     private long smallestStoreBytes = Long.MAX_VALUE;
     private boolean hadDiskSpace;
 
-    Lease(Id id, Entry entry, long endNanos) {
+    Lease(Id id, Entry entry, Hold terms) {
       this.id = id;
       this.entry = entry;
-      this.endNanos = endNanos;
+      this.terms = terms;
+      this.provisional = terms.getProvisional();
     }
 
     boolean isOver() {
-      return endNanos - ticker.nanos() <= 0 || entry.pin.isLost();
+      return leftNanos() <= 0 || entry.pin.isLost();
+    }
+
+    private long leftNanos() {
+      long full = TimeUnit.MILLISECONDS.toNanos(terms.getMillis());
+      long lifetime = provisional ? Math.min(full, PROVISIONAL_LIFETIME.toNanos()) : full;
+      return lifetime - (ticker.nanos() - startNanos);
+    }
+
+    HeldSnapshot.Builder describe() {
+      return HeldSnapshot.newBuilder()
+          .setId(id.snapshot)
+          .addAllKeyspaces(terms.getKeyspacesList())
+          .setOwner(terms.getOwner())
+          .setAgeMillis(TimeUnit.NANOSECONDS.toMillis(ticker.nanos() - startNanos))
+          .setLeftMillis(TimeUnit.NANOSECONDS.toMillis(Math.max(0, leftNanos())));
     }
 
     void scheduleCheck() {

@@ -4,7 +4,6 @@ import com.google.protobuf.ByteString;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.log.v1.LogFloor;
-import io.capstan.log.v1.SnapshotCommand;
 import io.capstan.log.v1.SnapshotHandle;
 import io.capstan.ring.ShardLayout;
 import io.capstan.ring.ShardLayout.Part;
@@ -19,17 +18,13 @@ import io.capstan.server.strong.shard.ShardCalls;
 import io.capstan.v1.BatchGetResult;
 import io.capstan.v1.CutPosition;
 import io.capstan.v1.Get;
-import io.capstan.v1.Keyspace;
 import io.capstan.v1.Operation;
 import io.capstan.v1.Outcome;
-import io.capstan.v1.SliceRange;
 import io.capstan.v1.Transact;
 import io.capstan.v1.TransactResult;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
-import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.LongSupplier;
@@ -39,13 +34,11 @@ public final class SnapshotCoordinator implements SnapshotRunner {
   /** The number of times that a read is repeated because its rows are due to expire. */
   private static final int TICKS_MAX = 2;
 
-  private static final SnapshotCommand TICK = SnapshotCommand.newBuilder().setTick(true).build();
-
   private final Leaders leaders;
   private final PinCalls calls;
   private final PausedCuts paused;
   private final InstantSource clock;
-  private final LongSupplier randomIds;
+  private final Holds holds;
 
   public SnapshotCoordinator(
       Leaders leaders,
@@ -58,7 +51,7 @@ public final class SnapshotCoordinator implements SnapshotRunner {
     this.calls = new PinCalls(shards, ticker, timers);
     this.paused = new PausedCuts(calls);
     this.clock = clock;
-    this.randomIds = randomIds;
+    this.holds = new Holds(calls, paused, randomIds);
   }
 
   @Override
@@ -70,8 +63,8 @@ public final class SnapshotCoordinator implements SnapshotRunner {
     long deadline = now + (request.deadlineNanos() - now) / 8 * 7;
     Operation operation = request.operation();
     Transact transact = operation.getTransact();
-    if (!transact.getSnapshot().isEmpty()) {
-      return readHeld(state, request, deadline);
+    if (!transact.getSnapshot().isEmpty() || transact.getRelease()) {
+      return useHeld(state, request, deadline);
     }
     SnapshotQuery query =
         Scans.isScan(operation)
@@ -79,7 +72,7 @@ public final class SnapshotCoordinator implements SnapshotRunner {
             : SnapshotQuery.of(
                 state, request.header(), steps(operation), SnapshotHandles.parts(state.layout()));
     return transact.getHoldMillis() > 0
-        ? holdAndRead(state.layout(), query, transact, deadline)
+        ? holdAndRead(state, query, request, deadline)
         : readOnce(query, firstShard, TICKS_MAX, deadline)
             .thenApply(rows -> result(operation, rows));
   }
@@ -111,38 +104,10 @@ public final class SnapshotCoordinator implements SnapshotRunner {
         .thenCompose(
             read ->
                 ticksLeft > 0 && read.getKey().expiresBy(Math.max(startMillis, read.getValue()))
-                    ? tick(query.shards(), deadline)
+                    ? calls
+                        .tick(query.shards(), deadline)
                         .thenCompose(done -> readOnce(query, pivot, ticksLeft - 1, deadline))
                     : CompletableFuture.completedFuture(read.getKey()));
-  }
-
-  private CompletionStage<?> tick(Set<Integer> shards, long deadline) {
-    return PinCalls.each(shards, shard -> calls.send(shard, TICK, deadline));
-  }
-
-  private CompletionStage<SnapshotHandle> holdPins(
-      ShardLayout layout, Set<Integer> shards, int millis, Cut cut, PinReader pins) {
-    var parts = SnapshotHandle.newBuilder().setId(randomIds.getAsLong());
-    Map<Integer, SliceRange> slices = new TreeMap<>();
-    for (SnapshotHandle.Part part : SnapshotHandles.parts(layout)) {
-      int shard = part.getShard();
-      slices.put(shard, part.getSlices());
-      parts.addParts(part.toBuilder().setNode(shards.contains(shard) ? cut.node(shard) : ""));
-    }
-    SnapshotHandle handle = parts.build();
-    var hold = SnapshotCommand.Hold.newBuilder().setId(handle.getId()).setMillis(millis);
-    return PinCalls.each(
-            shards,
-            shard ->
-                pins.send(
-                    shard, SnapshotCommand.newBuilder().setHold(hold.setSlices(slices.get(shard)))))
-        .whenComplete(
-            (done, failure) -> {
-              if (failure != null) {
-                release(handle);
-              }
-            })
-        .thenApply(done -> handle);
   }
 
   /** Returns the log positions of all shards at one instant, and keeps no pins. */
@@ -152,90 +117,84 @@ public final class SnapshotCoordinator implements SnapshotRunner {
         .run();
   }
 
-  /** Releases a held snapshot on the reachable nodes. The stage never fails. */
-  private CompletionStage<?> release(SnapshotHandle handle) {
-    return PinCalls.each(
-        handle.getPartsList().stream()
-            .filter(part -> !part.getNode().isEmpty())
-            .map(SnapshotHandle.Part::getShard)
-            .toList(),
-        shard -> calls.release(shard, SnapshotHandles.node(handle, shard), handle.getId()));
+  @Override
+  public void discard(OperationRequest request, Result result) {
+    ByteString snapshot = result.outcome().getTransact().getSnapshot();
+    if (request.operation().getTransact().getHoldMillis() > 0 && !snapshot.isEmpty()) {
+      holds.release(SnapshotHandles.parse(snapshot));
+    }
   }
 
   private CompletionStage<Result> holdAndRead(
-      ShardLayout layout, SnapshotQuery query, Transact request, long deadline) {
-    List<Integer> keyspaces =
-        query.keyspaces().stream().map(Keyspace::getIncarnation).distinct().toList();
-    Set<Integer> shards = query.shards();
-    if (!request.getHoldStepsOnly()) {
-      SnapshotHandles.parts(layout).forEach(part -> shards.add(part.getShard()));
-    }
-    var search =
-        new CutSearch<>(
-            calls,
-            paused,
-            shards,
-            0,
-            deadline,
-            (cut, pins) -> holdPins(layout, shards, request.getHoldMillis(), cut, pins));
-    return tick(shards, deadline)
-        .thenCompose(done -> search.run())
-        .thenApply(handle -> handle.toBuilder().addAllKeyspaceIncarnations(keyspaces).build())
+      ClusterState state, SnapshotQuery query, OperationRequest request, long deadline) {
+    return holds
+        .take(state, query, request, deadline)
         .thenCompose(
             handle ->
-                QueryResult.of(query, pinsOf(handle, deadline))
+                QueryResult.of(query, holds.pinsOf(handle, deadline))
                     .whenComplete(
                         (rows, failure) -> {
                           if (failure != null || !rows.isApplied()) {
-                            release(handle);
+                            holds.release(handle);
                           }
                         })
-                    .thenApply(
-                        rows ->
-                            result(
-                                rows.toProto()
-                                    .setSnapshot(
-                                        rows.isApplied()
-                                            ? handle.toByteString()
-                                            : ByteString.EMPTY),
-                                rows.floors())));
+                    .thenApply(rows -> result(with(handle, rows.toProto()), rows.floors())));
+  }
+
+  private static TransactResult.Builder with(SnapshotHandle handle, TransactResult.Builder result) {
+    return result.getApplied()
+        ? result.setSnapshot(handle.toByteString()).setProvisional(handle.getProvisional())
+        : result;
+  }
+
+  private CompletionStage<Result> useHeld(
+      ClusterState state, OperationRequest request, long deadline) {
+    Transact transact = request.operation().getTransact();
+    if (transact.getSnapshot().isEmpty()) {
+      return holds.abandon(state.layout(), request).thenApply(done -> result(applied(), List.of()));
+    }
+    SnapshotHandle handle = SnapshotHandles.parse(transact.getSnapshot());
+    if (transact.getRelease()) {
+      return holds.release(handle).thenApply(done -> result(applied(), List.of()));
+    }
+    CompletionStage<Result> result =
+        transact.getConfirm()
+            ? holds
+                .confirm(handle, deadline)
+                .thenApply(kept -> result(with(kept, applied()), List.of()))
+            : readHeld(state, request, handle, deadline);
+    return result.whenComplete(
+        (rows, failure) -> {
+          if (failure != null
+              && CapstanException.from(failure).failure() == Failure.SNAPSHOT_EXPIRED) {
+            holds.release(handle); // the other shards' pins are of no use now
+          }
+        });
   }
 
   private CompletionStage<Result> readHeld(
-      ClusterState state, OperationRequest request, long deadline) {
-    Transact transact = request.operation().getTransact();
-    SnapshotHandle handle = SnapshotHandles.parse(transact.getSnapshot());
-    if (transact.getRelease()) {
-      return release(handle)
-          .thenApply(done -> result(TransactResult.newBuilder().setApplied(true), List.of()));
-    }
-    SnapshotQuery query =
-        SnapshotQuery.of(state, request.header(), transact.getStepsList(), handle.getPartsList());
+      ClusterState state, OperationRequest request, SnapshotHandle handle, long deadline) {
+    List<Transact.Step> steps = request.operation().getTransact().getStepsList();
+    SnapshotQuery query = SnapshotQuery.of(state, request.header(), steps, handle.getPartsList());
     query.keyspaces().forEach(keyspace -> SnapshotHandles.requireCovered(handle, keyspace));
     for (int shard : query.shards()) {
       if (state.isLost(SnapshotHandles.node(handle, shard))) {
-        release(handle);
-        throw PinTable.expired(new PinTable.Id(shard, handle.getId()));
+        return CompletableFuture.failedFuture(
+            PinTable.expired(new PinTable.Id(shard, handle.getId())));
       }
     }
-    return QueryResult.of(query, pinsOf(handle, deadline))
-        .whenComplete(
-            (rows, failure) -> {
-              if (failure != null
-                  && CapstanException.from(failure).failure() == Failure.SNAPSHOT_EXPIRED) {
-                release(handle); // the other shards' pins are of no use now
-              }
-            })
-        .thenApply(rows -> result(request.operation(), rows));
+    return holds
+        .confirm(handle, deadline)
+        .thenCombine(
+            QueryResult.of(query, holds.pinsOf(handle, deadline)),
+            (kept, rows) ->
+                result(
+                    handle.getProvisional() ? with(kept, rows.toProto()) : rows.toProto(),
+                    rows.floors()));
   }
 
-  /** All rows of a held snapshot were validated when it was taken. */
-  private PinReader pinsOf(SnapshotHandle handle, long deadline) {
-    return (shard, command) ->
-        calls.send(
-            shard,
-            command.setId(handle.getId()).setNode(SnapshotHandles.node(handle, shard)).build(),
-            deadline);
+  private static TransactResult.Builder applied() {
+    return TransactResult.newBuilder().setApplied(true);
   }
 
   private static Result result(Operation operation, QueryResult rows) {

@@ -81,6 +81,10 @@ public final class SnapshotParticipant implements ShardCalls {
     return pins.size();
   }
 
+  public PinTable table() {
+    return pins;
+  }
+
   /** Returns the number of pauses that delayed an entry. */
   public long pauses() {
     return pauses.sum();
@@ -116,13 +120,17 @@ public final class SnapshotParticipant implements ShardCalls {
               () -> read(id, message, rows -> rows.scan(message.getScan())),
               turns.of(message.getScan().getKeyspaceIncarnation()));
       case HOLD -> CompletableFuture.supplyAsync(() -> hold(id, message), Flushes.hereOr(workers));
-      case RELEASE ->
-          CompletableFuture.runAsync(() -> pins.release(id), Flushes.hereOr(workers))
-              .thenApply(done -> DONE);
+      case RELEASE -> onWorker(() -> pins.release(id));
+      case KEEP -> onWorker(() -> pins.keep(id));
+      case ABANDON -> onWorker(() -> pins.abandon(id.shard(), message.getAbandon()));
       case KIND_NOT_SET ->
           throw CapstanException.of(
               Failure.OPERATION_UNSUPPORTED, "unknown kind of snapshot command");
     };
+  }
+
+  private CompletionStage<SnapshotReply> onWorker(Runnable task) {
+    return CompletableFuture.runAsync(task, Flushes.hereOr(workers)).thenApply(done -> DONE);
   }
 
   private ShardReplica led(int shard) {
@@ -261,7 +269,7 @@ public final class SnapshotParticipant implements ShardCalls {
             pins.add(
                 new PinTable.Id(id.shard(), hold.getId()),
                 entry.heldWith(message.getDecisions()),
-                Duration.ofMillis(hold.getMillis()));
+                hold);
           }
           return reply;
         });

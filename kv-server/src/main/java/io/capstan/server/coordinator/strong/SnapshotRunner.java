@@ -21,4 +21,7 @@ public interface SnapshotRunner {
    * the slices of {@code first}.
    */
   CompletionStage<Result> read(ClusterState state, Part first, OperationRequest request);
+
+  /** Releases the snapshot, if any, that a request has taken but whose handle it cannot return. */
+  void discard(OperationRequest request, Result result);
 }

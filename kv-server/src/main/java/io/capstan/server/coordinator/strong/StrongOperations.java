@@ -156,7 +156,13 @@ public final class StrongOperations {
     return primary
         .log()
         .readPoint(Level.LEVEL_STRONG, 0, 0, deadline)
-        .thenCombine(rows, receipts::snapshot);
+        .thenCombine(rows, receipts::snapshot)
+        .whenComplete(
+            (response, failure) -> {
+              if (failure != null) {
+                rows.thenAccept(read -> snapshots.discard(request, read));
+              }
+            });
   }
 
   private SnapshotRunner.Result counted(Operation operation, SnapshotRunner.Result read) {

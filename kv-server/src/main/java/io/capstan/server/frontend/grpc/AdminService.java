@@ -13,6 +13,7 @@ import io.capstan.server.cluster.metadata.MemberChanges;
 import io.capstan.server.cluster.metadata.MetadataGroup;
 import io.capstan.server.cluster.resharding.EarlierClientDetector;
 import io.capstan.server.cluster.resharding.ShardChanges;
+import io.capstan.server.coordinator.snapshot.PinTable;
 import io.capstan.server.security.Access;
 import io.capstan.server.security.Caller;
 import io.capstan.server.security.Need;
@@ -43,9 +44,11 @@ import io.capstan.v1.GetNodeStatusRequest;
 import io.capstan.v1.GetNodeStatusResponse;
 import io.capstan.v1.GetTimeRequest;
 import io.capstan.v1.GetTimeResponse;
+import io.capstan.v1.HeldSnapshots;
 import io.capstan.v1.Keyspace;
 import io.capstan.v1.ListConflictsRequest;
 import io.capstan.v1.ListConflictsResponse;
+import io.capstan.v1.ListSnapshotsRequest;
 import io.capstan.v1.ListUsersRequest;
 import io.capstan.v1.ListUsersResponse;
 import io.capstan.v1.MarkRequest;
@@ -59,6 +62,7 @@ import io.capstan.v1.RebuildShardRequest;
 import io.capstan.v1.RebuildShardResponse;
 import io.capstan.v1.RecoverShardsRequest;
 import io.capstan.v1.RecoveryReport;
+import io.capstan.v1.ReleaseSnapshotRequest;
 import io.capstan.v1.RemoveNodeRequest;
 import io.capstan.v1.RemoveNodeResponse;
 import io.capstan.v1.RemoveUserRequest;
@@ -126,6 +130,7 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
   private final LocalAdministration admin;
   private final Access access;
   private final UserAccounts users;
+  private final PinTable pins;
   private final Executor workers;
 
   public AdminService(
@@ -142,6 +147,7 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
       Access access,
       UserAccounts users,
       DropWaits drops,
+      PinTable pins,
       Executor workers) {
     this.discovery = new ClusterDiscovery(self, cluster, metadata, local, earlierClients);
     this.digests = new DigestStreams(admin, access, workers);
@@ -155,6 +161,7 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
     this.admin = admin;
     this.access = access;
     this.users = users;
+    this.pins = pins;
     this.workers = workers;
   }
 
@@ -345,6 +352,21 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
         () ->
             CompletableFuture.completedFuture(
                 admin.compact(name.isEmpty() ? null : cluster.get().keyspace(name, 0))),
+        answer);
+  }
+
+  @Override
+  public void listSnapshots(ListSnapshotsRequest request, StreamObserver<HeldSnapshots> answer) {
+    onWorker(
+        Need.of(Role.ROLE_ADMIN, ""), () -> CompletableFuture.completedFuture(pins.held()), answer);
+  }
+
+  @Override
+  public void releaseSnapshot(
+      ReleaseSnapshotRequest request, StreamObserver<HeldSnapshots> answer) {
+    onWorker(
+        Need.admin("release snapshot %016x".formatted(request.getId())),
+        () -> CompletableFuture.completedFuture(pins.revoke(request.getId())),
         answer);
   }
 

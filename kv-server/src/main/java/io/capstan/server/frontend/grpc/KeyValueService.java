@@ -1,5 +1,6 @@
 package io.capstan.server.frontend.grpc;
 
+import com.google.protobuf.ByteString;
 import io.capstan.error.CapstanException;
 import io.capstan.protocol.SnapshotRequests;
 import io.capstan.runtime.Ticker;
@@ -312,7 +313,14 @@ public final class KeyValueService extends KeyValueGrpc.KeyValueImplBase {
           whole, gateway.scan(caller, whole, request.getReverse()), answer, KeyValueService::page);
     } else {
       respond(
-          whole, gateway.scanHeld(caller, whole, request), answer, done -> heldPage(request, done));
+          whole,
+          releasedIfCanceled(
+              request.getSnapshot().isEmpty(),
+              caller,
+              whole,
+              gateway.scanHeld(caller, whole, request)),
+          answer,
+          done -> heldPage(request, done));
     }
   }
 
@@ -373,7 +381,32 @@ public final class KeyValueService extends KeyValueGrpc.KeyValueImplBase {
     Caller caller = Caller.current();
     OperationRequest request =
         new OperationRequest(context, header, operation, caller.name(), deadline());
-    respond(request, gateway.execute(caller, request), answer, encode);
+    boolean holds = operation.getTransact().getHoldMillis() > 0;
+    respond(
+        request,
+        releasedIfCanceled(holds, caller, request, gateway.execute(caller, request)),
+        answer,
+        encode);
+  }
+
+  /** Releases the snapshot that a request holds if its caller has given up on the response. */
+  private CompletionStage<OperationResponse> releasedIfCanceled(
+      boolean holds,
+      Caller caller,
+      OperationRequest request,
+      CompletionStage<OperationResponse> result) {
+    if (!holds) {
+      return result;
+    }
+    Context call = Context.current();
+    return result.thenApply(
+        done -> {
+          ByteString snapshot = done.outcome().getTransact().getSnapshot();
+          if (call.isCancelled() && !snapshot.isEmpty()) {
+            gateway.release(caller, request.header().getKeyspace(), snapshot);
+          }
+          return done;
+        });
   }
 
   private static <R> void respond(

@@ -226,8 +226,12 @@ final class Validation {
     if (TransactSteps.anyWrites(request)) {
       throw invalid("a transaction with writes cannot hold or use a snapshot");
     }
-    if (request.getSnapshot().isEmpty() ? request.getRelease() : request.getHoldMillis() != 0) {
-      throw invalid("set hold_millis to take a snapshot, or snapshot to read or release one");
+    boolean named = !request.getSnapshot().isEmpty();
+    if (request.getHoldMillis() != 0
+        ? named || request.getRelease() || request.getConfirm()
+        : !named && (request.getConfirm() || request.getHoldId() == 0)) {
+      throw invalid(
+          "set hold_millis to take a snapshot, or snapshot to read, confirm or release one");
     }
     if (Integer.toUnsignedLong(request.getHoldMillis()) > Limits.SNAPSHOT_MILLIS_MAX) {
       throw CapstanException.of(

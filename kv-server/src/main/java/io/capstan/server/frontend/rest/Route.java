@@ -78,7 +78,8 @@ enum Route {
               "keys_only",
               "cursor",
               "snapshot",
-              "tuples");
+              "tuples",
+              "provisional");
       case GET, HEAD, GET_COUNTER, DELETE_COUNTER -> ofRead("key");
       case PUT -> List.of("key", "ttl", "keep_expiry", "quorum", "region", "timeout");
       case DELETE -> List.of("key", "quorum", "region", "timeout");

@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertSame;
 import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
@@ -18,6 +19,7 @@ import io.capstan.server.strong.apply.ShardRows;
 import io.capstan.server.testing.FakeTimers;
 import io.capstan.v1.Shard;
 import java.time.Duration;
+import java.util.List;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.BeforeEach;
@@ -49,6 +51,24 @@ class PinTableTest {
     time.advance(Duration.ofSeconds(54));
     assertSame(pin, table.get(ID).pin());
     assertClosedWithinASecond();
+  }
+
+  @Test
+  void aProvisionalPinEndsUnlessItIsKeptInTime() {
+    var terms = SnapshotCommand.Hold.newBuilder().setMillis(60_000).setProvisional(true).build();
+    PinTable.Id kept = new PinTable.Id(3, 2);
+    PinTable.Id lost = new PinTable.Id(3, 3);
+    for (PinTable.Id id : List.of(kept, lost)) {
+      assertTrue(pin.retain());
+      table.add(id, table.get(ID), terms);
+    }
+    time.advance(Duration.ofSeconds(9));
+    table.keep(kept);
+    time.advance(Duration.ofSeconds(30));
+
+    assertSame(pin, table.get(kept).pin());
+    assertThrows(CapstanException.class, () -> table.keep(lost));
+    assertEquals(2, table.size());
   }
 
   @Test

@@ -20,6 +20,7 @@ import io.capstan.server.cluster.metadata.MembershipView;
 import io.capstan.server.cluster.metadata.MetadataGroup;
 import io.capstan.server.cluster.resharding.EarlierClientDetector;
 import io.capstan.server.cluster.resharding.ShardChanges;
+import io.capstan.server.coordinator.snapshot.PinTable;
 import io.capstan.server.security.Access;
 import io.capstan.server.security.KnownUser;
 import io.capstan.server.security.UserAccounts;
@@ -108,6 +109,7 @@ class AdminServiceTest {
         new Access(view, InstantSource.system()),
         new UserAccounts(view, metadata, peers, InstantSource.system()),
         new DropWaits(Ticker.system(), Timers.system(), Randoms.seeded(1)),
+        new PinTable(() -> true, Ticker.system(), Timers.system(), Runnable::run),
         work::add);
   }
 

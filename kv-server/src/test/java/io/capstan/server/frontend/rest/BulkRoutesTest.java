@@ -14,6 +14,7 @@ import io.capstan.server.observability.metrics.Metric;
 import io.capstan.server.testing.Await;
 import io.capstan.server.testing.TestNode;
 import io.capstan.session.SessionToken;
+import io.capstan.v1.ListSnapshotsRequest;
 import io.capstan.v1.ScanKeyspaceRequest;
 import io.capstan.v1.TransactRequest;
 import io.grpc.StatusRuntimeException;
@@ -100,6 +101,26 @@ class BulkRoutesTest {
     release.getHeaderBuilder().setKeyspace("strong");
     assertTrue(node.data().transact(release.build()).getResult().getApplied());
     api.get(path + "&cursor=" + cursor).expect(410, "SNAPSHOT_EXPIRED");
+  }
+
+  @Test
+  void theSecondPageConfirmsAProvisionalSnapshot() {
+    putAll("p/", 3, "v");
+    String path = "strong/keys?prefix=p/&limit=1&snapshot=24h&provisional";
+    String cursor = api.get(path).expect(200).json().get("cursor").getAsString();
+    assertEquals(0, snapshotsHeldForADay());
+    api.get(path + "&cursor=" + cursor).expect(200);
+    assertEquals(1, snapshotsHeldForADay());
+  }
+
+  private long snapshotsHeldForADay() {
+    return node
+        .admin()
+        .listSnapshots(ListSnapshotsRequest.getDefaultInstance())
+        .getSnapshotsList()
+        .stream()
+        .filter(held -> held.getLeftMillis() > 80_000_000)
+        .count();
   }
 
   @Test

@@ -44,6 +44,7 @@ public final class ScanRoute {
               .setScan(scan)
               .setReverse(reverse)
               .setHoldMillis(holdMillis)
+              .setProvisional(query.flag("provisional"))
               .setSnapshot(range.snapshot())
               .build();
       return work.readStrong(
