@@ -5,14 +5,17 @@ import io.capstan.Codec;
 import io.capstan.observe.MicrometerListener;
 import io.capstan.spring.codec.ObjectCodec;
 import io.micrometer.core.instrument.MeterRegistry;
+import java.util.stream.Stream;
 import org.springframework.beans.BeansException;
 import org.springframework.beans.factory.BeanFactory;
+import org.springframework.beans.factory.BeanFactoryUtils;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
 import org.springframework.boot.context.properties.EnableConfigurationProperties;
+import org.springframework.context.ApplicationContext;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.context.annotation.Import;
@@ -29,9 +32,17 @@ public final class CapstanAutoConfiguration {
 
   @Bean
   @ConditionalOnMissingBean
-  Capstan capstan(CapstanProperties properties, ObjectProvider<CapstanCustomizer> customizers) {
+  Capstan capstan(
+      CapstanProperties properties,
+      ObjectProvider<CapstanCustomizer> customizers,
+      ApplicationContext context) {
+    boolean customized =
+        Stream.of(
+                BeanFactoryUtils.beanNamesForTypeIncludingAncestors(
+                    context, CapstanCustomizer.class))
+            .anyMatch(name -> !name.equals("capstanMetrics"));
     try {
-      Capstan.Builder builder = properties.toBuilder();
+      Capstan.Builder builder = properties.toBuilder(context.getEnvironment(), customized);
       customizers.orderedStream().forEach(customizer -> customizer.customize(builder));
       return builder.build();
     } catch (BeansException e) {

@@ -6,9 +6,12 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import org.apache.commons.logging.Log;
+import org.apache.commons.logging.LogFactory;
 import org.jspecify.annotations.Nullable;
 import org.springframework.boot.context.properties.ConfigurationProperties;
 import org.springframework.boot.context.properties.bind.DefaultValue;
+import org.springframework.core.env.Environment;
 import org.springframework.util.StringUtils;
 import org.springframework.util.unit.DataSize;
 
@@ -42,6 +45,7 @@ record CapstanProperties(
     @DefaultValue Tls tls,
     @DefaultValue Health health,
     @DefaultValue SessionToken sessionToken) {
+  private static final Log LOG = LogFactory.getLog(CapstanProperties.class);
 
   /**
    * The files for TLS.
@@ -92,7 +96,23 @@ record CapstanProperties(
   record SessionToken(
       @DefaultValue("true") boolean enabled, @DefaultValue("CAPSTAN_SESSION") String cookieName) {}
 
-  Capstan.Builder toBuilder() {
+  /**
+   * Returns a builder with these settings.
+   *
+   * @param customized whether the application's own code may still change the builder
+   */
+  Capstan.Builder toBuilder(Environment environment, boolean customized) {
+    new UnknownProperties(environment, customized).check(LOG::warn);
+    if (!customized) {
+      if (seeds.isEmpty()) {
+        throw new IllegalArgumentException(
+            "capstan.seeds is empty; check the variable that supplies it");
+      }
+      LOG.info("The Capstan client uses the seeds " + seeds);
+    }
+    if (text(token).filter(secret -> secret.startsWith("${")).isPresent()) {
+      LOG.warn("capstan.token is a placeholder whose variable is not set");
+    }
     if (text(token).isPresent() && text(tokenFile).isPresent()) {
       throw new IllegalArgumentException("set capstan.token or capstan.token-file, not both");
     }
