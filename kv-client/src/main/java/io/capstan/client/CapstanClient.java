@@ -17,6 +17,7 @@ import io.capstan.transport.Tunnels;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.InstantSource;
+import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -29,8 +30,6 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.UnaryOperator;
 import java.util.random.RandomGenerator;
-import java.util.regex.Pattern;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -250,12 +249,6 @@ public final class CapstanClient implements AutoCloseable {
   public static final class Builder {
     private static final Duration DEADLINE = Duration.ofSeconds(5);
 
-    /** Matches {@code host:port}, with an IPv6 address in brackets. */
-    private static final Pattern HOST_PORT =
-        Pattern.compile(
-            "(\\[[0-9A-Fa-f:.%]+]|[^\\s:/\\[\\]]+):"
-                + "(6553[0-5]|655[0-2]\\d|65[0-4]\\d{2}|6[0-4]\\d{3}|[1-5]\\d{4}|[1-9]\\d{0,3})");
-
     private List<String> seeds = List.of();
     private boolean seedsOnly;
     private Consumer<String> fallback =
@@ -282,21 +275,19 @@ public final class CapstanClient implements AutoCloseable {
 
     /**
      * Sets the nodes that the client contacts first. It discovers the other nodes from them. Seeds
-     * are tried in random order, or in the given order if a preferred node is set.
+     * are tried in random order, or in the given order if a preferred node is set. Requests fail
+     * with WRONG_CLUSTER if the seeds turn out to belong to different clusters.
      *
      * @param hostPorts {@code host:port} addresses; each string may be a comma-separated list
      * @throws IllegalArgumentException if an address is not {@code host:port}
      */
     public Builder seeds(List<String> hostPorts) {
-      List<String> nodes =
-          hostPorts.stream().flatMap(listed -> Stream.of(listed.split(", *", -1))).toList();
-      nodes.forEach(Builder::requireHostPort);
-      this.seeds = nodes;
+      this.seeds = hostPorts.stream().flatMap(SeedText::parse).toList();
       return this;
     }
 
     public Builder seeds(String... hostPorts) {
-      return seeds(List.of(hostPorts));
+      return seeds(Arrays.asList(hostPorts));
     }
 
     /**
@@ -402,7 +393,7 @@ public final class CapstanClient implements AutoCloseable {
 
     /**
      * Sets the expected cluster id. Requests fail with WRONG_CLUSTER if the seeds belong to another
-     * cluster. By default, the client accepts the first cluster that responds.
+     * cluster. By default, the client accepts the cluster of its seeds.
      */
     public Builder clusterId(String id) {
       this.clusterId = Optional.of(id);
@@ -496,13 +487,6 @@ public final class CapstanClient implements AutoCloseable {
       return this;
     }
 
-    private static void requireHostPort(String text) {
-      if (!HOST_PORT.matcher(text).matches()) {
-        throw new IllegalArgumentException(
-            "'" + text + "' is not host:port with a port from 1 to 65535, such as 127.0.0.1:7400");
-      }
-    }
-
     private ChannelFactory ownChannels() {
       if (token.isPresent() && tls.isEmpty()) {
         throw new IllegalArgumentException(
@@ -535,6 +519,7 @@ public final class CapstanClient implements AutoCloseable {
                   new Router.Preference(preferred, zone),
                   region,
                   clusterId,
+                  deadline,
                   session,
                   callsUnderWayMax,
                   channels.isEmpty(),

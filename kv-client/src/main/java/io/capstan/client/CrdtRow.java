@@ -3,12 +3,15 @@ package io.capstan.client;
 import com.google.protobuf.ByteString;
 import io.capstan.client.retry.Completion;
 import io.capstan.client.routing.ClusterView;
+import io.capstan.error.CapstanException;
+import io.capstan.error.Failure;
 import io.capstan.protocol.Feature;
 import io.capstan.ring.CrdtKey;
 import io.capstan.v1.CrdtRead;
 import io.capstan.v1.CrdtRemoval;
 import io.capstan.v1.CrdtUpdate;
 import io.capstan.v1.CrdtValue;
+import io.capstan.v1.Mode;
 import io.capstan.v1.Operation;
 import io.capstan.v1.Outcome;
 import java.time.Duration;
@@ -36,10 +39,23 @@ public final class CrdtRow {
 
   /**
    * Returns whether the keyspace keeps siblings and its cluster has finished the upgrade from
-   * release 2. Otherwise only {@link #count} works, and CRDTs are stored as part rows.
+   * release 2. Otherwise only {@link #count} works, and CRDTs are stored as part rows. Fails with
+   * OPERATION_UNSUPPORTED in a STRONG keyspace, from which part rows could never be read.
    */
   public CompletionStage<Boolean> isSupported() {
-    return rows.view().thenApply(view -> isSupported(view, rows.name()));
+    return rows.view()
+        .thenApply(
+            view -> {
+              if (view.keyspace(rows.name())
+                  .filter(each -> each.getMode() == Mode.MODE_STRONG)
+                  .isPresent()) {
+                throw CapstanException.of(
+                    Failure.OPERATION_UNSUPPORTED,
+                    "keyspace '%s' is STRONG, but counters, sets, maps and siblings need an EVENTUAL keyspace with siblings; to count here, use increment"
+                        .formatted(rows.name()));
+              }
+              return isSupported(view, rows.name());
+            });
   }
 
   static boolean isSupported(ClusterView view, String keyspace) {

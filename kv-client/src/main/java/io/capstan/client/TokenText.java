@@ -3,6 +3,7 @@ package io.capstan.client;
 import io.capstan.transport.CertificateFileException;
 import io.capstan.transport.SecretFiles;
 import java.nio.file.Path;
+import java.util.Objects;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
@@ -16,6 +17,10 @@ final class TokenText {
   private TokenText() {}
 
   static String parse(String text) {
+    Objects.requireNonNull(text, "the token is null; check the variable that supplies it");
+    if (text.strip().regionMatches(true, 0, "Bearer ", 0, "Bearer ".length())) {
+      throw new IllegalArgumentException("malformed token: leave out the word Bearer");
+    }
     Matcher token = TOKEN.matcher(text);
     if (!token.matches()) {
       String problem = text.isBlank() ? "empty" : "not one word of at most 512 ASCII characters";

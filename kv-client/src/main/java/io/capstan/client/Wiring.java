@@ -16,6 +16,7 @@ import io.capstan.client.session.Stamps;
 import io.capstan.client.transport.AdminCalls;
 import io.capstan.client.transport.BackupCalls;
 import io.capstan.client.transport.Nodes;
+import io.capstan.client.transport.SeedAgreement;
 import io.capstan.client.transport.StreamEvents;
 import io.capstan.client.transport.TimeCalls;
 import io.capstan.error.CapstanException;
@@ -79,6 +80,7 @@ final class Wiring implements AutoCloseable {
   private final NodeHealths healths;
   private final Locality locality;
   private final Nodes nodes;
+  private final SeedAgreement agreement;
   private final AdminCalls adminCalls;
   private final Map<String, Long> reconnected = new ConcurrentHashMap<>();
 
@@ -108,6 +110,7 @@ final class Wiring implements AutoCloseable {
       Router.Preference preference,
       String region,
       Optional<String> clusterId,
+      Duration deadline,
       Optional<SessionToken> session,
       int callsUnderWayMax,
       boolean ownsChannels,
@@ -143,6 +146,9 @@ final class Wiring implements AutoCloseable {
                 this::refreshView,
                 ticker,
                 timeouts));
+    // A silent seed must leave the first request most of its time.
+    Duration seedLimit = Collections.min(List.of(VIEW_LIMIT, settings.deadline().dividedBy(4)));
+    this.agreement = new SeedAgreement(settings.seeds(), channels, timeouts, seedLimit);
     this.timeCalls = new TimeCalls(nodes);
     this.probes = new RegionProbes(locality, this::ping, ticker, timers, random);
     this.adminCalls = new AdminCalls(nodes, random);
@@ -272,11 +278,25 @@ final class Wiring implements AutoCloseable {
     }
   }
 
+  /** Fetches the view from one node. The first one must agree with the other seeds. */
+  private CompletableFuture<GetClusterResponse> fetchView(String address) {
+    if (scheduler.isShutdown()) {
+      return CompletableFuture.failedFuture(
+          CapstanException.of(Failure.CLIENT_CLOSED, "the client is closed"));
+    }
+    return requestView(address)
+        .thenCompose(
+            view ->
+                views.current() == null && settings.clusterId().isEmpty()
+                    ? agreement.confirm(address, view)
+                    : CompletableFuture.completedFuture(view));
+  }
+
   /**
-   * Fetches the cluster view from one node. Resets gRPC's reconnect backoff, so that an application
+   * Requests the view from one node. Resets gRPC's reconnect backoff, so that an application
    * started long before its cluster does not take minutes to notice it.
    */
-  private CompletableFuture<GetClusterResponse> fetchView(String address) {
+  private CompletableFuture<GetClusterResponse> requestView(String address) {
     long now = ticker.nanos();
     Long last = reconnected.get(address);
     if (last == null || now - last >= RECONNECT_NANOS) {

@@ -2,6 +2,7 @@ package io.capstan.limits;
 
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
+import io.capstan.util.Spelling;
 import java.util.regex.Pattern;
 
 /**
@@ -190,7 +191,7 @@ public final class Limits {
     if (!KEYSPACE_NAME.matcher(name).matches()) {
       throw invalid(
           "the keyspace name \""
-              + name
+              + Spelling.visible(name)
               + "\" must start with a-z and contain only a-z, 0-9, '-' and '_'");
     }
   }

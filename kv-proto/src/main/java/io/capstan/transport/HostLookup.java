@@ -4,8 +4,6 @@ import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.runtime.Threads;
 import java.net.InetSocketAddress;
-import java.net.ProxySelector;
-import java.net.URI;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
@@ -45,14 +43,8 @@ public record HostLookup(InetSocketAddress target, Optional<InetSocketAddress> p
     if (own.isPresent()) {
       return new HostLookup(target, own);
     }
-    ProxySelector proxies = ProxySelector.getDefault();
-    if (proxies != null
-        && SystemNameResolverProvider.isUriHost(hostPort)
-        && proxies.select(URI.create("https://" + hostPort)).get(0).address()
-            instanceof InetSocketAddress proxy) {
-      return new HostLookup(target, Optional.of(resolve(proxy)));
-    }
-    return new HostLookup(resolve(target), Optional.empty());
+    Optional<InetSocketAddress> proxy = HttpProxy.selected(hostPort).map(HostLookup::resolve);
+    return new HostLookup(proxy.isPresent() ? target : resolve(target), proxy);
   }
 
   private static InetSocketAddress resolve(InetSocketAddress name) {

@@ -3,9 +3,12 @@ package io.capstan.transport;
 import io.grpc.HttpConnectProxiedSocketAddress;
 import io.grpc.ProxyDetector;
 import java.net.InetSocketAddress;
+import java.net.ProxySelector;
+import java.net.URI;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 
 /**
  * The HTTP CONNECT proxy for connections to nodes, which places a process in a region of {@code kv
@@ -46,6 +49,36 @@ public final class HttpProxy {
     }
     throw new IllegalArgumentException(
         "-D%s=%s is not a known host and a port, such as 127.0.0.1:7800".formatted(PROPERTY, text));
+  }
+
+  /**
+   * Describes the JVM property that sends connections to {@code host:port} through a proxy, and the
+   * way around it. Returns empty if there is none, or if this class's own proxy replaces it.
+   */
+  public static Optional<String> jvmSettingFor(String hostPort) {
+    return Stream.of("https.proxyHost", "proxyHost", "socksProxyHost")
+        .filter(name -> !System.getProperty(name, "").isEmpty())
+        .findFirst()
+        .filter(
+            name -> System.getProperty(PROPERTY, "").isEmpty() && selected(hostPort).isPresent())
+        .map(
+            name ->
+                "-D%s=%s, unless %s lists the nodes"
+                    .formatted(
+                        name,
+                        System.getProperty(name),
+                        name.startsWith("socks") ? "socksNonProxyHosts" : "http.nonProxyHosts"));
+  }
+
+  /** Returns the proxy that the JVM selects for {@code host:port}, and that gRPC therefore uses. */
+  static Optional<InetSocketAddress> selected(String hostPort) {
+    ProxySelector proxies = ProxySelector.getDefault();
+    return proxies != null
+            && SystemNameResolverProvider.isUriHost(hostPort)
+            && proxies.select(URI.create("https://" + hostPort)).get(0).address()
+                instanceof InetSocketAddress proxy
+        ? Optional.of(proxy)
+        : Optional.empty();
   }
 
   /** Returns the detector that selects the current proxy, if there is one. */

@@ -2,6 +2,7 @@ package io.capstan.util;
 
 import java.util.Collection;
 import java.util.Comparator;
+import java.util.HexFormat;
 import java.util.Optional;
 
 /** Spelling suggestions by Levenshtein distance, with an adjacent transposition as one edit. */
@@ -22,6 +23,25 @@ public final class Spelling {
         .min(
             Comparator.comparingInt((String each) -> distance(word, each))
                 .thenComparing(Comparator.naturalOrder()));
+  }
+
+  /**
+   * Escapes the characters that make a name differ from how it looks, such as a carriage return, a
+   * byte-order mark or a non-breaking space. Line feeds stay, so a whole message can be passed.
+   */
+  public static String visible(String text) {
+    var shown = new StringBuilder(text.length());
+    for (int i = 0; i < text.length(); i++) {
+      char each = text.charAt(i);
+      if (each == '\r') {
+        shown.append("\\r");
+      } else if (each != ' ' && each != '\n' && SettingText.isBlank(each)) {
+        shown.append("\\u").append(HexFormat.of().toHexDigits(each));
+      } else {
+        shown.append(each);
+      }
+    }
+    return shown.toString();
   }
 
   private static int tolerance(String a, String b) {

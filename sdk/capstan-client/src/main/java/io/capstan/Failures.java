@@ -2,6 +2,7 @@ package io.capstan;
 
 import io.capstan.client.retry.UnknownWrite;
 import io.capstan.runtime.Futures;
+import io.capstan.util.Spelling;
 import java.util.EnumSet;
 import java.util.HexFormat;
 import java.util.Set;
@@ -43,7 +44,7 @@ final class Failures {
   static CapstanException of(
       io.capstan.error.CapstanException failure, String request, @Nullable PendingWrite write) {
     Failure code = Failure.valueOf(failure.failure().name());
-    String message = request + ": " + failure.getMessage();
+    String message = Spelling.visible(request + ": " + failure.getMessage());
     if (code == Failure.INTERRUPTED) {
       return new InterruptedRequestException(message, failure, write);
     }

@@ -163,6 +163,10 @@ public final class Requests implements AutoCloseable {
    * needs. Otherwise fails with the last error.
    */
   public CompletableFuture<ClusterView> ready(long deadlineNanos) {
+    if (context.closed) {
+      return CompletableFuture.failedFuture(
+          CapstanException.of(Failure.CLIENT_CLOSED, "the client is closed"));
+    }
     long end = endAfter(deadlineNanos);
     Map<Integer, String> errors = new ConcurrentHashMap<>();
     return view(deadlineNanos)

@@ -5,7 +5,6 @@ import io.capstan.error.Failure;
 import io.capstan.error.GrpcErrors;
 import io.capstan.runtime.Futures;
 import io.capstan.session.ClusterIncarnation;
-import io.capstan.util.TlsFailures;
 import io.capstan.v1.GetClusterResponse;
 import io.capstan.v1.Node;
 import java.util.Comparator;
@@ -31,12 +30,9 @@ import org.jspecify.annotations.Nullable;
  * all seeds at once for its first view, and later prefers the nodes of its region.
  */
 public final class ClusterViews {
-  /** gRPC error texts that indicate a server other than a node's client port. */
-  private static final List<String> OTHER_SERVICES =
-      List.of("not SETTINGS", "Method not found", "HTTP status code");
-
-  /** The gRPC error text when a node closes a connection that lacks the required TLS. */
-  private static final String CLOSED = "Network closed for unknown reason";
+  /** The failures after which no other address is tried. */
+  private static final Set<Failure> FINAL =
+      Set.of(Failure.TOKEN_FOREIGN, Failure.WRONG_CLUSTER, Failure.CLIENT_CLOSED);
 
   private final List<String> seeds;
   private final Locality locality;
@@ -104,7 +100,7 @@ public final class ClusterViews {
     }
     boolean races = current == null && !locality.region().isEmpty();
     Futures.onCompletion(
-        races ? raceSeeds() : fetchFrom(candidates(first), 0, fetch),
+        races ? raceSeeds() : fetchFrom(candidates(first), List.of(), fetch),
         (view, failure) -> finishRefresh(started, view, failure));
     return started.copy();
   }
@@ -160,49 +156,31 @@ public final class ClusterViews {
         (all, failure) -> fastest.complete(seeds.get(0)));
     return fastest.thenCompose(
         seed ->
-            fetchFrom(candidates(seed), 0, each -> Objects.requireNonNull(responses.get(each))));
+            fetchFrom(
+                candidates(seed), List.of(), each -> Objects.requireNonNull(responses.get(each))));
   }
 
+  /** Tries the addresses in order, after those that have already failed with {@code errors}. */
   private CompletableFuture<ClusterView> fetchFrom(
       List<String> addresses,
-      int next,
+      List<CapstanException> errors,
       Function<String, CompletableFuture<GetClusterResponse>> source) {
-    return CompletableFuture.completedFuture(addresses.get(next))
+    if (errors.size() == addresses.size()) {
+      return CompletableFuture.failedFuture(
+          new ViewFailures(addresses, errors).summary(current != null));
+    }
+    String address = addresses.get(errors.size());
+    return CompletableFuture.completedFuture(address)
         .thenCompose(source)
-        .thenApply(response -> install(addresses.get(next), new ClusterView(response)))
+        .thenApply(response -> install(address, new ClusterView(response)))
         .exceptionallyCompose(
-            failure -> tryNext(addresses, next, GrpcErrors.fromStatus(failure), source));
-  }
-
-  private CompletableFuture<ClusterView> tryNext(
-      List<String> addresses,
-      int failed,
-      CapstanException failure,
-      Function<String, CompletableFuture<GetClusterResponse>> source) {
-    if (isFinal(failure)) {
-      return CompletableFuture.failedFuture(failure);
-    }
-    return failed + 1 < addresses.size()
-        ? fetchFrom(addresses, failed + 1, source)
-            .exceptionallyCompose(
-                later ->
-                    CompletableFuture.failedFuture(
-                        withTlsCause(GrpcErrors.fromStatus(later), addresses.get(failed), failure)))
-        : CompletableFuture.failedFuture(allFailed(addresses, failure));
-  }
-
-  /** Keeps a node that is merely down from hiding the failed handshake with an earlier one. */
-  private static CapstanException withTlsCause(
-      CapstanException last, String address, CapstanException earlier) {
-    String message = last.error().getMessage();
-    if (last.failure() != Failure.UNAVAILABLE || TlsFailures.within(message).isPresent()) {
-      return last;
-    }
-    return TlsFailures.within(earlier.error().getMessage())
-        .map(
-            cause ->
-                CapstanException.of(Failure.UNAVAILABLE, message + "; " + address + ": " + cause))
-        .orElse(last);
+            failure -> {
+              CapstanException error = GrpcErrors.fromStatus(failure);
+              return FINAL.contains(error.failure())
+                  ? CompletableFuture.failedFuture(error)
+                  : fetchFrom(
+                      addresses, Stream.concat(errors.stream(), Stream.of(error)).toList(), source);
+            });
   }
 
   private ClusterView install(String address, ClusterView view) {
@@ -247,35 +225,5 @@ public final class ClusterViews {
   private Stream<Node> members() {
     ClusterView view = current;
     return view == null ? Stream.empty() : view.nodes().stream();
-  }
-
-  private static boolean isFinal(CapstanException failure) {
-    return failure.failure() == Failure.TOKEN_FOREIGN || failure.failure() == Failure.WRONG_CLUSTER;
-  }
-
-  private static CapstanException allFailed(List<String> addresses, CapstanException last) {
-    if (last.failure() == Failure.UNAUTHENTICATED) {
-      // reported only after trying every node, because some may not know a new user yet
-      return last;
-    }
-    // Fetching the view has no side effects, so its outcome is never unknown.
-    String message = String.valueOf(last.getMessage()).replaceFirst("^OUTCOME_UNKNOWN: ", "");
-    return CapstanException.of(
-        Failure.UNAVAILABLE,
-        "none of "
-            + addresses
-            + " returned the cluster view; last error: "
-            + explanation(message)
-            + message);
-  }
-
-  private static String explanation(String message) {
-    if (OTHER_SERVICES.stream().anyMatch(message::contains)) {
-      return "this is not the client port of a node: ";
-    }
-    if (message.contains(CLOSED)) {
-      return "the node may require TLS or a different certificate: ";
-    }
-    return "";
   }
 }

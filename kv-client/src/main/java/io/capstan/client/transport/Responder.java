@@ -27,10 +27,14 @@ record Responder(String clusterId, long incarnation, String id, String address) 
         .orElse("");
   }
 
+  boolean belongsTo(GetClusterResponse cluster) {
+    return clusterId.equals(cluster.getClusterId())
+        && !ClusterIncarnation.differ(incarnation, cluster.getClusterIncarnation());
+  }
+
   /** Returns the reason why this is not the member at {@code advertised}, or empty if it is. */
   Optional<CapstanException> mismatch(GetClusterResponse cluster, String advertised) {
-    if (!clusterId.equals(cluster.getClusterId())
-        || ClusterIncarnation.differ(incarnation, cluster.getClusterIncarnation())) {
+    if (!belongsTo(cluster)) {
       return Optional.of(
           CapstanException.of(
               Failure.WRONG_CLUSTER,

@@ -1,0 +1,83 @@
+package io.capstan.client.routing;
+
+import io.capstan.error.CapstanException;
+import io.capstan.error.Failure;
+import io.capstan.transport.HttpProxy;
+import io.capstan.util.TlsFailures;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.IntStream;
+
+/**
+ * The errors of a round in which no address returned the cluster view. An address that is merely
+ * down must not hide the mistake that another one has revealed.
+ *
+ * @param errors the error of each address
+ */
+record ViewFailures(List<String> addresses, List<CapstanException> errors) {
+  /** gRPC error texts that indicate a server other than a node's client port. */
+  private static final List<String> OTHER_SERVICES =
+      List.of("not SETTINGS", "Method not found", "HTTP status code");
+
+  /** The gRPC error text when a node closes a connection that lacks the required TLS. */
+  private static final String CLOSED = "Network closed for unknown reason";
+
+  /**
+   * Returns the error of the round. Rejected credentials are reported only now, because some nodes
+   * may not know a new user yet.
+   *
+   * @param wasAccepted whether a node has accepted this client before, so that one rejection proves
+   *     little
+   */
+  CapstanException summary(boolean wasAccepted) {
+    int last = errors.size() - 1;
+    return errors.stream()
+        .skip(wasAccepted ? last : 0)
+        .filter(error -> error.failure() == Failure.UNAUTHENTICATED)
+        .findFirst()
+        .orElseGet(
+            () ->
+                CapstanException.of(
+                    Failure.UNAVAILABLE,
+                    "none of %s returned the cluster view; last error: %s%s%s"
+                        .formatted(addresses, explained(last), earlierMistake(last), proxy())));
+  }
+
+  private String earlierMistake(int last) {
+    return IntStream.range(0, revealsMistake(last) ? 0 : last)
+        .filter(this::revealsMistake)
+        .mapToObj(index -> "; " + addresses.get(index) + ": " + explained(index))
+        .findFirst()
+        .orElse("");
+  }
+
+  private boolean revealsMistake(int index) {
+    String message = message(index);
+    return !explanation(message).isEmpty() || TlsFailures.within(message).isPresent();
+  }
+
+  private String explained(int index) {
+    return explanation(message(index)) + message(index);
+  }
+
+  private String message(int index) {
+    // Fetching the view has no side effects, so its outcome is never unknown.
+    return String.valueOf(errors.get(index).getMessage()).replaceFirst("^OUTCOME_UNKNOWN: ", "");
+  }
+
+  private static String explanation(String message) {
+    if (OTHER_SERVICES.stream().anyMatch(message::contains)) {
+      return "this is not the client port of a node: ";
+    }
+    return message.contains(CLOSED) ? "the node may require TLS or a different certificate: " : "";
+  }
+
+  private String proxy() {
+    return addresses.stream()
+        .map(HttpProxy::jvmSettingFor)
+        .flatMap(Optional::stream)
+        .findFirst()
+        .map(setting -> "; connections go through the proxy of " + setting)
+        .orElse("");
+  }
+}
