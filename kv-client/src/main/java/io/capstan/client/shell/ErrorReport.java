@@ -156,7 +156,7 @@ final class ErrorReport implements IExecutionExceptionHandler, IParameterExcepti
   private static String message(Throwable thrown) {
     String message = thrown.getMessage();
     // gRPC appends stack traces after the first line.
-    return message == null ? thrown.toString() : message.lines().findFirst().orElse("");
+    return message == null ? thrown.toString() : Spelling.visible(message.split("\r?\n", 2)[0]);
   }
 
   private void print(boolean json, Report report) {

@@ -46,6 +46,7 @@ import java.util.concurrent.Callable;
 import java.util.function.Function;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.ExecutionException;
 import picocli.CommandLine.Help;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Model.OptionSpec;
@@ -235,7 +236,7 @@ public final class Kv implements Callable<Integer> {
         .setCaseInsensitiveEnumValuesAllowed(true)
         .registerConverter(Path.class, text -> UserPaths.parse(text, terminal.environment()))
         .setUsageHelpWidth(HELP_WIDTH)
-        .setExecutionStrategy(Kv::execute)
+        .setExecutionStrategy(parsed -> execute(terminal, parsed))
         .setParameterExceptionHandler(errors)
         .setExecutionExceptionHandler(errors);
   }
@@ -244,7 +245,7 @@ public final class Kv implements Callable<Integer> {
    * Executes the parsed command. Rejects {@code -h} on a write command that also has positional
    * arguments: it may be the intended value, and printing help would silently skip the write.
    */
-  private static int execute(ParseResult parsed) {
+  private static int execute(Terminal terminal, ParseResult parsed) {
     ParseResult command = parsed;
     while (command.hasSubcommand()) {
       command = command.subcommand();
@@ -256,8 +257,19 @@ public final class Kv implements Callable<Integer> {
           command.commandSpec().commandLine(),
           "-h and --help cannot be combined with a key: nothing was written");
     }
+    if (!command.isUsageHelpRequested()) {
+      checkVariables(terminal, command);
+    }
     Startup.await();
     return new CommandLine.RunLast().execute(parsed);
+  }
+
+  private static void checkVariables(Terminal terminal, ParseResult command) {
+    try {
+      new StrayVariables(terminal, command).check();
+    } catch (CommandFailed refused) {
+      throw new ExecutionException(command.commandSpec().commandLine(), "refused", refused);
+    }
   }
 
   /** Recursively adds {@code --help}, and the default exit code list to commands that have none. */

@@ -7,6 +7,7 @@ import io.capstan.client.shell.local.ClusterDirectory;
 import io.capstan.client.shell.output.Durations;
 import io.capstan.transport.CertificateFileException;
 import io.capstan.transport.TlsFiles;
+import io.capstan.util.SettingText;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -22,7 +23,9 @@ import picocli.CommandLine.Option;
 public final class ConnectionFlags {
   private static final Duration TIMEOUT = Duration.ofSeconds(5);
   private static final String DEFAULT_PORT = ":7400";
-  private static final String DEFAULT_SERVER = "127.0.0.1" + DEFAULT_PORT;
+
+  /** The node to ask if nothing selects a cluster. */
+  public static final String DEFAULT_SERVER = "127.0.0.1" + DEFAULT_PORT;
 
   @Option(
       names = "--server",
@@ -261,11 +264,17 @@ public final class ConnectionFlags {
       Pattern.compile("[0-9A-Fa-f:.]*::([0-9A-Fa-f:.]*[0-9A-Fa-f])?:\\d{4,5}");
 
   private static List<String> withPorts(String hosts) {
-    return Stream.of(hosts.split(", *", -1)).map(ConnectionFlags::withPort).toList();
+    return Stream.of(hosts.split(",", -1))
+        .map(SettingText::trim)
+        .map(ConnectionFlags::withPort)
+        .toList();
   }
 
   /** Appends the default port if missing. An IPv6 address without a port needs no brackets. */
   private static String withPort(String host) {
+    if (host.isEmpty() || host.contains("/")) {
+      return host; // the builder names the mistake
+    }
     if (AMBIGUOUS.matcher(host).matches()) {
       int port = host.lastIndexOf(':');
       throw new IllegalArgumentException(
@@ -294,6 +303,16 @@ public final class ConnectionFlags {
     List<String> nodes = directory.seeds(node);
     if (nodes.isEmpty() && ClusterDirectory.isNamed(dir, terminal)) {
       throw directory.missing();
+    }
+    if (nodes.isEmpty()) {
+      directory
+          .above()
+          .filter(other -> !other.seeds(null).contains(DEFAULT_SERVER))
+          .ifPresent(
+              other ->
+                  terminal.warn(
+                      "using %s, not the cluster in %s; to use that one, set KV_HOME"
+                          .formatted(DEFAULT_SERVER, other.root())));
     }
     directory.clusterId().ifPresent(builder::clusterId);
     if (node != null && !nodes.isEmpty() && !directory.hasNode(node)) {

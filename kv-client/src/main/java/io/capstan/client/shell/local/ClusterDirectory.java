@@ -25,6 +25,7 @@ import java.nio.file.StandardOpenOption;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -56,6 +57,11 @@ public record ClusterDirectory(Path root) {
 
   /** Returns the directory given by {@code --dir}, else {@code KV_HOME}, else {@code .kv}. */
   public static ClusterDirectory choose(@Nullable Path given, Terminal terminal) {
+    if (given != null && given.toString().isEmpty() && !new ClusterDirectory(given).exists()) {
+      throw CommandFailed.usage(
+          "--dir is empty",
+          "check the variable that supplies it; the working directory is --dir .");
+    }
     String home = terminal.environment().getOrDefault(VARIABLE, "");
     Path path =
         given != null
@@ -67,6 +73,28 @@ public record ClusterDirectory(Path root) {
   /** Returns true if the directory was chosen explicitly, which rules out any fallback cluster. */
   public static boolean isNamed(@Nullable Path given, Terminal terminal) {
     return given != null || !terminal.environment().getOrDefault(VARIABLE, "").isEmpty();
+  }
+
+  /** Returns true if the directory contains a cluster. */
+  public boolean exists() {
+    return Files.exists(file());
+  }
+
+  /** Returns the nearest readable cluster in a directory of this name further up the tree. */
+  public Optional<ClusterDirectory> above() {
+    return Stream.iterate(root.getParent(), Objects::nonNull, Path::getParent)
+        .skip(1)
+        .map(parent -> new ClusterDirectory(parent.resolve(root.getFileName())))
+        .filter(ClusterDirectory::isReadable)
+        .findFirst();
+  }
+
+  private boolean isReadable() {
+    try {
+      return read().isPresent();
+    } catch (CommandFailed unreadable) {
+      return false;
+    }
   }
 
   /** Returns the failure to throw when the directory contains no cluster. */

@@ -16,6 +16,7 @@ import java.nio.file.Path;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -38,6 +39,16 @@ class ClusterFileTest {
   @Test
   void theClusterFileRoundTrips() {
     assertEquals(CLUSTER, ClusterFile.read(ClusterFile.write(CLUSTER), "the file"));
+  }
+
+  @Test
+  void theClusterOfAParentDirectoryIsFound() {
+    var below = new ClusterDirectory(directory.resolve("src/main/.cluster"));
+    assertEquals(Optional.empty(), below.above());
+    var above = new ClusterDirectory(directory.resolve(".cluster"));
+    above.write(CLUSTER);
+    assertEquals(Optional.of(above), below.above());
+    assertEquals(Optional.empty(), above.above());
   }
 
   @Test
