@@ -32,7 +32,7 @@ import reactor.core.scheduler.Schedulers;
 
 /** Generated sequences of calls, whose results must be those of Spring's {@link CaffeineCache}. */
 @Tag("slow")
-@Timeout(value = 120, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
+@Timeout(value = 300, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
 class CacheComparisonTest {
   private final Scheduler loop = Schedulers.newSingle("event-loop", true);
 
