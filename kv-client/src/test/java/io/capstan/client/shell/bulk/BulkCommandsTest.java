@@ -226,7 +226,7 @@ final class BulkCommandsTest {
     kv(3, load);
     assertEquals(1, terminal.err().lines().filter(line -> line.contains("as scripted")).count());
     assertTrue(terminal.err().contains("check the keyspace"), terminal.err());
-    assertTrue(terminal.err().contains("0 lines rejected"), terminal.err());
+    assertTrue(terminal.err().contains("0 lines rejected, in"), terminal.err());
   }
 
   @Test

@@ -71,6 +71,9 @@ final class Loader {
   private String lastRejection = "";
   private End end = End.UNDER_WAY;
 
+  /** The error to throw once the puts in flight have ended, so that their outcomes are known. */
+  private @Nullable CommandFailed refusal;
+
   /** Set, on any thread, before a row with an expiry time is sent. */
   private volatile InstantSource clusterClock = InstantSource.fixed(Instant.MIN);
 
@@ -167,6 +170,9 @@ final class Loader {
       fillWindow();
       events.tick(window.progress());
       if (end != End.UNDER_WAY && keysInFlight.isEmpty()) {
+        if (refusal != null) {
+          throw refusal;
+        }
         return end;
       }
       takeAnswers();
@@ -309,7 +315,9 @@ final class Loader {
     if (cause.failure() == Failure.LIMIT_EXCEEDED) {
       reject(slot, String.valueOf(cause.getMessage()));
     } else if (cause.failure() == Failure.INVALID_ARGUMENT) {
-      throw source.refusal(slot.row(), String.valueOf(cause.getMessage()));
+      refusal = source.refusal(slot.row(), String.valueOf(cause.getMessage()));
+      end = End.STOPPED;
+      release(slot.row());
     } else if (slot.unknown == null && !cause.failure().retryable()) {
       throw cause;
     } else {
