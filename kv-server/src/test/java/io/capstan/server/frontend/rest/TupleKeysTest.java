@@ -130,6 +130,12 @@ class TupleKeysTest {
   }
 
   @Test
+  void aHugeTupleIsRefusedBeforeItIsEncoded() {
+    api.batch("strong", "{'gets':[{'key_tuple':['" + " ".repeat(100_000) + "']}]}")
+        .expect(413, "100001");
+  }
+
+  @Test
   void aKeyHasOneForm() {
     api.get("strong/keys?prefix=a&prefix_tuple=" + url("['a']")).expect(400, "appears twice");
     api.batch("strong", "{'gets':[{'key':'a','key_tuple':['a']}]}").expect(400, "exclude");

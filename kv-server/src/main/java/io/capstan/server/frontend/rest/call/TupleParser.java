@@ -32,6 +32,7 @@ public final class TupleParser {
   private final JsonParser json;
   private final List<Object> components = new ArrayList<>();
   private int tagged;
+  private int bytesMin;
 
   private TupleParser(String name, JsonParser json) {
     this.name = name;
@@ -80,7 +81,8 @@ public final class TupleParser {
 
   private void add(int position) throws IOException {
     require(name, position == components.size(), "no component may follow a null");
-    Limits.checkKey(position + 1); // Every component takes at least one byte.
+    bytesMin += 1 + (json.hasToken(JsonToken.VALUE_STRING) ? json.getTextLength() : 0);
+    Limits.checkKey(bytesMin); // Escaping could triple the size of a huge body.
     components.add(
         switch (json.currentToken()) {
           case VALUE_STRING -> text(json.getText());
