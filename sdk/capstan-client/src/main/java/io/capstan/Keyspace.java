@@ -178,7 +178,8 @@ public final class Keyspace<K, V> {
 
   /**
    * Returns the named rate limiter, which allows {@code permits} per {@code period}, possibly in
-   * one burst. Requires a STRONG keyspace.
+   * one burst. Requires a STRONG keyspace, in which the limiter stores a row that this keyspace's
+   * codecs may be unable to scan or watch. The rate may differ from that of earlier calls.
    *
    * @throws IllegalArgumentException if {@code name} is empty or contains a closing brace, {@code
    *     permits} is less than 1, or {@code period} is longer than a year
@@ -386,9 +387,9 @@ public final class Keyspace<K, V> {
    * upgrade from release 3 or earlier is finished, each update can delay the expiry by its own
    * latency, and detaches a lease.
    *
-   * <p>The concurrent updates of a key by one client share one write, unless the keyspace has
-   * history. A function may therefore receive a value that is not stored yet. If that value is
-   * never stored, the function's result or exception is discarded.
+   * <p>The concurrent updates of a key by one client share one write, unless the keyspace has a
+   * change feed or history. A function may therefore receive a value that is not stored yet. If
+   * that value is never stored, the function's result or exception is discarded.
    *
    * @param change computes the new value from the current one. It runs on the calling thread, and
    *     may run several times, so it should have no side effects.

@@ -11,8 +11,8 @@ import io.capstan.v1.Retention;
 import java.time.Duration;
 
 /**
- * The specification of a keyspace, for {@link Keyspaces#ensure}. Immutable: each option returns a
- * copy.
+ * The specification of a keyspace, for {@link Keyspaces#ensure} and {@link Keyspaces#alter}.
+ * Immutable: each option returns a copy.
  *
  * <pre>{@code
  * client.keyspaces().ensure(
@@ -21,9 +21,9 @@ import java.time.Duration;
  * }</pre>
  *
  * <p>The mode, hash tags, history, siblings and registers are permanent, and must match an existing
- * keyspace exactly. The other options can be changed with {@code kv keyspace alter}, and must match
- * only if they are set here. Set those that the application depends on, and leave the rest to
- * operators.
+ * keyspace exactly. A keyspace that is specified as pinned must be pinned. The change feed is a
+ * minimum. The other options are initial values, which {@link Keyspaces#alter} and {@code kv
+ * keyspace alter} can change.
  *
  * <p>Methods throw {@link IllegalArgumentException} for an invalid value, or an option of the other
  * mode.
@@ -130,6 +130,12 @@ public final class KeyspaceSpec {
     return with(options().setFeedMaxBytes(bytes));
   }
 
+  /** Specifies no change feed. {@link Keyspaces#alter} then discards one, with its changes. */
+  public KeyspaceSpec withoutFeed() {
+    requireFeedSupport();
+    return with(options().setFeedRetentionMillis(0).clearFeedMaxBytes());
+  }
+
   private void requireFeedSupport() {
     requireStrong("feed");
     require(!definition.permanent().hasHistory(), FEED_OR_HISTORY);
@@ -208,7 +214,7 @@ public final class KeyspaceSpec {
   /**
    * Sets the number of lost writes that each node keeps for {@code kv conflicts}. The default is 0.
    * Enabling the journal is a separate step of a creation, so {@link Keyspaces#ensure} also enables
-   * it in an otherwise matching keyspace that has none. EVENTUAL only.
+   * it in an existing keyspace that has none. EVENTUAL only.
    */
   public KeyspaceSpec conflictJournal(int writes) {
     requireEventual("conflictJournal");

@@ -1,6 +1,7 @@
 package io.capstan;
 
 import io.capstan.client.Admin;
+import io.capstan.protocol.KeyspaceComparison;
 import io.capstan.protocol.KeyspaceDefinition;
 import java.time.Duration;
 import java.util.Collection;
@@ -16,6 +17,7 @@ import java.util.function.Supplier;
  * client's if that is longer.
  */
 public final class Keyspaces {
+  private static final System.Logger LOG = System.getLogger("io.capstan");
   private static final Duration DEADLINE_MIN = Duration.ofSeconds(30);
 
   private final Admin admin;
@@ -38,15 +40,21 @@ public final class Keyspaces {
   }
 
   /**
-   * Creates the keyspaces that do not exist, and checks that the others match their {@linkplain
-   * KeyspaceSpec specifications}. Any number of clients may call this concurrently. On return, the
-   * keyspaces are usable through every node that is in contact with the cluster.
+   * Creates the keyspaces that do not exist, and checks that the others have the permanent
+   * properties of their {@linkplain KeyspaceSpec specifications}. Any number of clients may call
+   * this concurrently. On return, the keyspaces are usable through every node that is in contact
+   * with the cluster.
    *
-   * <p>Only a creation needs the admin role and a majority of the nodes. After a failure, some of
-   * the keyspaces may have been created, and the call can be repeated.
+   * <p>A specified change feed is a minimum: this call turns it on or extends it, and never reduces
+   * it. Other options of an existing keyspace stay as an operator has set them. A warning is logged
+   * if one differs, or if a feed could not be extended.
    *
-   * @throws RefusedException with {@link Failure#KEYSPACE_EXISTS} if a keyspace differs from its
-   *     specification; the message names each difference and the remedy
+   * <p>Only a change needs the admin role and a majority of the nodes. After a failure, some of the
+   * keyspaces may have been created or changed, and the call can be repeated.
+   *
+   * @throws RefusedException with {@link Failure#KEYSPACE_EXISTS} if a permanent property differs,
+   *     or if a specified feed is off and the user may not turn it on; the message names each
+   *     difference and the remedy
    * @throws UnavailableException if the cluster is not available by the deadline
    */
   public void ensure(KeyspaceSpec... specs) {
@@ -56,9 +64,33 @@ public final class Keyspaces {
   /** Like {@link #ensure(KeyspaceSpec...)}, but takes a collection. */
   public void ensure(Collection<KeyspaceSpec> specs) {
     List<KeyspaceDefinition> required = specs.stream().map(KeyspaceSpec::raw).toList();
-    if (!required.isEmpty()) {
-      var unused = await("ensure of keyspaces", () -> admin.ensureKeyspaces(required, deadline));
+    if (required.isEmpty()) {
+      return;
     }
+    var found = await("ensure of keyspaces", () -> admin.provideKeyspaces(required, deadline));
+    for (int i = 0; i < required.size(); i++) {
+      KeyspaceComparison.mismatch(required.get(i), found.get(i))
+          .ifPresent(
+              text -> LOG.log(System.Logger.Level.WARNING, "Using a keyspace as it is: " + text));
+    }
+  }
+
+  /**
+   * Sets the options that {@code spec} sets in an existing keyspace, and leaves the others
+   * unchanged, as {@code kv keyspace alter} does. Unlike {@link #ensure}, it can shorten a change
+   * feed or {@linkplain KeyspaceSpec#withoutFeed turn it off}.
+   *
+   * @throws RefusedException with {@link Failure#KEYSPACE_UNKNOWN} if there is no such keyspace,
+   *     {@link Failure#KEYSPACE_EXISTS} if {@code spec} has another mode or sets a permanent
+   *     property that the keyspace lacks, {@link Failure#PERMISSION_DENIED} without the admin role
+   *     on the keyspace, or {@link Failure#VERSION_UNSUPPORTED} if an option needs an upgrade to be
+   *     finished
+   * @throws UnavailableException if the cluster has no majority by the deadline
+   * @throws OutcomeUnknownException if the keyspace may have been altered; the call can be repeated
+   */
+  public void alter(KeyspaceSpec spec) {
+    var unused =
+        await("alter of keyspace " + spec.name(), () -> admin.alterKeyspace(spec.raw(), deadline));
   }
 
   /**

@@ -5,8 +5,10 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.capstan.protocol.KeyspaceComparison;
 import io.capstan.server.testing.TestNode;
 import io.capstan.v1.AlterKeyspaceRequest;
+import io.capstan.v1.GetClusterRequest;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.List;
@@ -83,26 +85,94 @@ class KeyspacesTest {
   }
 
   @Test
-  void anAlteredOptionMattersOnlyIfTheSpecificationSetsIt() {
-    KeyspaceSpec tuned = KeyspaceSpec.strong("tuned");
+  void alteredOptionsAreKeptAndReported() {
+    KeyspaceSpec tuned = KeyspaceSpec.strong("tuned").defaultLevel(Level.STRONG).maxValueBytes(10);
     keyspaces.ensure(tuned);
     node.admin()
         .alterKeyspace(
             AlterKeyspaceRequest.newBuilder()
                 .setName("tuned")
+                .setDefaultLevel(io.capstan.v1.Level.LEVEL_SESSION)
                 .setMaxValueBytes(9)
                 .setPin(true)
                 .build());
 
-    keyspaces.ensure(tuned);
+    try (CapturedLog log = new CapturedLog()) {
+      keyspaces.ensure(tuned);
+      var unused =
+          log.await(
+              "keyspace 'tuned' already exists, but default-level is session instead of strong, max-value-bytes is 9 instead of 10; change the specification, or run: kv keyspace alter tuned --default-level strong --max-value-bytes 10");
+    }
+    assertStored(tuned.defaultLevel(Level.SESSION).maxValueBytes(9).pinned());
+  }
+
+  @Test
+  void aFeedIsTurnedOnAndExtendedButNeverReduced() {
+    KeyspaceSpec plain = KeyspaceSpec.strong("fed");
+    KeyspaceSpec day = plain.feed(Duration.ofHours(24)).feedBytes(1 << 20);
+    keyspaces.ensure(plain);
+    keyspaces.ensure(day);
+    assertStored(day);
+
+    keyspaces.alter(plain.feed(Duration.ofDays(3)));
+    keyspaces.ensure(day.feedBytes(2 << 20));
+    keyspaces.ensure(day, plain, plain.withoutFeed());
+    assertStored(plain.feed(Duration.ofDays(3)).feedBytes(2 << 20));
+
+    keyspaces.alter(plain.feed(Duration.ofHours(1)));
+    keyspaces.ensure(day);
+    assertStored(day.feedBytes(2 << 20));
+  }
+
+  @Test
+  void theLongestFeedOfRacingCallersWins() {
+    KeyspaceSpec raced = KeyspaceSpec.strong("raced");
+    for (int round = 1; round <= 3; round++) {
+      int longest = 10 * round;
+      Callers.run(
+          10,
+          i -> {
+            keyspaces.ensure(raced.feed(Duration.ofHours(longest - i)));
+            return i;
+          });
+      assertStored(raced.feed(Duration.ofHours(longest)));
+    }
+  }
+
+  @Test
+  void alterChangesOnlyTheOptionsThatAreSet() {
+    KeyspaceSpec name = KeyspaceSpec.strong("altered");
+    keyspaces.ensure(name.hashTags().maxValueBytes(9).feed(Duration.ofHours(1)));
+
+    keyspaces.alter(name.defaultLevel(Level.STRONG).pinned().withoutFeed());
+
+    assertStored(name.hashTags().maxValueBytes(9).defaultLevel(Level.STRONG).pinned());
+  }
+
+  @Test
+  void alterRefusesWhatItCannotDo() {
+    KeyspaceSpec strong = KeyspaceSpec.strong("strong");
+    assertRefused("hash-tags is false instead of true", strong.hashTags().maxValueBytes(9));
+    assertRefused("mode is strong", KeyspaceSpec.eventual("strong").maxValueBytes(9));
+    assertRefused("nothing to alter", strong);
+    assertRefused("no keyspace 'absent'", KeyspaceSpec.strong("absent").maxValueBytes(9));
+    assertStored(strong);
+  }
+
+  private static void assertRefused(String reason, KeyspaceSpec spec) {
+    ConsumerFixture.assertContains(
+        assertThrows(RefusedException.class, () -> keyspaces.alter(spec)), reason);
+  }
+
+  private static void assertStored(KeyspaceSpec spec) {
     assertEquals(
-        "keyspace 'tuned' already exists, but default-level is session instead of strong, max-value-bytes is 9 instead of 10; change the specification, or run: kv keyspace alter tuned --default-level strong --max-value-bytes 10",
-        mismatch(tuned.defaultLevel(Level.STRONG).maxValueBytes(10)));
+        List.of(spec),
+        keyspaces.list().stream().filter(each -> each.name().equals(spec.name())).toList());
   }
 
   @Test
   void anExplicitDefaultMatchesAnUnsetOption() {
-    keyspaces.ensure(
+    KeyspaceSpec defaults =
         KeyspaceSpec.eventual("eventual")
             .defaultLevel(Level.SESSION)
             .readQuorum(Quorum.MAJORITY)
@@ -110,7 +180,12 @@ class KeyspacesTest {
             .minWrite(1)
             .maxValueBytes(1 << 20)
             .syncInterval(Duration.ZERO)
-            .conflictJournal(0));
+            .conflictJournal(0);
+    var stored =
+        node.admin().getCluster(GetClusterRequest.getDefaultInstance()).getKeyspacesList().stream()
+            .filter(keyspace -> keyspace.getName().equals("eventual"))
+            .findAny();
+    assertEquals(List.of(), KeyspaceComparison.differences(defaults.raw(), stored.orElseThrow()));
   }
 
   @Test

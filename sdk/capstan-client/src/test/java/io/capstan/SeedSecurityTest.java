@@ -97,6 +97,32 @@ class SeedSecurityTest {
   }
 
   @Test
+  void aServiceWithoutTheAdminRoleStartsUnlessItsFeedIsOff(@TempDir Path data) throws IOException {
+    try (TestNode node = advertising(CERTIFIED, data);
+        CapstanClient operator = operator(node)) {
+      var hour = KeyspaceSpec.strong("orders").feed(Duration.ofHours(1));
+      Await.result(operator.admin().ensureKeyspaces(List.of(hour.raw()), LIMIT));
+      var user = SetUserRequest.newBuilder().setName("service").setNewToken(true);
+      user.getGrantsBuilder().addGrants(Grant.newBuilder().setRole(Role.ROLE_WRITE));
+      String token = Await.result(operator.admin().setUser(user.build())).getToken();
+      var builder = Capstan.builder().seeds(node.address).tls(admin.authorities()).token(token);
+      try (Capstan client = builder.deadline(LIMIT).build();
+          CapturedLog log = new CapturedLog()) {
+        Keyspaces keyspaces = client.keyspaces();
+        keyspaces.ensure(hour.feed(Duration.ofHours(2)));
+        var unused = log.await("feed is 1h instead of 2h");
+        ConsumerFixture.assertContains(
+            assertThrows(RefusedException.class, () -> keyspaces.alter(hour)), "role 'admin'");
+
+        Await.result(operator.admin().alterKeyspace(hour.withoutFeed().raw(), LIMIT));
+        ConsumerFixture.assertContains(
+            assertThrows(RefusedException.class, () -> keyspaces.ensure(hour)),
+            "kv keyspace alter orders --feed 1h (this user lacks the admin role");
+      }
+    }
+  }
+
+  @Test
   void aConsumerOnlyReadsItsSourceAndWritesItsStore(@TempDir Path data) throws IOException {
     try (TestNode node = advertising(CERTIFIED, data);
         CapstanClient operator = operator(node)) {
