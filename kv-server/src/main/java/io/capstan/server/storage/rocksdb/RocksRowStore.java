@@ -15,6 +15,7 @@ import java.io.Closeable;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -51,6 +52,7 @@ public final class RocksRowStore implements RowStore {
   private final Set<RocksView> views = ConcurrentHashMap.newKeySet();
   private final ManualCompaction compaction = new ManualCompaction();
   private final RocksSpace space;
+  private final DeletionProbes probes = new DeletionProbes();
   private final CorruptFiles corruptFiles = new CorruptFiles();
   // Written under the exclusive lock. Null if closed, or not yet reopened after a failure.
   private @Nullable OpenRocks rocks;
@@ -106,6 +108,14 @@ public final class RocksRowStore implements RowStore {
 
   @Override
   public void write(Batch batch) {
+    List<byte[]> sampled = new ArrayList<>();
+    write(batch, change -> probes.sample(change, sampled::add));
+    if (!options.writeAheadLog()) { // Only STRONG rows are pinned, and scanned while applying.
+      sampled.forEach(key -> DeletionProbes.probe(this, key));
+    }
+  }
+
+  private void write(Batch batch, Consumer<Change> observer) {
     runWhileOpen(
         open -> {
           try (WriteBatch nativeBatch = new WriteBatch();
@@ -119,6 +129,7 @@ public final class RocksRowStore implements RowStore {
             batch.forEach(
                 change -> {
                   add(change, nativeBatch, write);
+                  observer.accept(change);
                   RocksSpace.measure(change, open, sum);
                 });
             open.db().write(open.writeOptions(), nativeBatch);

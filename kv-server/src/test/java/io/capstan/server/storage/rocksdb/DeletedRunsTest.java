@@ -97,6 +97,15 @@ class DeletedRunsTest {
   }
 
   @Test
+  void theFirstScanFindsMostOfALongDeletionKnown() {
+    store.write(puts(ROWS, 4 * ROWS));
+    for (int from = 0; from < 4 * ROWS; from += 500) {
+      store.write(deletes(from, from + 500));
+    }
+    assertCheap(10, () -> assertEquals(List.of(), scan(ScanOrder.FORWARD, 1)));
+  }
+
+  @Test
   void aDurablePutAppears() {
     deleteAllAndScan();
     store.putDurably(key(2000), VALUE);
@@ -130,15 +139,15 @@ class DeletedRunsTest {
   /** The generator runs after the batch's put has been declared, and before it is visible. */
   @Test
   void aPutThatIsInFlightDuringTheFirstScansAppears() {
-    store.write(deletes(0, ROWS));
+    store.write(deletes(0, 1000)); // too few to be probed
     store.write(
-        puts(2000, 2001)
+        puts(500, 501)
             .generate(
                 changes -> {
-                  assertEquals(List.of(), scan(ScanOrder.FORWARD, 1));
-                  assertEquals(List.of(), scan(ScanOrder.FORWARD, 1));
+                  assertEquals(List.of(1000), scan(ScanOrder.FORWARD, 1));
+                  assertEquals(List.of(1000), scan(ScanOrder.FORWARD, 1));
                 }));
-    assertEquals(List.of(2000), scan(ScanOrder.FORWARD, 1));
+    assertEquals(List.of(500), scan(ScanOrder.FORWARD, 1));
   }
 
   @Test
