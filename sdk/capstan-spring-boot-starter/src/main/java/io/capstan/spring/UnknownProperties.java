@@ -53,13 +53,33 @@ final class UnknownProperties {
               "(http.?)?sess[^.]*[.-]k[a-z.-]*sp[a-z.-]*",
               "(spring-sessions)?"));
 
-  /** Matches a value that lists {@code host:port} addresses, whatever its property is called. */
+  /** Matches the variables that Kubernetes sets for each Service, such as one named capstan-tls. */
+  private static final String SERVICE_LINK =
+      ".*\\.(service\\.(host|port.*)|port\\W\\d+\\W+(tcp|udp|sctp).*)";
+
+  /** Matches a value that lists {@code host:port} addresses. */
   private static final String ADDRESSES = "([\\w.:\\[\\]-]*[a-zA-Z.\\]][\\w.\\]-]*:\\d{4,5}[, ]*)+";
 
   private record Unknown(String written, String name, String value, boolean variable) {
     boolean isMeantFor(Target target) {
-      return name.matches(PREFIX + target.names())
-          || (target.equals(SEEDS) && !variable && value.matches(ADDRESSES));
+      return !isServiceLink()
+          && (name.matches(PREFIX + target.names()) || (target.equals(SEEDS) && listsSeeds()));
+    }
+
+    private boolean isServiceLink() {
+      return variable
+          && (name.matches(SERVICE_LINK)
+              || (name.endsWith(".port") && value.matches("(tcp|udp|sctp)://.*")));
+    }
+
+    /**
+     * Leaves a nested name, such as capstan.mail.relay, to the application if its port is not a
+     * node's.
+     */
+    private boolean listsSeeds() {
+      return !variable
+          && value.matches(ADDRESSES)
+          && (name.matches(PREFIX + "[^.]*") || value.matches(".*:740\\d\\b.*"));
     }
   }
 

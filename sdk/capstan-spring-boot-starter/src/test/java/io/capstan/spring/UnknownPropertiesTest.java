@@ -102,6 +102,19 @@ class UnknownPropertiesTest {
   }
 
   @Test
+  void theSettingsOfOtherProgramsStopNoApplication() {
+    for (String setting :
+        List.of(
+            "CAPSTAN_TLS_SERVICE_HOST=10.0.0.7",
+            "CAPSTAN_TLS_SERVICE_PORT_GRPC=7400",
+            "CAPSTAN_CA_PORT=tcp://10.0.0.7:443",
+            "CAPSTAN_SEED_PORT_7400_TCP_ADDR=10.0.0.7",
+            "capstan.mail.relay=smtp:2525")) {
+      assertDoesNotThrow(() -> start(false, setting), setting);
+    }
+  }
+
+  @Test
   void onlyUnknownNamesAreWarnedOf() {
     List<String> warnings = new ArrayList<>();
     var environment =
