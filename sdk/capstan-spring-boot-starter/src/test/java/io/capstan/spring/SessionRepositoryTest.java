@@ -6,6 +6,7 @@ import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.util.Objects.requireNonNull;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -206,6 +207,19 @@ class SessionRepositoryTest {
     first.save(session);
     second.save(slow);
     assertEquals(session.getLastAccessedTime(), load(session).getLastAccessedTime());
+  }
+
+  @Test
+  void aClockThatIsSlightlyBehindNeitherRewritesNorShortensTheSession() {
+    Session session = first.createSession();
+    session.setLastAccessedTime(Instant.now().plusSeconds(55));
+    first.save(session);
+    Entry<String, byte[]> before = row(session);
+    Session behind = load(session);
+    behind.setLastAccessedTime(Instant.now());
+    second.save(behind);
+    assertEquals(before.version(), row(session).version());
+    assertFalse(load(session).getLastAccessedTime().isBefore(session.getLastAccessedTime()));
   }
 
   @Test

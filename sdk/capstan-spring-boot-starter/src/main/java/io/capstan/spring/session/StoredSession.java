@@ -19,6 +19,7 @@ final class StoredSession implements Session {
   private final AttributeCodec codec;
   private final Map<String, Optional<Object>> values = new HashMap<>();
   private final Set<String> changed = new HashSet<>();
+  private final Instant loaded = Instant.now().truncatedTo(ChronoUnit.MILLIS);
   private SessionRow row;
   private SessionId id;
   private Instant savedAccess;
@@ -127,7 +128,18 @@ final class StoredSession implements Session {
 
   @Override
   public synchronized void setLastAccessedTime(Instant time) {
-    accessed = Optional.of(time.truncatedTo(ChronoUnit.MILLIS));
+    Instant exact = time.truncatedTo(ChronoUnit.MILLIS);
+    accessed = Optional.of(isClockBehind(exact) ? savedAccess : exact);
+  }
+
+  /**
+   * Returns true if a current time precedes the saved access only because another instance's clock
+   * is slightly ahead. A larger lead is overwritten, because it would suspend the renewals.
+   */
+  private boolean isClockBehind(Instant time) {
+    return !time.isBefore(loaded)
+        && time.isBefore(savedAccess)
+        && savedAccess.isBefore(time.plus(row.renewalInterval()));
   }
 
   @Override
