@@ -10,7 +10,9 @@ import io.capstan.client.WriteResult;
 import io.capstan.ring.KeyRanges;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
+import java.util.Arrays;
 import java.util.Collection;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
@@ -41,7 +43,7 @@ public final class AsyncKeyspace<K, V> {
   private final boolean reverse;
 
   AsyncKeyspace(Caller caller, Codec<K> keys, Codec<V> values, Duration deadline) {
-    this(caller, keys, values, deadline, false);
+    this(caller, keys.forKeys(), values, deadline, false);
   }
 
   private AsyncKeyspace(
@@ -561,7 +563,7 @@ public final class AsyncKeyspace<K, V> {
    * @see Keyspace#maps
    */
   public <F> AsyncMaps<K, F, V> maps(Codec<F> fields) {
-    return new AsyncMaps<>(this, caller, fields);
+    return new AsyncMaps<>(this, caller, fields.forKeys());
   }
 
   /**
@@ -618,6 +620,19 @@ public final class AsyncKeyspace<K, V> {
 
   byte[] value(V value) {
     return values.encode(Objects.requireNonNull(value, "the value is null"));
+  }
+
+  /**
+   * Returns the encodings that a set's element may have. New elements get the first, which is that
+   * of {@link Codec#forKeys} unless that loses a part of the value, such as a time zone.
+   */
+  List<byte[]> element(V element) {
+    byte[] exact = value(element);
+    Codec<V> original = values.forKeys();
+    byte[] bytes = original.equals(values) ? exact : original.encode(element);
+    return Arrays.equals(bytes, exact) || ValueCondition.isSame(values, bytes, exact)
+        ? List.of(bytes)
+        : List.of(exact, bytes);
   }
 
   private ValueCondition<V> condition(V expected) {

@@ -4,6 +4,8 @@ import com.google.protobuf.ByteString;
 import java.util.LinkedHashSet;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Function;
 import java.util.function.UnaryOperator;
 
 /**
@@ -45,18 +47,30 @@ public final class AsyncSets<K, E> extends CrdtView<AsyncSets<K, E>> {
   /** Checks whether a set contains {@code element}, comparing encoded bytes. */
   public CompletableFuture<Boolean> contains(K key, E element) {
     return caller.read(
-        "contains", key, sender -> sets(sender).contains(rows.key(key), rows.value(element)));
+        "contains",
+        key,
+        sender -> any(element, bytes -> sets(sender).contains(rows.key(key), bytes)));
   }
 
   /** Adds an element, creating the set if necessary. */
   public CompletableFuture<Void> add(K key, E element) {
-    return caller.write("add", key, sender -> sets(sender).add(rows.key(key), rows.value(element)));
+    return caller.write(
+        "add", key, sender -> sets(sender).add(rows.key(key), rows.element(element).get(0)));
   }
 
   /** Removes an element. The result is whether it was present. */
   public CompletableFuture<Boolean> remove(K key, E element) {
     return caller.write(
-        "remove", key, sender -> sets(sender).remove(rows.key(key), rows.value(element)));
+        "remove", key, sender -> any(element, bytes -> sets(sender).remove(rows.key(key), bytes)));
+  }
+
+  /** Makes the call for each encoding of the element. The result is true if any call's is. */
+  private CompletionStage<Boolean> any(E element, Function<byte[], CompletionStage<Boolean>> call) {
+    CompletionStage<Boolean> result = CompletableFuture.completedStage(false);
+    for (byte[] bytes : rows.element(element)) {
+      result = result.thenCompose(before -> call.apply(bytes).thenApply(now -> before || now));
+    }
+    return result;
   }
 
   private static io.capstan.client.merge.AsyncSets sets(Caller sender) {

@@ -38,6 +38,15 @@ public interface Codec<T> {
     return Arrays.equals(encode(first), encode(second));
   }
 
+  /**
+   * Returns the codec that the client uses for keys and map fields, which it finds by their bytes.
+   * A codec whose encoding has changed returns one that still writes the original encoding. The
+   * default returns this codec.
+   */
+  default Codec<T> forKeys() {
+    return this;
+  }
+
   /** Returns a codec for UTF-8 strings. Keys encoded with it are scanned in code point order. */
   static Codec<String> utf8() {
     return TextCodec.UTF_8;

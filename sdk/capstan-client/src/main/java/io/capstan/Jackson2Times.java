@@ -64,6 +64,9 @@ final class Jackson2Times {
     @Override
     public JsonSerializer<?> modifySerializer(
         SerializationConfig config, BeanDescription bean, JsonSerializer<?> found) {
+      if (DateText.covers(bean.getBeanClass())) {
+        return new DateWriter(found);
+      }
       TimeFormat format = TimeFormat.of(bean.getBeanClass()).orElse(null);
       return format == null ? found : new Writer(format, found);
     }
@@ -73,6 +76,9 @@ final class Jackson2Times {
     @Override
     public JsonDeserializer<?> modifyDeserializer(
         DeserializationConfig config, BeanDescription bean, JsonDeserializer<?> found) {
+      if (DateText.covers(bean.getBeanClass())) {
+        return new DateReader(bean.getBeanClass(), found);
+      }
       TimeFormat format = TimeFormat.of(bean.getBeanClass()).orElse(null);
       return format == null || found instanceof Reader ? found : new Reader(format, found, false);
     }
@@ -160,6 +166,77 @@ final class Jackson2Times {
         elements.add(json.getText());
       }
       return elements;
+    }
+  }
+
+  private static final class DateWriter extends StdSerializer<Object>
+      implements ContextualSerializer {
+    private final JsonSerializer<Object> other;
+
+    @SuppressWarnings("unchecked") // both get the same values
+    DateWriter(JsonSerializer<?> other) {
+      super(Object.class);
+      this.other = (JsonSerializer<Object>) other;
+    }
+
+    @Override
+    public JsonSerializer<?> createContextual(SerializerProvider context, BeanProperty property)
+        throws JsonMappingException {
+      JsonSerializer<?> own = context.handlePrimaryContextualization(other, property);
+      return DateText.isCustom(findFormatOverrides(context, property, handledType()))
+          ? own
+          : new DateWriter(own);
+    }
+
+    @Override
+    public void serialize(Object value, JsonGenerator json, SerializerProvider context)
+        throws IOException {
+      String text = DateText.of(value).orElse(null);
+      if (text == null) {
+        other.serialize(value, json, context);
+      } else {
+        json.writeString(text);
+      }
+    }
+
+    @Override
+    public void serializeWithType(
+        Object value, JsonGenerator json, SerializerProvider context, TypeSerializer types)
+        throws IOException {
+      WritableTypeId id = types.typeId(value, JsonToken.VALUE_STRING);
+      types.writeTypePrefix(json, id);
+      serialize(value, json, context);
+      types.writeTypeSuffix(json, id);
+    }
+  }
+
+  private static final class DateReader extends StdScalarDeserializer<Object>
+      implements ContextualDeserializer {
+    private final JsonDeserializer<?> other;
+
+    DateReader(Class<?> type, JsonDeserializer<?> other) {
+      super(type);
+      this.other = other;
+    }
+
+    @Override
+    public JsonDeserializer<?> createContextual(
+        DeserializationContext context, BeanProperty property) throws JsonMappingException {
+      JsonDeserializer<?> own =
+          context.handlePrimaryContextualization(
+              other, property, context.constructType(handledType()));
+      return DateText.isCustom(findFormatOverrides(context, property, handledType()))
+          ? own
+          : new DateReader(handledType(), own);
+    }
+
+    @Override
+    public Object deserialize(JsonParser json, DeserializationContext context) throws IOException {
+      Object exact =
+          json.hasToken(JsonToken.VALUE_STRING)
+              ? DateText.parse(handledType(), json.getText()).orElse(null)
+              : null;
+      return exact != null ? exact : other.deserialize(json, context);
     }
   }
 

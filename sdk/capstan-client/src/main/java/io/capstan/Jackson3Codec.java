@@ -26,30 +26,37 @@ import tools.jackson.databind.json.JsonMapper;
 public final class Jackson3Codec<T> implements Codec<T> {
   private final ObjectReader reader;
   private final ObjectWriter writer;
+  private final Codec<T> keys;
 
-  private Jackson3Codec(ObjectMapper mapper, JavaType type) {
+  private Jackson3Codec(ObjectMapper mapper, ObjectMapper keyMapper, JavaType type) {
     this.reader = mapper.readerFor(type).without(JsonNodeFeature.STRIP_TRAILING_BIGDECIMAL_ZEROES);
     this.writer = mapper.writerFor(type);
+    this.keys =
+        keyMapper.equals(mapper)
+            ? this
+            : Codec.of(new Jackson3Codec<T>(keyMapper, keyMapper, type)::encode, this::decode);
   }
 
   /** Returns a codec that reads the rows of {@link JsonCodec#of(Class)}, and the reverse. */
   public static <T> Jackson3Codec<T> of(Class<T> type) {
-    return of(type, SharedMapper.MAPPER);
+    return new Jackson3Codec<>(
+        SharedMapper.MAPPER, SharedMapper.KEYS, SharedMapper.MAPPER.constructType(type));
   }
 
   /** Returns a codec that uses the given mapper, such as that of your web framework. */
   public static <T> Jackson3Codec<T> of(Class<T> type, ObjectMapper mapper) {
-    return new Jackson3Codec<>(mapper, mapper.constructType(type));
+    return new Jackson3Codec<>(mapper, mapper, mapper.constructType(type));
   }
 
   /** Returns a codec for a generic type, such as {@code new TypeReference<List<Order>>() {}}. */
   public static <T> Jackson3Codec<T> of(TypeReference<T> type) {
-    return of(type, SharedMapper.MAPPER);
+    return new Jackson3Codec<>(
+        SharedMapper.MAPPER, SharedMapper.KEYS, SharedMapper.MAPPER.constructType(type));
   }
 
   /** Returns a codec for a generic type that uses the given mapper. */
   public static <T> Jackson3Codec<T> of(TypeReference<T> type, ObjectMapper mapper) {
-    return new Jackson3Codec<>(mapper, mapper.constructType(type));
+    return new Jackson3Codec<>(mapper, mapper, mapper.constructType(type));
   }
 
   @Override
@@ -63,6 +70,11 @@ public final class Jackson3Codec<T> implements Codec<T> {
       boolean isText = reader.parserFactory() instanceof JsonFactory;
       return reader.readValue(isText ? new Jackson3Numbers(json) : json);
     }
+  }
+
+  @Override
+  public Codec<T> forKeys() {
+    return keys;
   }
 
   /** Compares values, ignoring the order in which JSON lists a set's or a map's entries. */
@@ -91,14 +103,19 @@ public final class Jackson3Codec<T> implements Codec<T> {
 
   /** Jackson 2's defaults keep stored rows readable when an application changes versions. */
   private static final class SharedMapper {
-    static final ObjectMapper MAPPER =
+    /** Writes the bytes of release 4. */
+    static final JsonMapper KEYS =
         JsonMapper.builderWithJackson2Defaults()
             .accessorNaming(new Jackson2Naming())
             .findAndAddModules()
-            .addModule(Jackson3Times.overrides())
             .disable(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES)
-            .disable(DateTimeFeature.ADJUST_DATES_TO_CONTEXT_TIME_ZONE)
+            .disable(
+                DateTimeFeature.WRITE_DATES_AS_TIMESTAMPS,
+                DateTimeFeature.WRITE_DURATIONS_AS_TIMESTAMPS,
+                DateTimeFeature.ADJUST_DATES_TO_CONTEXT_TIME_ZONE)
             .enable(DateTimeFeature.WRITE_DATES_WITH_ZONE_ID)
             .build();
+
+    static final ObjectMapper MAPPER = KEYS.rebuild().addModule(Jackson3Times.overrides()).build();
   }
 }

@@ -39,6 +39,9 @@ final class Jackson3Times {
     @Override
     public ValueSerializer<?> modifySerializer(
         SerializationConfig config, BeanDescription.Supplier bean, ValueSerializer<?> found) {
+      if (DateText.covers(bean.getBeanClass())) {
+        return new DateWriter(found);
+      }
       Class<?> type = bean.getBeanClass();
       TimeFormat format = type == Month.class ? TimeFormat.MONTH : TimeFormat.of(type).orElse(null);
       return format == null ? found : new Writer(format, found);
@@ -49,6 +52,9 @@ final class Jackson3Times {
     @Override
     public ValueDeserializer<?> modifyDeserializer(
         DeserializationConfig config, BeanDescription.Supplier bean, ValueDeserializer<?> found) {
+      if (DateText.covers(bean.getBeanClass())) {
+        return new DateReader(bean.getBeanClass(), found);
+      }
       TimeFormat format = TimeFormat.of(bean.getBeanClass()).orElse(null);
       return format == null ? found : new Reader(format, found, false);
     }
@@ -114,6 +120,73 @@ final class Jackson3Times {
       return json.hasToken(JsonToken.VALUE_STRING)
           ? format.parse(json.getString(), () -> other.deserialize(json, context), isCustom)
           : other.deserialize(json, context);
+    }
+  }
+
+  private static final class DateWriter extends StdSerializer<Object> {
+    private final ValueSerializer<Object> other;
+
+    @SuppressWarnings("unchecked") // both get the same values
+    DateWriter(ValueSerializer<?> other) {
+      super(Object.class);
+      this.other = (ValueSerializer<Object>) other;
+    }
+
+    @Override
+    public ValueSerializer<?> createContextual(
+        SerializationContext context, BeanProperty property) {
+      ValueSerializer<?> own = context.handlePrimaryContextualization(other, property);
+      return DateText.isCustom(findFormatOverrides(context, property, handledType()))
+          ? own
+          : new DateWriter(own);
+    }
+
+    @Override
+    public void serialize(Object value, JsonGenerator json, SerializationContext context) {
+      String text = DateText.of(value).orElse(null);
+      if (text == null) {
+        other.serialize(value, json, context);
+      } else {
+        json.writeString(text);
+      }
+    }
+
+    @Override
+    public void serializeWithType(
+        Object value, JsonGenerator json, SerializationContext context, TypeSerializer types) {
+      WritableTypeId id = types.typeId(value, JsonToken.VALUE_STRING);
+      types.writeTypePrefix(json, context, id);
+      serialize(value, json, context);
+      types.writeTypeSuffix(json, context, id);
+    }
+  }
+
+  private static final class DateReader extends StdScalarDeserializer<Object> {
+    private final ValueDeserializer<?> other;
+
+    DateReader(Class<?> type, ValueDeserializer<?> other) {
+      super(type);
+      this.other = other;
+    }
+
+    @Override
+    public ValueDeserializer<?> createContextual(
+        DeserializationContext context, BeanProperty property) {
+      ValueDeserializer<?> own =
+          context.handlePrimaryContextualization(
+              other, property, context.constructType(handledType()));
+      return DateText.isCustom(findFormatOverrides(context, property, handledType()))
+          ? own
+          : new DateReader(handledType(), own);
+    }
+
+    @Override
+    public Object deserialize(JsonParser json, DeserializationContext context) {
+      Object exact =
+          json.hasToken(JsonToken.VALUE_STRING)
+              ? DateText.parse(handledType(), json.getString()).orElse(null)
+              : null;
+      return exact != null ? exact : other.deserialize(json, context);
     }
   }
 

@@ -29,10 +29,15 @@ import java.util.Objects;
 public final class JsonCodec<T> implements Codec<T> {
   private final ObjectReader reader;
   private final ObjectWriter writer;
+  private final Codec<T> keys;
 
-  private JsonCodec(ObjectMapper mapper, JavaType type) {
+  private JsonCodec(ObjectMapper mapper, ObjectMapper keyMapper, JavaType type) {
     this.reader = keepingScales(mapper.readerFor(type));
     this.writer = mapper.writerFor(type);
+    this.keys =
+        keyMapper.equals(mapper)
+            ? this
+            : Codec.of(new JsonCodec<T>(keyMapper, keyMapper, type)::encode, this::decode);
   }
 
   /** Keeps trees from turning 1.50 into 1.5, in a way that Jackson before 2.15 supports too. */
@@ -47,22 +52,24 @@ public final class JsonCodec<T> implements Codec<T> {
    * unknown fields. Whichever modules those are, it stores times as ISO 8601 text with their zones.
    */
   public static <T> JsonCodec<T> of(Class<T> type) {
-    return of(type, SharedMapper.MAPPER);
+    return new JsonCodec<>(
+        SharedMapper.MAPPER, SharedMapper.KEYS, SharedMapper.MAPPER.constructType(type));
   }
 
   /** Returns a codec that uses the given mapper, such as that of your web framework. */
   public static <T> JsonCodec<T> of(Class<T> type, ObjectMapper mapper) {
-    return new JsonCodec<>(mapper, mapper.constructType(type));
+    return new JsonCodec<>(mapper, mapper, mapper.constructType(type));
   }
 
   /** Returns a codec for a generic type, such as {@code new TypeReference<List<Order>>() {}}. */
   public static <T> JsonCodec<T> of(TypeReference<T> type) {
-    return of(type, SharedMapper.MAPPER);
+    return new JsonCodec<>(
+        SharedMapper.MAPPER, SharedMapper.KEYS, SharedMapper.MAPPER.constructType(type));
   }
 
   /** Returns a codec for a generic type that uses the given mapper. */
   public static <T> JsonCodec<T> of(TypeReference<T> type, ObjectMapper mapper) {
-    return new JsonCodec<>(mapper, mapper.constructType(type));
+    return new JsonCodec<>(mapper, mapper, mapper.constructType(type));
   }
 
   @Override
@@ -82,6 +89,11 @@ public final class JsonCodec<T> implements Codec<T> {
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
+  }
+
+  @Override
+  public Codec<T> forKeys() {
+    return keys;
   }
 
   /** Compares values, ignoring the order in which JSON lists a set's or a map's entries. */
@@ -113,14 +125,18 @@ public final class JsonCodec<T> implements Codec<T> {
   }
 
   private static final class SharedMapper {
-    static final ObjectMapper MAPPER =
-        JsonMapper.builder()
-            .addModules(Jackson2Times.defaults(), new Jackson2Optionals())
-            .findAndAddModules()
-            .addModule(Jackson2Times.overrides())
-            .disable(
-                DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES,
-                DeserializationFeature.ADJUST_DATES_TO_CONTEXT_TIME_ZONE)
-            .build();
+    /** Writes the bytes of release 4, in which a module on the class path formats the times. */
+    static final ObjectMapper KEYS = builder().build();
+
+    static final ObjectMapper MAPPER = builder().addModule(Jackson2Times.overrides()).build();
+
+    private static JsonMapper.Builder builder() {
+      return JsonMapper.builder()
+          .addModules(Jackson2Times.defaults(), new Jackson2Optionals())
+          .findAndAddModules()
+          .disable(
+              DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES,
+              DeserializationFeature.ADJUST_DATES_TO_CONTEXT_TIME_ZONE);
+    }
   }
 }

@@ -99,8 +99,23 @@ final class ValueCondition<V> {
   }
 
   private boolean isExpected(byte[] stored) {
+    return isSame(codec, stored, encoding) || isOutdatedEncoding(stored);
+  }
+
+  /** Recognizes the expected value in an encoding that lost a part of it, such as a time zone. */
+  private boolean isOutdatedEncoding(byte[] stored) {
     try {
-      return codec.isSameValue(codec.decode(stored), codec.decode(encoding));
+      return Arrays.equals(stored, codec.forKeys().encode(codec.decode(encoding)))
+          && !Arrays.equals(stored, codec.encode(codec.decode(stored)));
+    } catch (RuntimeException undecodable) {
+      return false;
+    }
+  }
+
+  /** Returns true if both encodings can be decoded, and have the same value. */
+  static <V> boolean isSame(Codec<V> codec, byte[] first, byte[] second) {
+    try {
+      return codec.isSameValue(codec.decode(first), codec.decode(second));
     } catch (RuntimeException undecodable) {
       return false;
     }

@@ -97,10 +97,18 @@ enum JacksonClassPath {
 
   /** Returns this class path's {@link Codec#json}. */
   <T> Codec<T> json(Class<T> type) {
-    Object codec = call("json", Class.class, null, type);
+    return adapt(type, call("json", null, List.of(Class.class), type));
+  }
+
+  /** Returns the {@link Codec#forKeys} of this class path's {@link Codec#json}. */
+  <T> Codec<T> keys(Class<T> type) {
+    return adapt(type, call("forKeys", call("json", null, List.of(Class.class), type), List.of()));
+  }
+
+  private <T> Codec<T> adapt(Class<T> type, Object codec) {
     return Codec.of(
-        value -> (byte[]) call("encode", Object.class, codec, value),
-        bytes -> type.cast(call("decode", byte[].class, codec, bytes)));
+        value -> (byte[]) call("encode", codec, List.of(Object.class), value),
+        bytes -> type.cast(call("decode", codec, List.of(byte[].class), bytes)));
   }
 
   Class<?> treeType() throws ClassNotFoundException {
@@ -108,14 +116,15 @@ enum JacksonClassPath {
         (this == JACKSON_3 ? "tools" : "com.fasterxml") + ".jackson.databind.JsonNode");
   }
 
-  private Object call(String method, Class<?> parameter, @Nullable Object codec, Object argument) {
+  private Object call(
+      String method, @Nullable Object codec, List<Class<?>> parameters, Object... arguments) {
     ClassLoader before = Thread.currentThread().getContextClassLoader();
     Thread.currentThread().setContextClassLoader(classes); // where Jackson finds its modules
     try {
       return classes
           .loadClass(Codec.class.getName())
-          .getMethod(method, parameter)
-          .invoke(codec, argument);
+          .getMethod(method, parameters.toArray(Class<?>[]::new))
+          .invoke(codec, arguments);
     } catch (InvocationTargetException e) {
       throw new IllegalArgumentException(this + ": " + e.getCause(), e.getCause());
     } catch (ReflectiveOperationException e) {

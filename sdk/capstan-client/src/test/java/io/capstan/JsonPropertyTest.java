@@ -13,6 +13,7 @@ import com.fasterxml.jackson.databind.ObjectMapper;
 import java.io.IOException;
 import java.math.BigDecimal;
 import java.math.BigInteger;
+import java.sql.Timestamp;
 import java.time.DayOfWeek;
 import java.time.Duration;
 import java.time.Instant;
@@ -29,7 +30,9 @@ import java.time.YearMonth;
 import java.time.ZoneId;
 import java.time.ZoneOffset;
 import java.time.ZonedDateTime;
+import java.util.Calendar;
 import java.util.Date;
+import java.util.GregorianCalendar;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -46,9 +49,26 @@ import tools.jackson.databind.json.JsonMapper;
 class JsonPropertyTest {
   private static final int SEEDS = Integer.getInteger("capstan.rounds", 40);
 
+  /** A mapper of release 4, like the next. */
+  private static final ObjectMapper WITH_TIME_MODULE = new ObjectMapper().findAndRegisterModules();
+
+  private static final JsonMapper JACKSON_3 =
+      JsonMapper.builderWithJackson2Defaults()
+          .disable(
+              DateTimeFeature.WRITE_DATES_AS_TIMESTAMPS,
+              DateTimeFeature.WRITE_DURATIONS_AS_TIMESTAMPS,
+              DateTimeFeature.ADJUST_DATES_TO_CONTEXT_TIME_ZONE)
+          .enable(DateTimeFeature.WRITE_DATES_WITH_ZONE_ID)
+          .build();
+
+  record Dates(Date date, Map<Date, String> names) {}
+
+  record Precise(Timestamp stamp, Calendar calendar) {}
+
+  record Mixed(Times times, Keys keys, Dates dates) {}
+
   record Times(
       Instant instant,
-      Date date,
       Duration duration,
       ZonedDateTime zoned,
       OffsetDateTime offset,
@@ -70,7 +90,7 @@ class JsonPropertyTest {
       Map<LocalDate, Map<LocalDateTime, Map<LocalTime, Map<Duration, Map<Period, Long>>>>> locals,
       Map<Year, Map<YearMonth, Map<Month, Map<MonthDay, Map<ZoneId, Map<ZoneOffset, Long>>>>>>
           parts,
-      Map<BigDecimal, Map<Double, Map<UUID, Map<Date, String>>>> others) {}
+      Map<BigDecimal, Map<Double, Map<UUID, String>>> others) {}
 
   record Numbers(Long large, Double fraction, Float single, BigDecimal decimal, BigInteger huge) {}
 
@@ -123,20 +143,73 @@ class JsonPropertyTest {
   @ParameterizedTest
   @EnumSource(mode = EnumSource.Mode.EXCLUDE, names = "MILLIS_MODULE")
   void theTimesOfRelease4AreRead(JacksonClassPath path) throws IOException {
-    ObjectMapper withTimeModule = new ObjectMapper().findAndRegisterModules();
-    JsonMapper jackson3 =
-        JsonMapper.builderWithJackson2Defaults()
-            .disable(
-                DateTimeFeature.WRITE_DATES_AS_TIMESTAMPS,
-                DateTimeFeature.WRITE_DURATIONS_AS_TIMESTAMPS)
-            .enable(DateTimeFeature.WRITE_DATES_WITH_ZONE_ID)
-            .build();
     Codec<Times> codec = path.json(Times.class);
     for (int seed = 0; seed < SEEDS; seed++) {
       Times utc = new RandomValues(seed).inUtc().of(Times.class);
-      assertEquals(utc, codec.decode(withTimeModule.writeValueAsBytes(utc)), "seed " + seed);
+      assertEquals(utc, codec.decode(WITH_TIME_MODULE.writeValueAsBytes(utc)), "seed " + seed);
       Times zoned = new RandomValues(seed).of(Times.class);
-      assertEquals(zoned, codec.decode(jackson3.writeValueAsBytes(zoned)), "seed " + seed);
+      assertEquals(zoned, codec.decode(JACKSON_3.writeValueAsBytes(zoned)), "seed " + seed);
+    }
+  }
+
+  @Test
+  void keysKeepTheBytesOfRelease4() throws IOException {
+    for (int seed = 0; seed < SEEDS; seed++) {
+      Mixed key = new RandomValues(seed).of(Mixed.class);
+      assertEquals(
+          text(WITH_TIME_MODULE.writeValueAsBytes(key)),
+          text(JacksonClassPath.TIME_MODULE.keys(Mixed.class).encode(key)));
+      assertEquals(
+          text(JACKSON_3.writeValueAsBytes(key)),
+          text(JacksonClassPath.JACKSON_3.keys(Mixed.class).encode(key)));
+    }
+  }
+
+  @Test
+  void release4ReadsTheNewRows() throws IOException {
+    for (int seed = 0; seed < SEEDS; seed++) {
+      Times utc = new RandomValues(seed).inUtc().of(Times.class);
+      byte[] row = Codec.json(Times.class).encode(utc);
+      assertEquals(utc, WITH_TIME_MODULE.readValue(row, Times.class), "seed " + seed);
+      assertEquals(utc, JACKSON_3.readValue(row, Times.class), "seed " + seed);
+    }
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  void datesKeepTheFormsOfRelease4(JacksonClassPath path) throws IOException {
+    Codec<Dates> codec = path.json(Dates.class);
+    for (int seed = 0; seed < SEEDS; seed++) {
+      Dates dates = new RandomValues(seed).of(Dates.class);
+      String millis = text(WITH_TIME_MODULE.writeValueAsBytes(dates));
+      String iso = text(JACKSON_3.writeValueAsBytes(dates));
+      assertEquals(path == JacksonClassPath.JACKSON_3 ? iso : millis, text(codec.encode(dates)));
+      assertEquals(dates, codec.decode(millis.getBytes(UTF_8)));
+      assertEquals(dates, codec.decode(iso.getBytes(UTF_8)));
+    }
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  void aTimestampKeepsItsNanosecondsAndACalendarItsOffset(JacksonClassPath path)
+      throws IOException {
+    Codec<Precise> codec = path.json(Precise.class);
+    for (String text :
+        List.of(
+            "2027-03-01T00:30:00.123456789+01:00",
+            "1969-12-31T23:59:58.000001-03:30",
+            "2027-03-01T00:30+05:45",
+            "2027-03-01T00:30Z")) {
+      ZonedDateTime time = ZonedDateTime.parse(text);
+      Precise put = new Precise(Timestamp.from(time.toInstant()), GregorianCalendar.from(time));
+      byte[] row = codec.encode(put);
+      Precise read = codec.decode(row);
+      assertEquals(put.stamp(), read.stamp());
+      assertEquals(0, put.calendar().compareTo(read.calendar()));
+      assertEquals(time.getHour(), read.calendar().get(Calendar.HOUR_OF_DAY));
+      assertEquals(
+          0, put.calendar().compareTo(WITH_TIME_MODULE.readValue(row, Precise.class).calendar()));
+      assertEquals(0, put.calendar().compareTo(JACKSON_3.readValue(row, Precise.class).calendar()));
     }
   }
 

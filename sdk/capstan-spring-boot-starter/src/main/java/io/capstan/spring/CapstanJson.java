@@ -27,7 +27,7 @@ import tools.jackson.databind.json.JsonMapper;
  * otherwise Jackson 2. Without such a bean, {@link #codec} is {@link Codec#json}. Thread-safe.
  *
  * <p>The codecs use a copy of the mapper that keeps the zones and offsets of times. Jackson's
- * defaults would move them to UTC, and possibly to another date.
+ * defaults would move them to UTC, and possibly to another date. Keys use the mapper itself.
  */
 public final class CapstanJson {
   private final BeanFactory beans;
@@ -50,6 +50,23 @@ public final class CapstanJson {
     return ClassUtils.isPresent(className, CapstanJson.class.getClassLoader());
   }
 
+  private record Forms<T>(Codec<T> values, Codec<T> forKeys) implements Codec<T> {
+    @Override
+    public byte[] encode(T value) {
+      return values.encode(value);
+    }
+
+    @Override
+    public T decode(byte[] bytes) {
+      return values.decode(bytes);
+    }
+
+    @Override
+    public boolean isSameValue(T first, T second) {
+      return values.isSameValue(first, second);
+    }
+  }
+
   // Separate classes, because either library may be absent.
   private static final class Zoned {
     static final List<Class<?>> TYPES = List.of(ZonedDateTime.class, OffsetDateTime.class);
@@ -63,7 +80,10 @@ public final class CapstanJson {
   private static final class Jackson3 {
     static <T> @Nullable Codec<T> codec(BeanFactory beans, Class<T> type) {
       JsonMapper mapper = beans.getBeanProvider(JsonMapper.class).getIfAvailable();
-      return mapper == null ? null : Jackson3Codec.of(type, keepingZones(mapper));
+      return mapper == null
+          ? null
+          : new Forms<>(
+              Jackson3Codec.of(type, keepingZones(mapper)), Jackson3Codec.of(type, mapper));
     }
 
     private static JsonMapper keepingZones(JsonMapper mapper) {
@@ -84,7 +104,9 @@ public final class CapstanJson {
   private static final class Jackson2 {
     static <T> @Nullable Codec<T> codec(BeanFactory beans, Class<T> type) {
       ObjectMapper mapper = beans.getBeanProvider(ObjectMapper.class).getIfAvailable();
-      return mapper == null ? null : JsonCodec.of(type, keepingZones(mapper));
+      return mapper == null
+          ? null
+          : new Forms<>(JsonCodec.of(type, keepingZones(mapper)), JsonCodec.of(type, mapper));
     }
 
     private static ObjectMapper keepingZones(ObjectMapper mapper) {

@@ -123,6 +123,15 @@ class AutoConfigurationTest {
   }
 
   @Test
+  void jsonKeysKeepTheBytesOfRelease4() {
+    var at = ZonedDateTime.parse("2027-03-01T00:30+01:00[Europe/Paris]");
+    Codec<ZonedDateTime> keys =
+        FIRST.getBean(CapstanJson.class).codec(ZonedDateTime.class).forKeys();
+    assertEquals(
+        "\"2027-03-01T00:30:00+01:00\"", new String(keys.encode(at), StandardCharsets.UTF_8));
+  }
+
+  @Test
   void theApplicationsBeansWinAndItsKeyspacesAreStillEnsured() {
     try (var context = run(OwnBeans.class, "--management.health.capstan.enabled=false")) {
       assertSame(context.getBean("ownClient"), context.getBean(Capstan.class));
