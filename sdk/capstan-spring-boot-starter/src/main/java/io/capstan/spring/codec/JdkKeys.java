@@ -1,5 +1,6 @@
 package io.capstan.spring.codec;
 
+import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.File;
 import java.io.IOException;
@@ -32,6 +33,7 @@ import java.util.function.Function;
 import java.util.regex.Pattern;
 import javax.security.auth.x500.X500Principal;
 import org.jspecify.annotations.Nullable;
+import org.springframework.core.ConfigurableObjectInputStream;
 
 /** The texts of JDK types, whose fields cannot be read. */
 final class JdkKeys {
@@ -97,6 +99,7 @@ final class JdkKeys {
     return Arrays.asList(url.getProtocol(), port, url.getFile(), url.getRef()).toString();
   }
 
+  /** Returns empty if the value is not serializable, or compares state that this form omits. */
   static Optional<Serialized> serialized(Object value) {
     var bytes = new ByteArrayOutputStream();
     boolean[] hashesIdentity = {false};
@@ -116,8 +119,21 @@ final class JdkKeys {
     } catch (IOException notSerializable) {
       return Optional.empty();
     }
+    if (!restores(bytes.toByteArray(), value)) {
+      return Optional.empty();
+    }
     String digest = KeyText.sha256(HexFormat.of().formatHex(bytes.toByteArray()));
     return Optional.of(new Serialized(digest, hashesIdentity[0]));
+  }
+
+  @SuppressWarnings("BanSerializableRead") // this process has just written the bytes
+  private static boolean restores(byte[] bytes, Object value) {
+    ClassLoader classes = value.getClass().getClassLoader();
+    try (var in = new ConfigurableObjectInputStream(new ByteArrayInputStream(bytes), classes)) {
+      return value.equals(in.readObject());
+    } catch (IOException | ClassNotFoundException | RuntimeException unreadable) {
+      return false;
+    }
   }
 
   /** Normalizes the parts whose case {@link URI#equals} ignores, and the digits of the port. */

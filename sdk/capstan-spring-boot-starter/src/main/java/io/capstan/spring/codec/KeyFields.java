@@ -29,7 +29,7 @@ import org.springframework.util.StringUtils;
  * @param values the values of the fields, in the order of their names
  */
 record KeyFields(Class<?> type, Map<Field, @Nullable Object> values) {
-  private static final SpringObjenesis INSTANCES = new SpringObjenesis();
+  static final SpringObjenesis INSTANCES = new SpringObjenesis();
 
   private static final List<UnaryOperator<String>> STRING_NORMALIZATIONS =
       List.of(
@@ -97,11 +97,53 @@ record KeyFields(Class<?> type, Map<Field, @Nullable Object> values) {
         type = type.getSuperclass()) {
       if (!Modifier.isAbstract(type.getModifiers())) {
         KeyFields general = of(key, type);
-        general = general.isEqualTo(key) ? general : general.fromOverridingGetters(key);
-        state = general.isEqualTo(key) ? general : state;
+        if (!general.isEqualTo(key)) {
+          general = general.fromOverridingGetters(key);
+          state = general.isEqualTo(key) ? general : state;
+        } else if (!general.hidesFieldOf(state, key)) {
+          state = general;
+        }
       }
     }
     return state;
+  }
+
+  private boolean hidesFieldOf(KeyFields subclass, Object key) {
+    return subclass.values.keySet().stream()
+        .anyMatch(field -> !values.containsKey(field) && alsoMatches(subclass.altered(field), key));
+  }
+
+  /**
+   * Returns whether this state equals a variant that the key does not equal. Such an {@code equals}
+   * is not transitive, as when a missing ID matches any ID, so this state cannot stand for the key.
+   */
+  private boolean alsoMatches(KeyFields variant, Object key) {
+    Object other;
+    try {
+      other = variant.newInstance();
+    } catch (ReflectiveOperationException | RuntimeException rejected) {
+      return true; // Nothing rules it out.
+    }
+    try {
+      return hashedInstance().equals(other) && !variant.isEqualTo(key);
+    } catch (ReflectiveOperationException | RuntimeException | AssertionError rejected) {
+      return false;
+    }
+  }
+
+  /** Fills a cached hash code, which {@code equals} may compare only if it is present. */
+  private Object hashedInstance() throws ReflectiveOperationException {
+    Object copy = newInstance();
+    try {
+      int unused = copy.hashCode();
+      return copy;
+    } catch (RuntimeException rejected) {
+      return newInstance();
+    }
+  }
+
+  private KeyFields altered(Field field) {
+    return with(field, OtherValue.than(values.get(field)));
   }
 
   /** Returns the state that a proxy presents, which overrides getters and leaves fields empty. */
@@ -123,6 +165,9 @@ record KeyFields(Class<?> type, Map<Field, @Nullable Object> values) {
 
   private KeyFields simplify(Field field, Object key) {
     KeyFields state = withIfEqual(field, zero(field), key);
+    if (state.isSet(field) != isSet(field) && state.alsoMatches(altered(field), key)) {
+      state = this;
+    }
     if (state.values.get(field) instanceof BigDecimal decimal) {
       return state.withIfEqual(field, decimal.stripTrailingZeros(), key);
     }
@@ -138,9 +183,14 @@ record KeyFields(Class<?> type, Map<Field, @Nullable Object> values) {
     if (Objects.equals(value, values.get(field))) {
       return this;
     }
+    KeyFields changed = with(field, value);
+    return changed.isEqualTo(key) ? changed : this;
+  }
+
+  private KeyFields with(Field field, @Nullable Object value) {
     var changed = new KeyFields(type, new LinkedHashMap<>(values));
     changed.values.put(field, value);
-    return changed.isEqualTo(key) ? changed : this;
+    return changed;
   }
 
   /** Returns this state with some fields set to null or zero. */
@@ -164,7 +214,7 @@ record KeyFields(Class<?> type, Map<Field, @Nullable Object> values) {
     }
   }
 
-  private boolean isEqualTo(Object key) {
+  boolean isEqualTo(Object key) {
     try {
       Object copy = newInstance();
       return copy.equals(key) && key.equals(copy);

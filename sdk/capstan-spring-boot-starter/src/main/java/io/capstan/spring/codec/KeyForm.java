@@ -3,7 +3,6 @@ package io.capstan.spring.codec;
 import io.capstan.spring.codec.EqualsCode.Hash;
 import io.capstan.spring.codec.EqualsCode.Kind;
 import java.lang.reflect.Field;
-import java.lang.reflect.Method;
 import java.lang.reflect.Modifier;
 import java.net.URL;
 import java.util.AbstractMap;
@@ -24,7 +23,6 @@ import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
-import org.springframework.aop.framework.AopProxyUtils;
 import org.springframework.util.ClassUtils;
 import org.springframework.util.ObjectUtils;
 import org.springframework.util.ReflectionUtils;
@@ -51,13 +49,14 @@ public record KeyForm(String text, String exact, String group, boolean hashesIde
 
   /**
    * Returns the form of a key, or empty if the key equals no other object, like an entity without
-   * an ID. Long texts are replaced by their hashes.
+   * an ID, or if it has a {@link KeyText} that omits what it compares. Long texts are replaced by
+   * their hashes.
    *
    * @throws IllegalArgumentException if the key has no value that other processes could reproduce
    */
   public static Optional<KeyForm> of(Object key) {
     try {
-      KeyForm form = new Walk(0, false).form(key);
+      KeyForm form = new Walk(0, false, false).form(key);
       return Optional.of(
           new KeyForm(
               KeyText.shortened(form.text),
@@ -65,6 +64,9 @@ public record KeyForm(String text, String exact, String group, boolean hashesIde
               KeyText.shortened(form.group),
               form.hashesIdentity));
     } catch (EqualToNothing e) {
+      return Optional.empty();
+    } catch (IllegalArgumentException | ClassCastException hidden) {
+      String unused = KeyText.of(key); // Throws for the keys that release 4 refused too.
       return Optional.empty();
     }
   }
@@ -106,15 +108,16 @@ public record KeyForm(String text, String exact, String group, boolean hashesIde
    * One level of the traversal of a key.
    *
    * @param whole whether to include all fields, because an enclosing object may compare any of them
+   * @param inHelper whether this level is inside a transient field that may be left out
    */
-  private record Walk(int depth, boolean whole) {
+  private record Walk(int depth, boolean whole, boolean inHelper) {
     KeyForm form(@Nullable Object part) {
       if (part == null) {
         return simple("null", false);
       } else if (depth > KeyText.DEPTH_MAX) {
         throw KeyText.unsupported(part);
       }
-      Object value = withoutProxy(part);
+      Object value = Proxies.target(part);
       String text = JdkKeys.text(value);
       text = text != null ? text : KeyText.ofScalar(value);
       if (text != null) {
@@ -124,7 +127,7 @@ public record KeyForm(String text, String exact, String group, boolean hashesIde
         return simple("URL" + KeyText.quote(url.toString()), false)
             .inGroup(JdkKeys.withoutHost(url));
       }
-      Walk inside = new Walk(depth + 1, whole);
+      Walk inside = new Walk(depth + 1, whole, inHelper);
       KeyForm contents = inside.contents(value);
       return contents != null && isOnlyContents(value) ? contents : inside.object(value, contents);
     }
@@ -173,7 +176,7 @@ public record KeyForm(String text, String exact, String group, boolean hashesIde
       }
       EqualsCode code = EqualsCode.of(value.getClass());
       if (whole || code.kind() == Kind.GENERATED) {
-        KeyFields state = KeyFields.of(value);
+        KeyFields state = KeyFields.of(value).without(field -> isHelper(field, value));
         KeyForm form = layOut(state, fields(state));
         boolean byIdentity = code.hash() == Hash.USELESS || declarerOfEquals(value) == Object.class;
         return new KeyForm(form.text, form.exact, form.group, form.hashesIdentity || byIdentity);
@@ -181,9 +184,28 @@ public record KeyForm(String text, String exact, String group, boolean hashesIde
       return compared(KeyFields.simplest(value).orElseThrow(EqualToNothing::new));
     }
 
+    /** Returns whether a transient field holds a cached hash code, a lock, a logger or a cycle. */
+    private boolean isHelper(Field field, Object owner) {
+      return !inHelper
+          && Modifier.isTransient(field.getModifiers())
+          && (isHash(field) || !hasForm(field, owner))
+          && (declarerOfEquals(owner) == Object.class
+              || KeyFields.of(owner).without(field::equals).isEqualTo(owner));
+    }
+
+    private boolean hasForm(Field field, Object owner) {
+      try {
+        new Walk(depth, true, true).field(field, ReflectionUtils.getField(field, owner));
+        return true;
+      } catch (IllegalArgumentException unsupported) {
+        return false;
+      }
+    }
+
     private KeyForm compared(KeyFields state) {
       EqualsCode code = EqualsCode.of(state.type());
-      Map<Field, KeyForm> fields = new Walk(depth, code.kind() == Kind.COMPUTED).fields(state);
+      Map<Field, KeyForm> fields =
+          new Walk(depth, code.kind() == Kind.COMPUTED, inHelper).fields(state);
       KeyForm form = layOut(state, fields);
       if (code.kind() == Kind.COMPUTED) {
         return form.inGroup(portableHash(state, fields, code.hash()));
@@ -199,22 +221,22 @@ public record KeyForm(String text, String exact, String group, boolean hashesIde
       Map<Field, KeyForm> forms = new LinkedHashMap<>();
       state.values().forEach((field, value) -> forms.put(field, field(field, value)));
       if (forms.values().stream().anyMatch(KeyForm::hashesIdentity) && !state.type().isRecord()) {
-        forms.replaceAll((field, form) -> isHash(field) ? form(0) : form);
+        forms.replaceAll((field, form) -> isHash(field) ? form.inGroup(0) : form);
       }
       return forms;
     }
 
     private KeyForm field(Field field, @Nullable Object value) {
       return value != null && field.getType().isArray() && depth <= KeyText.DEPTH_MAX
-          ? new Walk(depth + 1, whole).array(value)
+          ? new Walk(depth + 1, whole, inHelper).array(value)
           : form(value);
     }
 
     private KeyForm extendedCollection(Object value, KeyForm contents) {
       KeyFields state = KeyFields.of(value);
-      KeyForm own = layOut(state, new Walk(depth, true).fields(state));
+      KeyForm own = layOut(state, new Walk(depth, true, inHelper).fields(state));
       KeyForm form = join(List.of(own, contents), texts -> String.join("+", texts));
-      return form.inGroup(form.hashesIdentity ? ANY_HASH : value.hashCode());
+      return form.inGroup(ownHash(value, form.hashesIdentity));
     }
   }
 
@@ -233,7 +255,12 @@ public record KeyForm(String text, String exact, String group, boolean hashesIde
   private static KeyForm serialized(Object value) {
     var form = JdkKeys.serialized(value).orElseThrow(() -> KeyText.unsupported(value));
     return simple(value.getClass().getName() + "#" + form.text(), form.hashesIdentity())
-        .inGroup(form.hashesIdentity() ? ANY_HASH : value.hashCode());
+        .inGroup(ownHash(value, form.hashesIdentity()));
+  }
+
+  private static Object ownHash(Object value, boolean hashesIdentity) {
+    boolean useless = hashesIdentity || EqualsCode.of(value.getClass()).hash() == Hash.USELESS;
+    return useless ? ANY_HASH : value.hashCode();
   }
 
   /** Lists the ordinary fields by position, and then the transient ones that are set by name. */
@@ -244,7 +271,7 @@ public record KeyForm(String text, String exact, String group, boolean hashesIde
         (field, form) -> {
           if (!Modifier.isTransient(field.getModifiers())) {
             parts.add(form);
-          } else if (state.isSet(field) && !isHash(field)) {
+          } else if (state.isSet(field)) {
             named.add(join(List.of(form), texts -> field.getName() + "=" + texts.get(0)));
           }
         });
@@ -252,7 +279,7 @@ public record KeyForm(String text, String exact, String group, boolean hashesIde
     return join(parts, texts -> KeyText.nameOf(state.type()) + texts);
   }
 
-  /** Returns whether a field caches the hash code, which some classes compare as a shortcut. */
+  /** Returns whether a field may cache the hash code, which some classes compare as a shortcut. */
   private static boolean isHash(Field field) {
     return field.getType() == int.class
         && field.getName().toLowerCase(Locale.ROOT).matches("_?(cached)?hash(code)?");
@@ -271,19 +298,5 @@ public record KeyForm(String text, String exact, String group, boolean hashesIde
     }
     Collection<?> elements = (Collection<?>) value;
     return value.equals(value instanceof Set ? new HashSet<>(elements) : new ArrayList<>(elements));
-  }
-
-  /** Returns the target of a proxy of Spring or Hibernate, whose own fields are empty. */
-  private static Object withoutProxy(Object value) {
-    if (value.getClass().getName().contains("$HibernateProxy")) {
-      return call(call(value, "getHibernateLazyInitializer"), "getImplementation");
-    }
-    Object target = AopProxyUtils.getSingletonTarget(value);
-    return target == null ? value : withoutProxy(target);
-  }
-
-  private static Object call(Object target, String name) {
-    Method method = ClassUtils.getMethod(target.getClass(), name);
-    return Objects.requireNonNull(ReflectionUtils.invokeMethod(method, target));
   }
 }
