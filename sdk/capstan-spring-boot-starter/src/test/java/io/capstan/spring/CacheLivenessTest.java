@@ -53,6 +53,19 @@ class CacheLivenessTest {
     }
   }
 
+  /** A key that shares its guard with all others. */
+  record Rounded(int value) {
+    @Override
+    public boolean equals(Object object) {
+      return object instanceof Rounded other && value / 10 == other.value / 10;
+    }
+
+    @Override
+    public int hashCode() {
+      return 1;
+    }
+  }
+
   @EnableAutoConfiguration
   @EnableCaching
   @Import({Statuses.class, Cleaner.class})
@@ -104,10 +117,7 @@ class CacheLivenessTest {
     try (var network = new Forwarder(CLUSTER.seeds().get(0));
         var instance = start(network.address(), "3s")) {
       Cache cache = cache(instance, "outage");
-      network.beforeEachRequest(
-          () -> {
-            throw new UncheckedIOException(new IOException("the test drops the connection"));
-          });
+      network.beforeEachRequest(CacheLivenessTest::dropConnection);
       assertThrows(CapstanException.class, () -> cache.get("first"));
       var failure = assertThrows(CapstanException.class, () -> cache.evict("thrown"));
       assertTrue(failure.toString().contains("25 ms"), failure::toString);
@@ -150,6 +160,49 @@ class CacheLivenessTest {
   }
 
   @Test
+  void aCallbackOfALoadCanEvictItsKey() {
+    Cache cache = cache(FIRST, "callbacks");
+    var source = new CompletableFuture<Integer>();
+    var evicted = cache.retrieve("k", () -> source).thenApply(value -> cache.evictIfPresent("k"));
+    source.complete(1);
+    assertTrue(evicted.join());
+  }
+
+  @Test
+  void allFailedEvictionsOfAGroupAreRepeated() throws IOException {
+    var evicted = new Rounded(10);
+    try (var network = new Forwarder(CLUSTER.seeds().get(0));
+        var instance = start(network.address(), "3s")) {
+      Cache cache = cache(instance, "groups");
+      cache.put(evicted, 1);
+      network.beforeEachRequest(CacheLivenessTest::dropConnection);
+      assertThrows(CapstanException.class, () -> cache.evict(evicted));
+      assertThrows(CapstanException.class, () -> cache.evict(new Rounded(20)));
+      network.beforeEachRequest(() -> {});
+      while (cache(FIRST, "groups").get(evicted) != null) {
+        assertFalse(Thread.interrupted());
+      }
+    }
+  }
+
+  @Test
+  void aPutBecomesAnEvictionIfTooManyBytesAreQueued() throws IOException {
+    try (var network = new Forwarder(CLUSTER.seeds().get(0));
+        var instance = start(network.address(), "60s")) {
+      Cache cache = cache(instance, "large");
+      var release = new CompletableFuture<Boolean>();
+      network.beforeEachRequest(release::join);
+      for (int i = 0; i < 35; i++) {
+        onLoop(() -> cache.put("k", new byte[1_000_000]));
+      }
+      release.complete(true);
+      assertNull(cache.get("k"));
+      onLoop(() -> cache.put("k", new byte[1_000_000]));
+      assertEquals(1_000_000, requireNonNull(cache.get("k", byte[].class)).length);
+    }
+  }
+
+  @Test
   void cancellationsLeaveAKeyUsable() {
     Cache cache = cache(FIRST, "canceled");
     var started = new CompletableFuture<Boolean>();
@@ -176,6 +229,10 @@ class CacheLivenessTest {
               bothLoading.await();
               return inner.get("k", () -> "inner");
             }));
+  }
+
+  private static void dropConnection() {
+    throw new UncheckedIOException(new IOException("the test drops the connection"));
   }
 
   private void onLoop(Runnable task) {

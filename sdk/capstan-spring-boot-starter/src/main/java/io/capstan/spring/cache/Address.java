@@ -33,6 +33,11 @@ record Address(String row, @Nullable String guard, String exact, @Nullable Strin
     return guard == null ? row : guard;
   }
 
+  /** Returns whether the keys are known to be equal. Unequal keys can have the same guard. */
+  boolean hasKeyOf(Address other) {
+    return exact.equals(other.exact);
+  }
+
   /** Returns the text by which a guard names this key. */
   String claim() {
     return KeyText.sha256(exact);

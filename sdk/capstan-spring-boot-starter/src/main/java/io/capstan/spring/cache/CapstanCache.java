@@ -264,7 +264,9 @@ final class CapstanCache extends AbstractValueAdaptingCache {
   private @Nullable Address address(Object key) {
     KeyForm form = KeyForm.of(key).orElse(null);
     if (form == null) {
-      warnings.once("skips a key that equals no copy of itself", key.getClass().getName());
+      warnings.once(
+          "skips a key that equals no copy of itself, or compares hidden state",
+          key.getClass().getName());
       return null;
     } else if (form.lacksPortableHash()) {
       warnings.once(

@@ -8,6 +8,7 @@ import io.capstan.Entry;
 import io.capstan.Keyspace;
 import io.capstan.Version;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -174,16 +175,21 @@ record Entries(Outage outage, Guards guards, String prefix, Duration ttl, boolea
       return Stages.of(() -> completedFuture(now(row, write, blockingRequest)));
     }
     Keyspace<String, byte[]> rows = outage.rows();
+    Instant sent = Instant.now();
     return Stages.of(() -> request.apply(rows.async()))
-        .whenComplete((value, failure) -> outage.observe(rows, row, write, Stages.cause(failure)));
+        .whenComplete(
+            (value, failure) -> outage.observe(rows, row, write, sent, Stages.cause(failure)));
   }
 
   private <T> T now(String row, boolean write, Function<Keyspace<String, byte[]>, T> request) {
     Keyspace<String, byte[]> rows = outage.rows();
+    Instant sent = Instant.now();
     try {
-      return request.apply(rows);
+      T result = request.apply(rows);
+      outage.observe(rows, row, write, sent, null);
+      return result;
     } catch (RuntimeException e) {
-      outage.observe(rows, row, write, e);
+      outage.observe(rows, row, write, sent, e);
       throw e;
     }
   }

@@ -17,6 +17,7 @@ import org.springframework.util.ConcurrentReferenceHashMap;
  */
 final class Guards {
   private static final int CLAIMS_MAX = 256;
+  private static final int KEYS_MAX = 100_000;
 
   private final String prefix;
 
@@ -31,6 +32,9 @@ final class Guards {
 
   void remember(Address at, Object key) {
     if (at.guard() != null) {
+      if (keys.size() >= KEYS_MAX) {
+        keys.clear(); // An unknown key only causes misses.
+      }
       keys.put(at.claim(), key);
     }
   }

@@ -30,9 +30,9 @@ final class Load {
     this.address = address;
   }
 
-  /** Returns whether a new caller may share the result. Unequal keys can have the same guard. */
+  /** Returns whether a new caller may share the result. */
   boolean serves(Address other) {
-    return address.exact().equals(other.exact()) && !result.isCompletedExceptionally();
+    return address.hasKeyOf(other) && !result.isCompletedExceptionally();
   }
 
   <T> T run(Supplier<T> loader) {

@@ -11,6 +11,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import org.apache.commons.logging.Log;
@@ -28,6 +29,7 @@ final class OrderedEntries {
   private static final Log LOG = LogFactory.getLog(OrderedEntries.class);
   private static final int QUEUED_MAX = 10_000;
   private static final int STALE_MAX = 1_000;
+  private static final int QUEUED_BYTES_MAX = 32 << 20;
 
   private final String name;
   private final Outage outage;
@@ -39,6 +41,8 @@ final class OrderedEntries {
 
   private volatile boolean allStale;
   private final AtomicBoolean warned = new AtomicBoolean();
+
+  private final AtomicLong queuedBytes = new AtomicLong();
 
   // Guarded by this. The futures never fail.
   private final Map<String, CompletableFuture<?>> lastWrites = new HashMap<>();
@@ -65,8 +69,9 @@ final class OrderedEntries {
 
   Optional<byte[]> writeIfAbsent(Address at, byte[] value, Predicate<byte[]> usable) {
     earlierWrites(at).join();
-    if (allStale || stale.containsKey(at.sharedRow())) {
-      Stages.join(remove(allStale ? null : at, true));
+    Address marked = stale.get(at.sharedRow());
+    if (allStale || marked != null) {
+      Stages.join(remove(allStale ? null : marked, true));
     }
     return blocking.writeIfAbsent(at, value, usable);
   }
@@ -78,7 +83,14 @@ final class OrderedEntries {
 
   /** Writes a value. Unless the caller blocks and so learns of a failure, it is handled here. */
   CompletableFuture<Boolean> write(Address at, byte[] value, boolean block) {
-    return change(at, block, entries -> track(at, !block, entries.write(at, value)));
+    if (block) {
+      return change(at, true, entries -> track(at, false, entries.write(at, value)));
+    } else if (queuedBytes.get() > QUEUED_BYTES_MAX) {
+      return remove(at, false);
+    }
+    var result = change(at, false, entries -> track(at, true, entries.write(at, value)));
+    queuedBytes.addAndGet(value.length);
+    return result.whenComplete((written, failure) -> queuedBytes.addAndGet(-value.length));
   }
 
   /** Removes the entry of a key, or all entries if {@code at} is null. */
@@ -174,7 +186,8 @@ final class OrderedEntries {
           if (failure == null && at == null) {
             allStale = false;
           } else if (failure == null && at != null) {
-            stale.remove(at.sharedRow());
+            stale.computeIfPresent(
+                at.sharedRow(), (row, marked) -> at.hasKeyOf(marked) ? null : marked);
           } else if (staleIfFailed) {
             markStale(at);
             warn(Stages.cause(failure));
@@ -185,12 +198,13 @@ final class OrderedEntries {
         });
   }
 
+  /** Marks an entry, or all entries if too many are marked or another key has the group's mark. */
   private void markStale(@Nullable Address at) {
-    if (at == null || stale.size() >= STALE_MAX) {
+    if (at == null
+        || stale.size() >= STALE_MAX
+        || !at.hasKeyOf(stale.merge(at.sharedRow(), at, (first, second) -> first))) {
       allStale = true;
       stale.clear();
-    } else {
-      stale.put(at.sharedRow(), at);
     }
   }
 
@@ -206,8 +220,9 @@ final class OrderedEntries {
   }
 
   private void evictIfStale(Address at) {
-    if (allStale || stale.containsKey(at.sharedRow())) {
-      Address evicted = allStale ? null : at;
+    Address marked = stale.get(at.sharedRow());
+    if (allStale || marked != null) {
+      Address evicted = allStale ? null : marked;
       if (earlierWrites(evicted).isDone()) {
         retry(evicted);
       }

@@ -7,6 +7,7 @@ import io.capstan.Keyspace;
 import io.capstan.OutcomeUnknownException;
 import io.capstan.UnavailableException;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -22,24 +23,22 @@ import org.jspecify.annotations.Nullable;
  */
 final class Outage {
   private static final Log LOG = LogFactory.getLog(Outage.class);
-  private static final Duration SHORT_DEADLINE = Duration.ofMillis(25);
 
   /** No row has this value, so a deletion that expects it changes nothing. */
   private static final byte[] NO_VALUE = {-1};
 
   private final Keyspace<String, byte[]> rows;
-  private final Keyspace<String, byte[]> hurried;
+  private final Latency latency = new Latency();
   private final AtomicBoolean known = new AtomicBoolean();
   private final List<Runnable> recoveries = new CopyOnWriteArrayList<>();
 
   Outage(Keyspace<String, byte[]> rows) {
     this.rows = rows;
-    this.hurried = rows.within(SHORT_DEADLINE);
   }
 
   /** Returns the view through which to send the next request. */
   Keyspace<String, byte[]> rows() {
-    return known.get() ? hurried : rows;
+    return known.get() ? rows.within(latency.shortDeadline()) : rows;
   }
 
   boolean isKnown() {
@@ -51,8 +50,11 @@ final class Outage {
   }
 
   /** Records the outcome of a request that was sent through a view of {@link #rows}. */
-  void observe(Keyspace<?, ?> view, String row, boolean write, @Nullable Throwable failure) {
-    if (view == rows && isOutage(failure) && known.compareAndSet(false, true)) {
+  void observe(
+      Keyspace<?, ?> view, String row, boolean write, Instant sent, @Nullable Throwable failure) {
+    if (failure == null) {
+      latency.record(Duration.between(sent, Instant.now()));
+    } else if (view == rows && isOutage(failure) && known.compareAndSet(false, true)) {
       LOG.warn("Capstan is unavailable, so cache calls fail quickly until it is back: " + failure);
       probe(row, write);
     }
@@ -71,8 +73,8 @@ final class Outage {
           known.set(false);
           if (failure == null) {
             LOG.info("Capstan is available to the caches again");
-            recoveries.forEach(Runnable::run);
           }
+          recoveries.forEach(Runnable::run);
         });
   }
 
