@@ -7,6 +7,7 @@ import io.capstan.spring.codec.KeyForm;
 import io.capstan.spring.codec.KeyText;
 import java.time.DayOfWeek;
 import java.time.LocalDate;
+import java.util.ArrayList;
 import java.util.EventObject;
 import java.util.List;
 import java.util.Objects;
@@ -23,7 +24,7 @@ class UnusualKeysTest {
     @Override
     public boolean equals(Object object) {
       return object instanceof Person other
-          && (id != null && other.id != null
+          && ((id != null && other.id != null)
               ? id.equals(other.id)
               : Objects.equals(name, other.name));
     }
@@ -180,6 +181,29 @@ class UnusualKeysTest {
   void aKeyThatRelease4AcceptedButWhoseStateIsHiddenHasNoEntry() {
     assertEquals(KeyText.of(new Event("a")), KeyText.of(new Event("b")));
     assertEquals(Optional.empty(), KeyForm.of(new Event("a")));
+  }
+
+  static final class Casting extends ArrayList<Integer> {
+    private static final long serialVersionUID = 1;
+
+    @Override
+    @SuppressWarnings("EqualsUnsafeCast") // the fault under test
+    public boolean equals(Object object) {
+      return super.equals((Casting) object);
+    }
+
+    @Override
+    public int hashCode() {
+      return size();
+    }
+  }
+
+  @Test
+  void aCollectionWhoseEqualsCastsHasAnEntry() {
+    var other = new Casting();
+    other.add(1);
+    assertEquals(form(new Casting()), form(new Casting()));
+    assertNotEquals(form(new Casting()).text(), form(other).text());
   }
 
   private static KeyForm form(Object key) {

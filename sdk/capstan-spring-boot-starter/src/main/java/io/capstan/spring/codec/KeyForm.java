@@ -65,7 +65,7 @@ public record KeyForm(String text, String exact, String group, boolean hashesIde
               form.hashesIdentity));
     } catch (EqualToNothing e) {
       return Optional.empty();
-    } catch (IllegalArgumentException | ClassCastException hidden) {
+    } catch (IllegalArgumentException hidden) {
       String unused = KeyText.of(key); // Throws for the keys that release 4 refused too.
       return Optional.empty();
     }
@@ -286,8 +286,16 @@ public record KeyForm(String text, String exact, String group, boolean hashesIde
   }
 
   /** Returns false for a collection whose {@code equals} compares more than its elements. */
-  @SuppressWarnings("UndefinedEquals") // the comparison tests whether it is defined
   private static boolean isOnlyContents(Object value) {
+    try {
+      return equalsItsContents(value);
+    } catch (ClassCastException acceptsOnlyItsClass) {
+      return false;
+    }
+  }
+
+  @SuppressWarnings("UndefinedEquals") // the comparison tests whether it is defined
+  private static boolean equalsItsContents(Object value) {
     String declarer = declarerOfEquals(value).getName();
     if (declarer.startsWith("java.") || declarer.startsWith("org.hibernate.")) {
       return true;
