@@ -230,6 +230,14 @@ final class BulkCommandsTest {
   }
 
   @Test
+  void anInvalidRowAmongAcceptedOnesIsRejectedAndTheLoadContinues() throws IOException {
+    cluster.node(1).next(Behaviour.refuse(Failure.INVALID_ARGUMENT));
+    kv(3, "load " + file("rows.csv", "a,1\nb,2\nc,3\n") + " --key 0 --value 1");
+    assertEquals(1, terminal.err().lines().filter(line -> line.startsWith("line ")).count());
+    assertFalse(terminal.err().contains("check the keyspace"), terminal.err());
+  }
+
+  @Test
   void rowsInFlightDoNotExceedTheRejectLimit() throws IOException {
     kv(3, refusingEveryRow(Failure.LIMIT_EXCEEDED) + " --max-rejects 2");
     assertEquals(3, terminal.err().lines().filter(line -> line.startsWith("line ")).count());

@@ -25,6 +25,8 @@ import java.time.Instant;
 import java.time.InstantSource;
 import java.util.Comparator;
 import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.Map;
 import java.util.PriorityQueue;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -71,8 +73,10 @@ final class Loader {
   private String lastRejection = "";
   private End end = End.UNDER_WAY;
 
-  /** The error to throw once the puts in flight have ended, so that their outcomes are known. */
-  private @Nullable CommandFailed refusal;
+  private boolean anyAccepted;
+
+  /** The puts that were invalid, with the reasons, until it is known whether all puts are. */
+  private final Map<Slot, String> invalid = new LinkedHashMap<>();
 
   /** Set, on any thread, before a row with an expiry time is sent. */
   private volatile InstantSource clusterClock = InstantSource.fixed(Instant.MIN);
@@ -108,11 +112,11 @@ final class Loader {
       return row.place();
     }
 
-    /** Returns the error for a put that is invalid, although its row has been validated. */
+    /** Returns the error for a load of which every put so far was invalid. */
     default CommandFailed refusal(RowToPut row, String reason) {
       return CommandFailed.refused(
           "the keyspace does not accept this load: " + reason,
-          "check the keyspace and the options; the file is not the cause, and the same command resumes");
+          "check the keyspace and the options; the same command then resumes");
     }
 
     /** Returns the hint to print when retries of a row time out. */
@@ -162,7 +166,8 @@ final class Loader {
    * Loads rows until the source is exhausted, too many are rejected, or a stop is requested.
    *
    * @throws CapstanException if a put fails with a non-retryable error
-   * @throws CommandFailed if a put is invalid, or keeps failing for longer than the retry timeout
+   * @throws CommandFailed if all puts are invalid, or one keeps failing for longer than the retry
+   *     timeout
    */
   End run() throws IOException, InterruptedException {
     while (!stop.getAsBoolean()) {
@@ -170,14 +175,26 @@ final class Loader {
       fillWindow();
       events.tick(window.progress());
       if (end != End.UNDER_WAY && keysInFlight.isEmpty()) {
-        if (refusal != null) {
-          throw refusal;
-        }
         return end;
       }
       takeAnswers();
+      judgeInvalidPuts();
     }
     return End.STOPPED;
+  }
+
+  /** Blames the rows if the keyspace has accepted another one, and else the load as a whole. */
+  private void judgeInvalidPuts() throws IOException {
+    for (Map.Entry<Slot, String> put : invalid.entrySet()) {
+      if (anyAccepted) {
+        reject(put.getKey(), put.getValue());
+      } else if (invalid.size() == keysInFlight.size()) {
+        throw source.refusal(put.getKey().row(), put.getValue());
+      }
+    }
+    if (anyAccepted) {
+      invalid.clear();
+    }
   }
 
   private void fillWindow() throws IOException {
@@ -200,6 +217,7 @@ final class Loader {
 
   private boolean hasRoom() {
     return end == End.UNDER_WAY
+        && invalid.isEmpty()
         && keysInFlight.size() < bounds.inFlight()
         && bytesInFlight < BYTES_IN_FLIGHT_MAX
         && window.size() < SPAN_MAX;
@@ -286,6 +304,7 @@ final class Loader {
 
   private void take(Answer answer) throws IOException {
     if (answer.failure() == null) {
+      anyAccepted = true;
       release(answer.slot().row());
       window.settle(answer.slot(), fate(answer.slot().row(), answer.result()));
     } else {
@@ -315,9 +334,7 @@ final class Loader {
     if (cause.failure() == Failure.LIMIT_EXCEEDED) {
       reject(slot, String.valueOf(cause.getMessage()));
     } else if (cause.failure() == Failure.INVALID_ARGUMENT) {
-      refusal = source.refusal(slot.row(), String.valueOf(cause.getMessage()));
-      end = End.STOPPED;
-      release(slot.row());
+      invalid.put(slot, String.valueOf(cause.getMessage()));
     } else if (slot.unknown == null && !cause.failure().retryable()) {
       throw cause;
     } else {
