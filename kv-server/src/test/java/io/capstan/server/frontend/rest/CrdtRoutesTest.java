@@ -266,7 +266,19 @@ class CrdtRoutesTest {
     api.get("carts/maps/big").expect(200, "x8'");
     api.put("carts/maps/big?field=f", value + 9).expect(200);
     assertEquals(value + 9, api.get("carts/maps/big?field=f").text());
-    api.delete("carts/keys?prefix=big").expect(200, "'deleted':1,");
+    assertEquals(1, deleteAll("big"));
+  }
+
+  /** Follows the cursor, because a step that runs out of time among tombstones deletes nothing. */
+  private static int deleteAll(String prefix) {
+    int deleted = 0;
+    String cursor = "";
+    do {
+      var step = api.delete("carts/keys?prefix=" + prefix + "&cursor=" + cursor).expect(200).json();
+      deleted += step.get("deleted").getAsInt();
+      cursor = step.has("cursor") ? step.get("cursor").getAsString() : "";
+    } while (!cursor.isEmpty());
+    return deleted;
   }
 
   /** Reads an element or field, and returns the headers for a keyed update of it. */
