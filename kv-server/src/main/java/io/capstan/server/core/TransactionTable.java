@@ -74,7 +74,8 @@ public final class TransactionTable {
     }
   }
 
-  private final Map<AttemptId, Intent> intents = new HashMap<>();
+  // Ordered, because the hash of a message differs between JVMs, and simulations must repeat.
+  private final Map<AttemptId, Intent> intents = new LinkedHashMap<>();
   private final Map<AttemptId, CommitRecord> commits = new HashMap<>();
   private final ClaimIndex<AttemptId> locks = new ClaimIndex<>();
   private final Escrow escrow = new Escrow();
