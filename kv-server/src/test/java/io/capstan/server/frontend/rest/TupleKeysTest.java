@@ -14,6 +14,7 @@ import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -162,6 +163,25 @@ class TupleKeysTest {
         .expect(200, "'deleted':1,");
     api.delete(range + "prefix=" + cut + "&cursor=").expect(400, "# ends a URL");
     api.delete(range + "prefix_base64=" + onPurpose).expect(200, "'deleted':2,");
+  }
+
+  @Test
+  @Tag("slow")
+  void eachStepAmongTombstonesIsBoundedAndStillNoticesACutPrefix() {
+    api.ensure("graves", "{'mode':'eventual'}").expect(201);
+    String path = "graves/keys/acme%23" + "k".repeat(4000);
+    for (int from = 0; from < 2600; from += 20) { // more bytes of tombstones than a page skips
+      int first = from;
+      ApiClient.concurrently(20, i -> api.delete(path + (first + i)).expect(200));
+    }
+    api.put("graves/keys/-?key_tuple=" + url("['acme2',1]"), "v").expect(200);
+
+    ApiClient.Reply step = api.delete("graves/keys?prefix=acme");
+    do {
+      String cursor = step.expect(200, "'deleted':0,").json().get("cursor").getAsString();
+      step = api.delete("graves/keys?prefix=acme&cursor=" + cursor);
+    } while (step.response().statusCode() == 200);
+    step.expect(400, "# ends a URL");
   }
 
   @ParameterizedTest

@@ -13,6 +13,7 @@ import io.capstan.server.frontend.rest.call.KeyForm;
 import io.capstan.server.frontend.rest.call.Query;
 import io.capstan.v1.Outcome;
 import io.capstan.v1.Scan;
+import io.capstan.v1.ScanResult;
 import java.util.List;
 import java.util.concurrent.CompletionStage;
 
@@ -41,34 +42,61 @@ record DeletionBounds(Call call, BulkWork work) {
 
   /**
    * Refuses a prefix that ends within the first component of tuple keys. Without a hash tag, only
-   * the rows show that {@code acme} was {@code acme#}, so the first step reads one key.
+   * the rows show that {@code acme} was {@code acme#}, so a STRONG deletion first reads one key.
    */
-  CompletionStage<Boolean> checkRows() {
-    ByteString prefix = call.query.bytes("prefix");
-    boolean mayBeCut =
-        call.query.isText("prefix")
-            && call.query.text("cursor").isEmpty()
-            && !prefix.toStringUtf8().contains("#");
-    return mayBeCut ? checkFirstKey(prefix, prefix.concat(TERMINATOR)) : completedFuture(true);
+  CompletionStage<Boolean> checkFirstKey() {
+    return mayBeCut() && isFirstStep() ? checkFirstKey(uncut()) : completedFuture(true);
   }
 
-  private CompletionStage<Boolean> checkFirstKey(ByteString prefix, ByteString start) {
-    Scan scan =
-        Scan.newBuilder().setPrefix(prefix).setStart(start).setKeysOnly(true).setLimit(1).build();
+  private CompletionStage<Boolean> checkFirstKey(ByteString start) {
+    Scan.Builder scan = Scan.newBuilder().setPrefix(prefix()).setStart(start).setKeysOnly(true);
     Call reader = call.fork();
-    return work.collect(reader, () -> reader.scan(scan, false), Outcome::getScan)
+    return work.collect(
+            reader, () -> reader.scan(scan.setLimit(1).build(), false), Outcome::getScan)
+        .thenApply(this::checked)
         .thenCompose(
-            page -> {
-              page.getRowsList().forEach(row -> checkKey(prefix, row.getKey()));
-              return page.getRowsCount() > 0 || page.getNext().isEmpty()
-                  ? completedFuture(true)
-                  : checkFirstKey(prefix, page.getNext());
-            });
+            page ->
+                page.getRowsCount() > 0 || page.getNext().isEmpty()
+                    ? completedFuture(true)
+                    : checkFirstKey(page.getNext()));
   }
 
-  private static void checkKey(ByteString prefix, ByteString row) {
-    if (KeyForm.tuple(PartKey.parse(row).map(PartKey::key).orElse(row)).isPresent()) {
-      throw CutKeys.refusal("prefix", prefix, "ends within a component of tuple keys");
+  /**
+   * Returns a page of the range unless its keys show a cut. An EVENTUAL deletion checks every page,
+   * because any number of tombstones can precede the first key. A later page must have only tuples,
+   * so that a plain key that happens to end with {@code #} does not interrupt the deletion.
+   */
+  ScanResult checked(ScanResult page) {
+    ByteString uncut = uncut();
+    List<ByteString> keys =
+        page.getRowsList().stream()
+            .map(ScanResult.Row::getKey)
+            .filter(key -> KeyRanges.ORDER.compare(key, uncut) >= 0)
+            .limit(isFirstStep() ? 1 : Long.MAX_VALUE)
+            .toList();
+    if (mayBeCut() && !keys.isEmpty() && keys.stream().allMatch(DeletionBounds::isTuple)) {
+      throw CutKeys.refusal("prefix", prefix(), "ends within a component of tuple keys");
     }
+    return page;
+  }
+
+  private boolean mayBeCut() {
+    return call.query.isText("prefix") && !call.query.text("prefix").contains("#");
+  }
+
+  private boolean isFirstStep() {
+    return call.query.text("cursor").isEmpty();
+  }
+
+  private ByteString prefix() {
+    return call.query.bytes("prefix");
+  }
+
+  private ByteString uncut() {
+    return prefix().concat(TERMINATOR);
+  }
+
+  private static boolean isTuple(ByteString row) {
+    return KeyForm.tuple(PartKey.parse(row).map(PartKey::key).orElse(row)).isPresent();
   }
 }

@@ -47,14 +47,14 @@ public record RangeDeleteRoute(Call call, BulkWork work) {
     Keyspace keyspace = call.pinKeyspace();
     PagedRange range = PagedRange.of(call, PagedRange.Purpose.DELETION);
     Scan rest = range.resume(call.query.text("cursor")).build();
-    return new DeletionBounds(call, work)
-        .checkRows()
-        .thenCompose(
-            checked ->
-                keyspace.getMode() == Mode.MODE_EVENTUAL
-                    ? deletePage(keyspace, rest)
-                    : run(shards(keyspace, rest), ByteString.EMPTY))
-        .thenApply(progress -> response(range, progress));
+    DeletionBounds bounds = new DeletionBounds(call, work);
+    CompletionStage<DeletionProgress> step =
+        keyspace.getMode() == Mode.MODE_EVENTUAL
+            ? deletePage(keyspace, rest, bounds)
+            : bounds
+                .checkFirstKey()
+                .thenCompose(checked -> run(shards(keyspace, rest), ByteString.EMPTY));
+    return step.thenApply(progress -> response(range, progress));
   }
 
   private static WebResponse response(PagedRange range, DeletionProgress progress) {
@@ -94,12 +94,14 @@ public record RangeDeleteRoute(Call call, BulkWork work) {
                 .thenApply(outcome -> DeletionProgress.of(outcome.getDeleteRange())));
   }
 
-  private CompletionStage<DeletionProgress> deletePage(Keyspace keyspace, Scan rest) {
+  private CompletionStage<DeletionProgress> deletePage(
+      Keyspace keyspace, Scan rest, DeletionBounds bounds) {
     Scan scan = rest.toBuilder().setKeysOnly(true).setLimit(EVENTUAL_ROWS_MAX).build();
     // Deletes follow the listed rows through the session, unless a key fixes their stamps.
     Call lister = call.idempotencyKey().isPresent() ? call.fork() : call;
     return work.collect(
             lister, () -> lister.scan(scan, false), outcome -> reserved(outcome.getScan()))
+        .thenApply(bounds::checked)
         .thenCompose(page -> run(rows(keyspace, page), page.getNext()));
   }
 
