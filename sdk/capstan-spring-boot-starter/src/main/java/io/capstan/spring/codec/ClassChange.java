@@ -2,6 +2,7 @@ package io.capstan.spring.codec;
 
 import java.io.ObjectInputStream;
 import java.io.ObjectStreamClass;
+import java.io.Serializable;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -21,17 +22,31 @@ record ClassChange(Class<?> type, List<Field> added, List<Field> removed) {
   /** A serialized field. Java itself rejects a stored value that does not fit the field's type. */
   record Field(Class<?> owner, String name) {}
 
-  /** Compares a class with the descriptors of all classes in a stream. */
-  static ClassChange of(Class<?> type, Map<Class<?>, ObjectStreamClass> descriptors) {
+  /** A class as a stream describes it. Only a serializable superclass counts. */
+  record Stored(ObjectStreamClass descriptor, boolean hasSuperclass) {}
+
+  /** Compares a class with the descriptions of all classes in a stream. */
+  static ClassChange of(Class<?> type, Map<Class<?>, Stored> described) {
     List<Field> stored = new ArrayList<>();
     List<Field> current = new ArrayList<>();
-    for (Class<?> each = type; each != null; each = each.getSuperclass()) {
-      if (!isInJdk(each)) {
-        stored.addAll(fields(each, descriptors.get(each)));
-        current.addAll(fields(each, ObjectStreamClass.lookup(each)));
+    boolean wasInherited = true;
+    for (Class<?> each = type; each != null && !isInJdk(each); each = each.getSuperclass()) {
+      current.addAll(fields(each, ObjectStreamClass.lookup(each)));
+      Stored before = wasInherited ? described.get(each) : null;
+      if (before != null) {
+        stored.addAll(fields(each, before.descriptor()));
+        wasInherited = before.hasSuperclass();
+        if (wasInherited && !hasSuperclass(each)) {
+          stored.add(new Field(each, "those of its superclass"));
+        }
       }
     }
     return new ClassChange(type, without(current, stored), without(stored, current));
+  }
+
+  private static boolean hasSuperclass(Class<?> type) {
+    return type.getSuperclass() != null
+        && Serializable.class.isAssignableFrom(type.getSuperclass());
   }
 
   boolean isNone() {

@@ -72,7 +72,7 @@ public final class ObjectCodec implements Codec<Object> {
 
   @Override
   public Object decode(byte[] bytes) {
-    try (var in = new DescribedInput(bytes, classes)) {
+    try (var in = new DescribedInput(new ByteArrayInputStream(bytes), classes)) {
       Object value = in.readObject();
       for (Class<?> type : in.descriptors.keySet()) {
         ClassChange change = ClassChange.of(type, in.descriptors);
@@ -88,18 +88,28 @@ public final class ObjectCodec implements Codec<Object> {
 
   /** A stream that collects the stored descriptions of its classes. */
   private static final class DescribedInput extends ConfigurableObjectInputStream {
-    final Map<Class<?>, ObjectStreamClass> descriptors = new HashMap<>();
+    final Map<Class<?>, ClassChange.Stored> descriptors = new HashMap<>();
+    private final ByteArrayInputStream bytes;
 
-    DescribedInput(byte[] bytes, @Nullable ClassLoader classes) throws IOException {
-      super(new ByteArrayInputStream(bytes), classes);
+    DescribedInput(ByteArrayInputStream bytes, @Nullable ClassLoader classes) throws IOException {
+      super(bytes, classes);
+      this.bytes = bytes;
     }
 
     @Override
     protected Class<?> resolveClass(ObjectStreamClass stored)
         throws IOException, ClassNotFoundException {
       Class<?> type = super.resolveClass(stored);
-      descriptors.put(type, stored);
+      descriptors.put(type, new ClassChange.Stored(stored, hasSuperclass()));
       return type;
+    }
+
+    /** Peeks at the superclass, which follows a class in the stream but is hidden by the JDK. */
+    private boolean hasSuperclass() {
+      bytes.mark(2);
+      boolean isRoot = bytes.read() == TC_ENDBLOCKDATA && bytes.read() == TC_NULL;
+      bytes.reset();
+      return !isRoot;
     }
   }
 

@@ -111,12 +111,12 @@ class ObjectCodecPropertyTest {
       throws Exception {
     List<Shape> before =
         Stream.generate(() -> shape(pick(List.of(Kind.values())))).limit(CLASSES).toList();
-    List<Shape> after = before.stream().map(this::changed).toList();
+    List<Shape> after = before.stream().map(old -> shape(old.kind())).toList();
     try (var old = deploy(folder.resolve("old"), before);
         var next = deploy(folder.resolve("next"), after)) {
       ObjectCodec cache = new ObjectCodec(next);
       for (int i = 0; i < CLASSES; i++) {
-        Object value = nest(old.loadClass("App$C" + i).getMethod("of").invoke(null));
+        Object value = nest(create(old, i));
         byte[] stored = new ObjectCodec(old).encode(value);
         String change = before.get(i) + " to " + after.get(i) + " in " + value;
         assertEquals(value.toString(), new ObjectCodec(old).decode(stored).toString());
@@ -127,6 +127,21 @@ class ObjectCodecPropertyTest {
     }
   }
 
+  @Test
+  void aNewSuperclassIsNoticedIfAnotherObjectAlreadyHadIt(@TempDir Path folder) throws Exception {
+    Shape child = new Shape(Kind.SUBCLASS, List.of("a", "c"));
+    Shape orphan = new Shape(Kind.SUBCLASS, List.of("c"));
+    try (var old = deploy(folder.resolve("old"), List.of(child, orphan));
+        var next = deploy(folder.resolve("next"), List.of(child, child))) {
+      byte[] stored = new ObjectCodec(old).encode(List.of(create(old, 0), create(old, 1)));
+      assertRead(false, new ObjectCodec(next), stored, "a new superclass");
+    }
+  }
+
+  private static Object create(ClassLoader classes, int index) throws ReflectiveOperationException {
+    return classes.loadClass("App$C" + index).getMethod("of").invoke(null);
+  }
+
   private static void assertRead(boolean expected, ObjectCodec codec, byte[] bytes, String change) {
     if (expected) {
       assertTrue(codec.decode(bytes).toString().contains("c=7"), change);
@@ -134,12 +149,6 @@ class ObjectCodecPropertyTest {
       var refusal = assertThrows(IllegalArgumentException.class, () -> codec.decode(bytes), change);
       assertTrue(refusal.toString().contains("App$"), refusal::toString);
     }
-  }
-
-  /** Keeps an existing superclass, whose loss a stream does not reveal. */
-  private Shape changed(Shape old) {
-    Shape next = shape(old.kind());
-    return old.inherits() && !next.inherits() ? changed(old) : next;
   }
 
   private Shape shape(Kind kind) {
