@@ -17,4 +17,11 @@ public interface KeyFilter {
    * @param bound the inclusive start of the unread keys, or their exclusive end if {@code reverse}
    */
   ByteString skip(ByteString bound, boolean reverse);
+
+  /**
+   * Returns false if nearly all keys match, so that a scan need not request spare rows at first.
+   */
+  default boolean isSparse() {
+    return true;
+  }
 }

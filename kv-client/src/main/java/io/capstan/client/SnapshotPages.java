@@ -36,9 +36,9 @@ record SnapshotPages(
   CompletionStage<Page> read(ByteString bound, @Nullable Snapshot held) {
     Page empty = Page.from(bound);
     if (held != null) {
-      return complete(empty, held);
+      return complete(empty, held, isSparse());
     }
-    return readLatest(request(empty))
+    return readLatest(request(empty, isSparse()))
         .thenApply(response -> extend(empty, response))
         .thenCompose(
             page ->
@@ -69,10 +69,10 @@ record SnapshotPages(
   }
 
   private CompletionStage<Page> readHolding(ByteString bound) {
-    return Snapshot.holdRange(LIFETIME, reads, request(Page.from(bound)))
+    return Snapshot.holdRange(LIFETIME, reads, request(Page.from(bound), filter != null))
         .thenCompose(
             held -> {
-              CompletionStage<Page> page = complete(Page.from(bound), held);
+              CompletionStage<Page> page = complete(Page.from(bound), held, filter != null);
               // The release is awaited, because a command may exit as soon as it has the page.
               return page.handle((done, failure) -> true)
                   .thenCompose(ended -> held.closeAsync())
@@ -90,18 +90,24 @@ record SnapshotPages(
         : thrown;
   }
 
-  private CompletionStage<Page> complete(Page begun, Snapshot held) {
-    return held.read(reads, SnapshotRequests.scan(request(begun), range.reverse()))
+  private CompletionStage<Page> complete(Page begun, Snapshot held, boolean spareRows) {
+    return held.read(reads, SnapshotRequests.scan(request(begun, spareRows), range.reverse()))
         .thenApply(response -> extend(begun, response))
         .thenCompose(
             page ->
-                isComplete(page) ? CompletableFuture.completedFuture(page) : complete(page, held));
+                isComplete(page)
+                    ? CompletableFuture.completedFuture(page)
+                    : complete(page, held, filter != null));
   }
 
-  private Scan request(Page begun) {
+  private boolean isSparse() {
+    return filter != null && filter.isSparse();
+  }
+
+  private Scan request(Page begun, boolean spareRows) {
     int wanted = (int) Math.min(rowsMax - begun.rows().size(), range.pageRows());
     return range
-        .request(begun.next(), filter == null ? wanted : Math.max(wanted, ScanRange.PAGE_ROWS))
+        .request(begun.next(), spareRows ? Math.max(wanted, ScanRange.PAGE_ROWS) : wanted)
         .build();
   }
 

@@ -29,6 +29,9 @@ final class TransactionScan {
   private TransactionRange rest;
   private boolean done;
 
+  /** Whether the filter drops rows, so that small requests would make little progress. */
+  private boolean sparse;
+
   TransactionScan(
       String keyspace,
       ScanRange options,
@@ -38,6 +41,7 @@ final class TransactionScan {
       long nowMillis) {
     this.options = options;
     this.filter = filter;
+    this.sparse = filter != null && filter.isSparse();
     this.reads = reads;
     this.nowMillis = nowMillis;
     this.rest = TransactionRange.of(keyspace, options);
@@ -73,7 +77,7 @@ final class TransactionScan {
   }
 
   private int pageRows() {
-    if (options.limit() == 0 || filter != null) {
+    if (options.limit() == 0 || sparse) {
       return options.pageRows();
     }
     // Each write may have deleted one row of the page.
@@ -102,6 +106,7 @@ final class TransactionScan {
   /** Adds the key's row to the result, and returns false if the scan omits it. */
   private boolean emit(ByteString key) {
     if (filter != null && !filter.matches(key)) {
+      sparse = true;
       return false;
     }
     GetResult stored = reads.peek(new TransactionKey(rest.keyspace(), key));

@@ -8,7 +8,6 @@ import io.capstan.client.ScanRange;
 import io.capstan.client.Value;
 import io.capstan.client.WriteResult;
 import io.capstan.ring.KeyRanges;
-import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.Collection;
@@ -602,16 +601,20 @@ public final class AsyncKeyspace<K, V> {
     return deadline;
   }
 
+  ApplicationKeys applicationKeys() {
+    return new ApplicationKeys(keys);
+  }
+
   K decodedKey(byte[] bytes) {
-    return decodedKey(bytes, () -> "a key");
+    return decoded(keys, bytes, "a key");
   }
 
   K decodedKey(byte[] bytes, Supplier<String> what) {
-    return decoded(keys, bytes, bytes, what);
+    return decoded(keys, bytes, what);
   }
 
   V decodedValue(Object key, byte[] bytes) {
-    return decoded(values, bytes, key, () -> "the value of " + Failures.printed(key));
+    return decoded(values, bytes, () -> "the value of " + Failures.printed(key));
   }
 
   byte[] key(K key) {
@@ -648,19 +651,16 @@ public final class AsyncKeyspace<K, V> {
   }
 
   <T> T decoded(Codec<T> codec, byte[] bytes, String what) {
-    return decoded(codec, bytes, "", () -> what);
+    return decoded(codec, bytes, () -> what);
   }
 
-  private <T> T decoded(Codec<T> codec, byte[] bytes, Object key, Supplier<String> what) {
+  private <T> T decoded(Codec<T> codec, byte[] bytes, Supplier<String> what) {
     try {
       return Objects.requireNonNull(codec.decode(bytes), "the codec returned null");
     } catch (RuntimeException e) {
-      String row =
-          key instanceof byte[] raw ? new String(raw, StandardCharsets.UTF_8) : key.toString();
       throw new CodecException(
           "Cannot decode %s in keyspace %s (%d bytes): %s"
-              .formatted(
-                  what.get(), name(), bytes.length, Recipe.explainRow(row).orElse(e.getMessage())),
+              .formatted(what.get(), name(), bytes.length, e.getMessage()),
           e);
     }
   }

@@ -8,6 +8,8 @@ interface ConsumerDelivery {
   /** The time after which a batch takes no further changes. */
   Duration BATCH_TIME = Duration.ofMillis(250);
 
+  AsyncKeyspace<?, ?> source();
+
   /** Returns true if the handler's effects can outlast a crash although the bookmark does not. */
   boolean mayRepeat();
 

@@ -157,7 +157,7 @@ final class ConsumerInstance {
     int pending = progress.pending();
     if (pending == 0) {
       recovered();
-      return progress.nextPage(delivery.mayRepeat());
+      return progress.nextPage(delivery.source().applicationKeys(), delivery.mayRepeat());
     }
     if (progress.needsAnchor()) {
       progress.save();

@@ -76,7 +76,7 @@ final class ConsumerProgress {
   }
 
   /** Takes the next page, once no changes are pending. Returns false if none has arrived. */
-  boolean nextPage(boolean withUnscannedRemovals) {
+  boolean nextPage(ApplicationKeys keys, boolean withUnscannedRemovals) {
     if (position.getCursorsCount() == 0) {
       return false;
     }
@@ -96,9 +96,16 @@ final class ConsumerProgress {
     if (page == null) {
       return false;
     }
+    page = select(page, keys);
     position = after(0);
     recordLag();
     return true;
+  }
+
+  private static Feed.Page select(Feed.Page page, ApplicationKeys keys) {
+    var result =
+        page.result().toBuilder().clearChanges().addAllChanges(keys.select(page.changes()));
+    return new Feed.Page(page.from(), result.build(), page.next(), page.sentNanos());
   }
 
   /** Returns true unless some slices have yet to be read successfully. */

@@ -67,7 +67,10 @@ public final class History<K, V> {
             prefix,
             shard ->
                 shard.range(range.build()).thenCompose(first -> shard.allRows(first.getRange())));
-    return rows.stream().map(row -> Revision.of(row, keyspace)).toList();
+    return rows.stream()
+        .filter(row -> keyspace.applicationKeys().matches(row.getKey()))
+        .map(row -> Revision.of(row, keyspace))
+        .toList();
   }
 
   /** Returns an empty transaction, whose writes are applied atomically as one revision. */

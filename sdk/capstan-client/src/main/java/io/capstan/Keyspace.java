@@ -178,8 +178,8 @@ public final class Keyspace<K, V> {
 
   /**
    * Returns the named rate limiter, which allows {@code permits} per {@code period}, possibly in
-   * one burst. Requires a STRONG keyspace, in which the limiter stores a row that this keyspace's
-   * codecs may be unable to scan or watch. The rate may differ from that of earlier calls.
+   * one burst. Requires a STRONG keyspace, whose scans and watches omit the limiter's row. The rate
+   * may differ from that of earlier calls.
    *
    * @throws IllegalArgumentException if {@code name} is empty or contains a closing brace, {@code
    *     permits} is less than 1, or {@code period} is longer than a year

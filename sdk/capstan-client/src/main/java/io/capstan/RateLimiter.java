@@ -103,7 +103,7 @@ public final class RateLimiter {
     }
 
     CompletionStage<Optional<Duration>> run() {
-      byte[] key = recipe.key("2").toByteArray();
+      byte[] key = recipe.key("/buckets").toByteArray();
       return new ReadModifyWrite(sender, key, deadline, ReadModifyWrite.Kind.RECIPE, this)
           .run()
           .thenApply(

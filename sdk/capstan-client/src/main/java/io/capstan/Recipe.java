@@ -12,8 +12,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 
 /**
  * The key layout and shared requests of a lock, election, queue or rate limiter. Its keys start
@@ -21,27 +19,12 @@ import java.util.regex.Pattern;
  * shard.
  */
 record Recipe(Caller caller, String name, String kind) {
-  private static final Pattern KEY =
-      Pattern.compile("\\{([^}]+)}(rate|lock|election|queue)(2|/.*)?", Pattern.DOTALL);
-
   Recipe {
     if (name.isEmpty() || name.contains("}")) {
       throw new IllegalArgumentException(
           "the %s name must be non-empty and must not contain '}': '%s'"
               .formatted(kind, Failures.printed(name)));
     }
-  }
-
-  /** Returns why a codec cannot decode the row with this key, if that is a recipe's row. */
-  static Optional<String> explainRow(String key) {
-    Matcher row = KEY.matcher(key);
-    if (!row.matches()) {
-      return Optional.empty();
-    }
-    String kind = row.group(2).equals("rate") ? "rate limiter" : row.group(2);
-    return Optional.of(
-        "the row '%s' belongs to the %s '%s', which does not use this keyspace's codecs; move the %s to a keyspace of its own and delete the row with kv del, or read only the ranges of your own keys"
-            .formatted(Failures.printed(key), kind, Failures.printed(row.group(1)), kind));
   }
 
   ByteString key() {

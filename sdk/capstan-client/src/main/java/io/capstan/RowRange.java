@@ -135,8 +135,9 @@ public final class RowRange<K, V> {
     return rows;
   }
 
-  @Nullable KeyFilter filter() {
-    return filter;
+  /** Returns the filter for reads. A deletion also removes the rows of recipes. */
+  KeyFilter filter() {
+    return filter == null ? rows.applicationKeys() : filter;
   }
 
   /**
@@ -188,7 +189,7 @@ public final class RowRange<K, V> {
 
   private Scanner scanner(Caller sender, ScanRange wanted) {
     return snapshot == null
-        ? sender.keyspace().scan(wanted, filter)
-        : snapshot.raw().scanner(sender.keyspace(), wanted, filter);
+        ? sender.keyspace().scan(wanted, filter())
+        : snapshot.raw().scanner(sender.keyspace(), wanted, filter());
   }
 }

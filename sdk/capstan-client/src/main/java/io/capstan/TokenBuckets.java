@@ -1,6 +1,7 @@
 package io.capstan;
 
 import java.math.BigInteger;
+import java.util.Comparator;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
@@ -84,12 +85,20 @@ record TokenBuckets(long writtenAt, List<Bucket> buckets) {
             .toList());
   }
 
-  /** A new rate applies from the latest grant, so that a refusal needs no write. */
+  /**
+   * A new rate applies from the latest grant, so that a refusal needs no write. It starts from the
+   * bucket that lacks the most permits, because a small one forgets the rest.
+   */
   private Bucket bucketOf(Rate rate) {
     return buckets.stream()
         .filter(bucket -> bucket.rate.equals(rate))
         .findFirst()
-        .orElseGet(() -> buckets.get(0).convert(rate, writtenAt));
+        .orElseGet(
+            () ->
+                buckets.stream()
+                    .map(bucket -> bucket.convert(rate, writtenAt))
+                    .max(Comparator.comparingLong(Bucket::fullAt))
+                    .orElseThrow());
   }
 
   private String text() {

@@ -35,6 +35,11 @@ final class TransactionalDelivery<K, V> implements ConsumerDelivery {
   }
 
   @Override
+  public AsyncKeyspace<K, V> source() {
+    return source;
+  }
+
+  @Override
   public boolean mayRepeat() {
     return false;
   }

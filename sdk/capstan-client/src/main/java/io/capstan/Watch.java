@@ -23,9 +23,9 @@ import java.util.function.Supplier;
  * skipped if it is overwritten first, and may be duplicated or reordered. Use {@link
  * Change#version} to detect duplicates and reordering.
  *
- * <p>A watch that delivers {@link Change}s fails on a row that the codecs cannot decode, such as an
- * internal row of a lock or queue. To continue past such rows, use {@link #listenEvents} or {@link
- * WatchCursor#events}, and catch the {@link CodecException} of the event's accessors.
+ * <p>A watch that delivers {@link Change}s fails on a row that the codecs cannot decode. To
+ * continue past such rows, use {@link #listenEvents} or {@link WatchCursor#events}, and catch the
+ * {@link CodecException} of the event's accessors.
  *
  * <p>A watch survives node failures. It fails with {@link Failure#REVISION_COMPACTED} if it may
  * have missed a change, because the subscriber was too slow or the start position is no longer
@@ -145,7 +145,8 @@ public final class Watch<K, V> implements Flow.Publisher<Changes<K, V>> {
   private WatchBuffer startBuffer() {
     keyspace.caller().guard().requireOutside("watch");
     WatchBuffer buffer =
-        new WatchBuffer("watch of " + keyspace.name(), keyspace.caller().threads());
+        new WatchBuffer(
+            "watch of " + keyspace.name(), keyspace.caller().threads(), keyspace.applicationKeys());
     buffer.start(watches.quiet().watch(keys, start, Runnable::run));
     return buffer;
   }
@@ -190,7 +191,7 @@ public final class Watch<K, V> implements Flow.Publisher<Changes<K, V>> {
   }
 
   private List<Change<K, V>> decoded(Watches.Page page) {
-    return page.changes().stream()
+    return keyspace.applicationKeys().select(page.changes()).stream()
         .map(change -> new ChangeEvent<>(keyspace, change, page::next).change())
         .toList();
   }

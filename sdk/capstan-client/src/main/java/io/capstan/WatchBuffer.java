@@ -31,6 +31,7 @@ final class WatchBuffer implements Flow.Subscriber<Watches.Page> {
 
   private final String request;
   private final Callbacks callbacks;
+  private final ApplicationKeys keys;
   private final CompletableFuture<Boolean> started = new CompletableFuture<>();
   private volatile Flow.@Nullable Subscription subscription;
   private volatile Runnable listener = () -> {};
@@ -66,7 +67,8 @@ final class WatchBuffer implements Flow.Subscriber<Watches.Page> {
     }
   }
 
-  WatchBuffer(String request, Callbacks callbacks) {
+  WatchBuffer(String request, Callbacks callbacks, ApplicationKeys keys) {
+    this.keys = keys;
     this.request = request;
     this.callbacks = callbacks;
   }
@@ -96,7 +98,8 @@ final class WatchBuffer implements Flow.Subscriber<Watches.Page> {
   }
 
   @Override
-  public void onNext(Watches.Page page) {
+  public void onNext(Watches.Page read) {
+    Watches.Page page = new Watches.Page(read.shard(), keys.select(read.changes()), read.next());
     boolean wasScanning = isScanning();
     if (add(page)) {
       Objects.requireNonNull(subscription).request(1);

@@ -1,14 +1,12 @@
 package io.capstan;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.capstan.server.testing.TestNode;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
-import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -103,7 +101,7 @@ class RateLimiterTest {
     for (int permits = 1; permits <= 20; permits++) {
       assertHasExactly(1, limiter("adaptive", permits, Duration.ofDays(366)));
     }
-    assertEquals(1 + 8, rows.get("{adaptive}rate2").orElseThrow().split(" ", -1).length);
+    assertEquals(1 + 8, rows.get("{adaptive}rate/buckets").orElseThrow().split(" ", -1).length);
   }
 
   @Test
@@ -138,21 +136,17 @@ class RateLimiterTest {
 
   @Test
   void theStoredFormIsAsDocumented() {
-    rows.put("{stored}rate2", "1798761600000000000 100,864000000000,1798765920000000000");
+    rows.put("{stored}rate/buckets", "1798761600000000000 100,864000000000,1798765920000000000");
     assertHasExactly(95, limiter("stored", 100, DAY));
   }
 
   @Test
-  void aScanThatMeetsALimitersRowNamesTheCauseAndRemedy() {
-    client.keyspaces().ensure(KeyspaceSpec.strong("mixed"));
-    var tuples = client.keyspace("mixed", Codec.tuple(1), Codec.utf8());
-    var numbers = client.keyspace("mixed", Codec.utf8(), Codec.number());
-    assertTrue(tuples.rateLimiter("acme", 1, DAY).tryAcquire());
-
-    for (Keyspace<?, ?> mixed : List.of(tuples, numbers)) {
-      ConsumerFixture.assertContains(
-          assertThrows(CodecException.class, () -> mixed.scan().toList()),
-          "belongs to the rate limiter 'acme', which does not use this keyspace's codecs; move");
+  void aFastRateDoesNotRefillOneThatKeepsChanging() {
+    assertHasExactly(1000, limiter("moving", 1000, DAY));
+    for (int permits = 1001; permits <= 1003; permits++) {
+      advance(SECOND);
+      assertTrue(limiter("moving", 10, SECOND).tryAcquire());
+      assertTrue(limiter("moving", permits, DAY).acquireOrRetryAfter(10).isPresent());
     }
   }
 }

@@ -142,7 +142,8 @@ class WatchConsumersTest {
   @Test
   void readingAheadStopsAtTheLimitAndResumes() {
     AtomicInteger requested = new AtomicInteger();
-    WatchBuffer buffer = new WatchBuffer("watch", new Callbacks(null));
+    WatchBuffer buffer =
+        new WatchBuffer("watch", new Callbacks(null), new ApplicationKeys(Codec.utf8()));
     buffer.onSubscribe(
         new Flow.Subscription() {
           @Override
