@@ -129,9 +129,10 @@ public final class Admin {
 
   /**
    * Like {@link #ensureKeyspaces}, but for an application's start, which an operator's changes must
-   * not prevent. The alterable options of an existing keyspace may differ. A required change feed
-   * is turned on, or else the call fails. If the caller's role and the cluster allow it, a feed is
-   * also extended, and a conflict journal turned on.
+   * not prevent. The alterable options of an existing keyspace may differ, unless they give less
+   * consistency or durability. A required change feed is turned on, or else the call fails. If the
+   * caller's role and the cluster allow it, a feed is also extended, and a conflict journal turned
+   * on.
    */
   public CompletionStage<List<Keyspace>> provideKeyspaces(
       List<KeyspaceDefinition> required, Duration limit) {

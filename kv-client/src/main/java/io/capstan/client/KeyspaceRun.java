@@ -59,7 +59,7 @@ final class KeyspaceRun {
     return ensure(view -> required);
   }
 
-  /** Like {@link #ensure(List)}, but ignores the alterable options of existing keyspaces. */
+  /** Like {@link #ensure(List)}, but accepts other options unless they weaken a guarantee. */
   CompletableFuture<List<Keyspace>> ensureExistence(List<KeyspaceDefinition> required) {
     AlterKeyspaceRequest any = AlterKeyspaceRequest.getDefaultInstance();
     return ensure(
@@ -67,7 +67,9 @@ final class KeyspaceRun {
             required.stream()
                 .map(
                     each ->
-                        view.keyspace(each.name()).isPresent()
+                        view.keyspace(each.name())
+                                .filter(existing -> !KeyspaceComparison.isWeaker(each, existing))
+                                .isPresent()
                             ? new KeyspaceDefinition(each.permanent(), any)
                             : each)
                 .toList());

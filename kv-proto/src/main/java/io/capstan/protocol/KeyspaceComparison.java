@@ -109,6 +109,25 @@ public final class KeyspaceComparison {
         .toList();
   }
 
+  /** Returns true if an option gives less consistency or durability than the requested value. */
+  public static boolean isWeaker(KeyspaceDefinition requested, Keyspace existing) {
+    return differences(requested, existing).stream().anyMatch(KeyspaceComparison::isWeaker);
+  }
+
+  private static boolean isWeaker(Difference difference) {
+    String has = difference.existing();
+    String needs = difference.requested();
+    return switch (difference.option()) {
+      case "default-level" -> !has.equals("strong") && !needs.equals("eventual");
+      case "read-quorum", "write-quorum" ->
+          needs.equals("all")
+              || !(needs.equals("one") || has.equals("all") || has.equals("each-majority"));
+      case "min-write" -> Long.parseLong(has) < Long.parseLong(needs);
+      case "sync-interval" -> Long.parseLong(has) > Long.parseLong(needs);
+      default -> false;
+    };
+  }
+
   private static boolean exceeds(Keyspace existing, AlterKeyspaceRequest asked, Property property) {
     return switch (property.option()) {
       case FEED ->

@@ -21,9 +21,9 @@ import java.time.Duration;
  * }</pre>
  *
  * <p>The mode, hash tags, history, siblings and registers are permanent, and must match an existing
- * keyspace exactly. A keyspace that is specified as pinned must be pinned. The change feed is a
- * minimum. The other options are initial values, which {@link Keyspaces#alter} and {@code kv
- * keyspace alter} can change.
+ * keyspace exactly. A keyspace that is specified as pinned must be pinned. The change feed, default
+ * level, quorums, minimum of replicas and durability are minimums. The other options are initial
+ * values, which {@link Keyspaces#alter} and {@code kv keyspace alter} can change.
  *
  * <p>Methods throw {@link IllegalArgumentException} for an invalid value, or an option of the other
  * mode.

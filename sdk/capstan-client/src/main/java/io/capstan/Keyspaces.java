@@ -53,8 +53,8 @@ public final class Keyspaces {
    * keyspaces may have been created or changed, and the call can be repeated.
    *
    * @throws RefusedException with {@link Failure#KEYSPACE_EXISTS} if a permanent property differs,
-   *     or if a specified feed is off and the user may not turn it on; the message names each
-   *     difference and the remedy
+   *     if an option gives less consistency or durability than specified, or if a specified feed is
+   *     off and the user may not turn it on; the message names each difference and the remedy
    * @throws UnavailableException if the cluster is not available by the deadline
    */
   public void ensure(KeyspaceSpec... specs) {

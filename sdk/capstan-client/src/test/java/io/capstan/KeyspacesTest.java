@@ -86,13 +86,13 @@ class KeyspacesTest {
 
   @Test
   void alteredOptionsAreKeptAndReported() {
-    KeyspaceSpec tuned = KeyspaceSpec.strong("tuned").defaultLevel(Level.STRONG).maxValueBytes(10);
+    KeyspaceSpec tuned = KeyspaceSpec.strong("tuned").defaultLevel(Level.SESSION).maxValueBytes(10);
     keyspaces.ensure(tuned);
     node.admin()
         .alterKeyspace(
             AlterKeyspaceRequest.newBuilder()
                 .setName("tuned")
-                .setDefaultLevel(io.capstan.v1.Level.LEVEL_SESSION)
+                .setDefaultLevel(io.capstan.v1.Level.LEVEL_STRONG)
                 .setMaxValueBytes(9)
                 .setPin(true)
                 .build());
@@ -101,9 +101,29 @@ class KeyspacesTest {
       keyspaces.ensure(tuned);
       var unused =
           log.await(
-              "keyspace 'tuned' already exists, but default-level is session instead of strong, max-value-bytes is 9 instead of 10; change the specification, or run: kv keyspace alter tuned --default-level strong --max-value-bytes 10");
+              "keyspace 'tuned' already exists, but default-level is strong instead of session, max-value-bytes is 9 instead of 10; change the specification, or run: kv keyspace alter tuned --default-level session --max-value-bytes 10");
     }
-    assertStored(tuned.defaultLevel(Level.SESSION).maxValueBytes(9).pinned());
+    assertStored(tuned.defaultLevel(Level.STRONG).maxValueBytes(9).pinned());
+  }
+
+  @Test
+  void aKeyspaceWithWeakerGuaranteesIsRefused() {
+    KeyspaceSpec weak = KeyspaceSpec.eventual("weak").syncInterval(Duration.ofSeconds(1));
+    keyspaces.ensure(weak);
+    keyspaces.ensure(
+        weak.defaultLevel(Level.EVENTUAL)
+            .writeQuorum(Quorum.ONE)
+            .syncInterval(Duration.ofSeconds(2)));
+
+    for (KeyspaceSpec stronger :
+        List.of(
+            KeyspaceSpec.strong("strong").defaultLevel(Level.STRONG),
+            weak.readQuorum(Quorum.ALL),
+            weak.writeQuorum(Quorum.ALL),
+            weak.minWrite(2),
+            weak.syncInterval(Duration.ZERO))) {
+      assertTrue(mismatch(stronger).contains("run: kv keyspace alter"));
+    }
   }
 
   @Test
