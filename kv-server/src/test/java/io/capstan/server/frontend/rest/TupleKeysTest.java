@@ -131,6 +131,22 @@ class TupleKeysTest {
   }
 
   @Test
+  void aDeletionThatForgetsTheHashTagIsRefused() {
+    api.put("tagged/keys/-?key_tuple=" + url("[['zed'],1]"), "tagged").expect(200);
+    api.put("tagged/keys/-?key_tuple=" + url("['zed',1]"), "plain").expect(200);
+
+    api.delete("tagged/keys?prefix_tuple=" + url("['zed']")).expect(400, "prefix_base64=emVkIw");
+
+    api.delete("tagged/keys?prefix_base64=emVkIw").expect(200, "'deleted':1");
+    api.delete("tagged/keys?prefix_tuple=" + url("[['zed']]")).expect(200, "'deleted':1");
+  }
+
+  @Test
+  void textInsteadOfAnArrayIsNamed() {
+    api.get("strong/keys?prefix_tuple=acme").expect(400, "expected an array");
+  }
+
+  @Test
   void aHugeTupleIsRefusedBeforeItIsEncoded() {
     api.batch("strong", "{'gets':[{'key_tuple':['" + " ".repeat(100_000) + "']}]}")
         .expect(413, "100001");

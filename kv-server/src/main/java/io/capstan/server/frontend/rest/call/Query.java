@@ -15,9 +15,9 @@ import java.util.Set;
  *
  * @param values each parameter's bytes, or empty if it has no equals sign. A key has its plain
  *     name, whatever its form
- * @param encoded the keys that were given as a tuple or in Base64
+ * @param given the names under which the parameters were given
  */
-public record Query(Map<String, Optional<ByteString>> values, Set<String> encoded) {
+public record Query(Map<String, Optional<ByteString>> values, Set<String> given) {
   /** The parameters that hold a key, and therefore have several {@link #forms}. */
   static final List<String> KEYS = List.of("key", "prefix", "start", "end");
 
@@ -52,9 +52,7 @@ public record Query(Map<String, Optional<ByteString>> values, Set<String> encode
     String name = form.replace(TUPLE, "").replace(BASE64, "");
     Errors.require(!values.containsKey(name), "the parameter " + name + " appears twice");
     values.put(name, raw.map(text -> value(form, text)));
-    if (!name.equals(form)) {
-      encoded.add(name);
-    }
+    given.add(form);
   }
 
   private static ByteString value(String form, String raw) {
@@ -74,7 +72,11 @@ public record Query(Map<String, Optional<ByteString>> values, Set<String> encode
 
   /** Returns true if a key was given as text, the only form that a URL can cut unnoticed. */
   public boolean isText(String name) {
-    return has(name) && !encoded.contains(name);
+    return given.contains(name);
+  }
+
+  public boolean isTuple(String name) {
+    return given.contains(name + TUPLE);
   }
 
   public boolean has(String name) {

@@ -25,6 +25,7 @@ public final class TupleParser {
       Pattern.compile("NaN|-?(Infinity|[0-9]+(\\.[0-9]+)?([eE][-+]?[0-9]+)?)");
   private static final Pattern STANDARD_UUID =
       Pattern.compile("\\p{XDigit}{8}(-\\p{XDigit}{4}){3}-\\p{XDigit}{12}");
+  private static final String ARRAY = "expected an array, as in [\"ann\",7]";
   private static final String COMPONENTS =
       "a component is a string, a 64-bit integer, or an object with one string named int, double, time or uuid";
 
@@ -47,6 +48,7 @@ public final class TupleParser {
   /** Returns the stored key of a query parameter, or throws. */
   static ByteString parse(String name, ByteString text) {
     require(name, text.isValidUtf8(), "it is not UTF-8");
+    require(name, text.toStringUtf8().stripLeading().startsWith("["), ARRAY);
     try (JsonParser json = JsonWriter.FACTORY.createParser(text.toStringUtf8())) {
       json.nextToken();
       String key = read(name, json);
@@ -58,7 +60,7 @@ public final class TupleParser {
   }
 
   private Tuple tuple() throws IOException {
-    require(name, json.hasToken(JsonToken.START_ARRAY), "expected an array, as in [\"ann\",7]");
+    require(name, json.hasToken(JsonToken.START_ARRAY), ARRAY);
     if (json.nextToken() == JsonToken.START_ARRAY) {
       readTag();
       json.nextToken();

@@ -11,13 +11,14 @@ import io.capstan.server.frontend.rest.call.CutKeys;
 import io.capstan.server.frontend.rest.call.Errors;
 import io.capstan.server.frontend.rest.call.KeyForm;
 import io.capstan.server.frontend.rest.call.Query;
+import io.capstan.server.frontend.rest.call.Scalars;
 import io.capstan.v1.Outcome;
 import io.capstan.v1.Scan;
 import io.capstan.v1.ScanResult;
 import java.util.List;
 import java.util.concurrent.CompletionStage;
 
-/** The checks that keep a range deletion from deleting more than its caller meant. */
+/** The checks that keep a range deletion from deleting other rows than its caller meant. */
 record DeletionBounds(Call call, BulkWork work) {
   private static final ByteString TERMINATOR = ByteString.copyFromUtf8("#");
 
@@ -38,6 +39,18 @@ record DeletionBounds(Call call, BulkWork work) {
     Errors.require(
         !bounded || KeyRanges.ORDER.compare(query.bytes("start"), query.bytes("end")) <= 0,
         "start must not be greater than end");
+  }
+
+  /** Refuses a tuple that lacks the inner brackets, and so would miss the rows with a hash tag. */
+  static void requireTags(Query query) {
+    for (String name : List.of("prefix", "start", "end")) {
+      if (query.isTuple(name) && !query.text(name).startsWith("{")) {
+        throw Errors.invalid(
+            ("the keyspace has hash tags, but %1$s_tuple has none; put the tag in a nested array, as"
+                    + " in [[\"acme\"]]. If you mean keys without a tag, send %1$s_base64=%2$s")
+                .formatted(name, Scalars.token(query.bytes(name))));
+      }
+    }
   }
 
   /**

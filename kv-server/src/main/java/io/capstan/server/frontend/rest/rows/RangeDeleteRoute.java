@@ -45,6 +45,9 @@ public record RangeDeleteRoute(Call call, BulkWork work) {
   public CompletionStage<WebResponse> serve() {
     DeletionBounds.check(call.query);
     Keyspace keyspace = call.pinKeyspace();
+    if (keyspace.getHashTags()) {
+      DeletionBounds.requireTags(call.query);
+    }
     PagedRange range = PagedRange.of(call, PagedRange.Purpose.DELETION);
     Scan rest = range.resume(call.query.text("cursor")).build();
     DeletionBounds bounds = new DeletionBounds(call, work);
