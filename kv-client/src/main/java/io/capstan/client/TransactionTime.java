@@ -8,8 +8,8 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The record of what a transaction has spent its time on, from which a timeout gets its cause: the
- * body, conflicts or slow requests. Thread-safe.
+ * A transaction's time in its body, in conflicts and in slow requests, which determines the error
+ * of a timeout. Thread-safe.
  */
 final class TransactionTime {
   private final Duration limit;

@@ -9,7 +9,7 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What the rate limits have charged for one part of a pack.
+ * The permits that the rate limits have charged for one part of a pack.
  *
  * @param paidOffNanos the result of each limit's {@link RateLimit#charge}
  */

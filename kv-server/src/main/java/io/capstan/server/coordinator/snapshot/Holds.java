@@ -98,7 +98,7 @@ record Holds(PinCalls calls, PausedCuts paused, LongSupplier randomIds) {
     return slices;
   }
 
-  /** Gives all pins their full lifetime, and returns a handle that needs no confirmation. */
+  /** Extends all pins to their full lifetime, and returns a handle that needs no confirmation. */
   CompletionStage<SnapshotHandle> confirm(SnapshotHandle handle, long deadline) {
     PinReader pins = pinsOf(handle, deadline);
     return PinCalls.each(

@@ -115,8 +115,8 @@ public final class PinTable {
   }
 
   /**
-   * Gives a pin its full lifetime, and releases those that other copies of its request took. Throws
-   * SNAPSHOT_EXPIRED if it is too late.
+   * Extends a pin to its full lifetime, and releases those that other copies of its request took.
+   * Throws SNAPSHOT_EXPIRED if it is too late.
    */
   void keep(Id id) {
     Lease lease = live(id);

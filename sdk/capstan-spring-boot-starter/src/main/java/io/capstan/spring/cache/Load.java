@@ -14,10 +14,10 @@ import org.jspecify.annotations.Nullable;
 
 /** A call of a loader, whose result the concurrent callers with the same key share. Thread-safe. */
 final class Load {
-  /** How long a caller waits before it suspects that the loader is waiting for it. */
+  /** The wait after which a caller suspects that the loader is waiting for it. */
   private static final Duration SUSPICION_TIMEOUT = Duration.ofSeconds(10);
 
-  /** The load for which each thread waits, in all caches. It has no cycles. Guarded by itself. */
+  /** The load for which each thread waits, in all caches. It has no cycles, and is its own lock. */
   private static final Map<Thread, Load> AWAITED = new HashMap<>();
 
   final Address address;

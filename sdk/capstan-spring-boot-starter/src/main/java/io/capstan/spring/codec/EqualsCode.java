@@ -21,14 +21,14 @@ import org.springframework.asm.Type;
 import org.springframework.util.ClassUtils;
 
 /**
- * What the bytecode of a class's {@code equals} does, including the methods of the class that it
- * calls. Any instruction that is not known to compare a field with the same field of the other
+ * An analysis of the bytecode of a class's {@code equals}, including the methods of the class that
+ * it calls. Any instruction that is not known to compare a field with the same field of the other
  * object makes the method {@link Kind#COMPUTED}.
  *
  * @param fields the names of the fields that the method reads, or null if it may read any
  */
 record EqualsCode(Kind kind, @Nullable Set<String> fields, Hash hash) {
-  /** What {@code hashCode} depends on. Enums and classes have different hashes in each JVM. */
+  /** The inputs of {@code hashCode}. Enums and classes have different hashes in each JVM. */
   enum Hash {
     /** Only numbers and strings. */
     VALUES,

@@ -156,7 +156,7 @@ public record KeyForm(String text, String exact, String group, boolean hashesIde
       return join(forms(Arrays.asList(ObjectUtils.toObjectArray(array))), Object::toString);
     }
 
-    /** Tells {@code int[]} from {@code Integer[]}, which have the same text. */
+    /** Distinguishes {@code int[]} from {@code Integer[]}, which have the same text. */
     private KeyForm untypedArray(Object array) {
       KeyForm form = array(array);
       if (!Stream.of(ObjectUtils.toObjectArray(array))
