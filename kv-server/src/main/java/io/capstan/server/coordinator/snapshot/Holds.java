@@ -23,7 +23,7 @@ import java.util.function.LongSupplier;
  * <p>Each copy of a request gets its own cut and id. Under a shared id, two shards could keep pins
  * of different cuts.
  */
-record Holds(PinCalls calls, PausedCuts paused, LongSupplier randomIds) {
+record Holds(PinCalls calls, PausedCuts paused, HeldReleases releases, LongSupplier randomIds) {
   /** Holds a new cut of all shards, or of the query's if the request says so. */
   CompletionStage<SnapshotHandle> take(
       ClusterState state, SnapshotQuery query, OperationRequest request, long deadline) {
@@ -116,11 +116,14 @@ record Holds(PinCalls calls, PausedCuts paused, LongSupplier randomIds) {
             deadline);
   }
 
-  /** Releases a held snapshot on the reachable nodes. The stage never fails. */
+  /**
+   * Releases a held snapshot on the reachable nodes, and later on the others. The stage never
+   * fails.
+   */
   CompletionStage<?> release(SnapshotHandle handle) {
     return PinCalls.each(
         heldSlices(handle).keySet(),
-        shard -> calls.release(shard, SnapshotHandles.node(handle, shard), handle.getId()));
+        shard -> releases.release(shard, SnapshotHandles.node(handle, shard), handle.getId()));
   }
 
   /** Releases the provisional pins that the leaders have for a hold id. The stage never fails. */

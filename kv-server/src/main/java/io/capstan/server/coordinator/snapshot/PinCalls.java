@@ -15,7 +15,7 @@ import java.util.function.IntFunction;
 
 /** The delivery of snapshot commands to shards. Thread-safe. */
 record PinCalls(ShardCalls shards, Ticker ticker, Timers timers) {
-  private static final Duration RELEASE_TIMEOUT = Duration.ofSeconds(2);
+  static final Duration RELEASE_TIMEOUT = Duration.ofSeconds(2);
 
   private static final SnapshotCommand TICK = SnapshotCommand.newBuilder().setTick(true).build();
 

@@ -51,7 +51,7 @@ public final class SnapshotCoordinator implements SnapshotRunner {
     this.calls = new PinCalls(shards, ticker, timers);
     this.paused = new PausedCuts(calls);
     this.clock = clock;
-    this.holds = new Holds(calls, paused, randomIds);
+    this.holds = new Holds(calls, paused, new HeldReleases(calls), randomIds);
   }
 
   @Override

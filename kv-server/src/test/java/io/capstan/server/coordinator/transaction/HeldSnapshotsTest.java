@@ -132,6 +132,21 @@ class HeldSnapshotsTest extends FaultyNodeFixture {
   }
 
   @Test
+  void aReleaseThatMissesANodeIsRepeated() {
+    ByteString snapshot = send(request().setHoldMillis(HOUR)).getSnapshot();
+    node.calls =
+        own ->
+            (shard, command, deadline) ->
+                CompletableFuture.failedFuture(CapstanException.of(Failure.UNAVAILABLE, "test"));
+    send(request().setSnapshot(snapshot).setRelease(true));
+    assertEquals(List.of(true), longLived());
+
+    node.calls = own -> own;
+
+    Await.until("the snapshot is released", () -> held().isEmpty());
+  }
+
+  @Test
   void anAdministratorListsAndReleasesASnapshot() {
     ByteString snapshot = send(request().setHoldMillis(HOUR)).getSnapshot();
     HeldSnapshot listed = held().get(0);
