@@ -59,8 +59,14 @@ public final class Snapshot implements AutoCloseable {
 
   /** Blocks for {@link #openAsync}. */
   public static Snapshot open(Duration lifetime, Keyspace... keyspaces) {
-    return Waiting.onRead(
-        () -> openAsync(lifetime, Stream.of(keyspaces).map(Keyspace::async).toList()));
+    Waiting.requireMayBlock();
+    var opening = openAsync(lifetime, Stream.of(keyspaces).map(Keyspace::async).toList());
+    try {
+      return Waiting.onRead(() -> opening);
+    } catch (RuntimeException e) { // After an interrupt, the snapshot is still being taken.
+      Futures.ignoreFailure(opening.thenCompose(Snapshot::closeAsync));
+      throw e;
+    }
   }
 
   /**
@@ -82,7 +88,22 @@ public final class Snapshot implements AutoCloseable {
     if (reads.isEmpty() || !reads.stream().allMatch(reads.get(0)::hasClientOf)) {
       throw new IllegalArgumentException("a snapshot needs one or more keyspaces of one client");
     }
-    return hold(lifetime, reads);
+    return closedIfUnwanted(hold(lifetime, reads));
+  }
+
+  /** Closes a snapshot that arrives after its caller has canceled or timed out the future. */
+  private static CompletionStage<Snapshot> closedIfUnwanted(CompletionStage<Snapshot> holding) {
+    CompletableFuture<Snapshot> result = new CompletableFuture<>();
+    Futures.ignoreFailure(
+        holding.whenComplete(
+            (held, failure) -> {
+              if (failure != null) {
+                result.completeExceptionally(failure);
+              } else if (!result.complete(held)) {
+                Futures.ignoreFailure(held.closeAsync());
+              }
+            }));
+    return result;
   }
 
   /** Holds only the shards of a range. */
@@ -207,8 +228,7 @@ public final class Snapshot implements AutoCloseable {
   }
 
   /**
-   * Releases the snapshot. The stage never fails: an unreachable node waits for the lifetime to
-   * end.
+   * Releases the snapshot. The stage never fails: the cluster repeats a release that misses a node.
    */
   public CompletionStage<Void> closeAsync() {
     if (!closed.getAndSet(true)) {

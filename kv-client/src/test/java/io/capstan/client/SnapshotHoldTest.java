@@ -10,11 +10,14 @@ import io.capstan.client.fake.Behaviour;
 import io.capstan.client.fake.FakeCluster;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
+import io.capstan.runtime.Futures;
 import io.capstan.v1.Outcome;
 import io.capstan.v1.Transact;
 import io.capstan.v1.TransactResult;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -80,6 +83,41 @@ final class SnapshotHoldTest {
     open().close();
 
     assertTrue(received().getHoldMillis() > 0);
+    assertTrue(received().getRelease());
+  }
+
+  @Test
+  void anInterruptedCallReleasesItsSnapshot() throws InterruptedException {
+    CompletableFuture<Boolean> gaveUp = delayHold();
+    Thread.currentThread().interrupt();
+    assertEquals(Failure.INTERRUPTED, assertThrows(CapstanException.class, this::open).failure());
+    assertTrue(Thread.interrupted());
+    assertReleasedAfter(gaveUp);
+  }
+
+  @Test
+  void aCanceledCallReleasesItsSnapshot() throws InterruptedException {
+    CompletableFuture<Boolean> gaveUp = delayHold();
+    var opening = Snapshot.openAsync(Duration.ofHours(1), List.of(client.keyspace("k").async()));
+    assertTrue(opening.toCompletableFuture().cancel(false));
+    assertReleasedAfter(gaveUp);
+  }
+
+  private CompletableFuture<Boolean> delayHold() {
+    CompletableFuture<Boolean> gaveUp = new CompletableFuture<>();
+    cluster
+        .node(1)
+        .next(
+            (item, link) ->
+                Futures.reportFailure(
+                    gaveUp.thenRun(() -> snapshot("held", true).handle(item, link))));
+    return gaveUp;
+  }
+
+  private void assertReleasedAfter(CompletableFuture<Boolean> gaveUp) throws InterruptedException {
+    gaveUp.complete(true);
+    assertTrue(received().getProvisional());
+    assertTrue(received().getConfirm());
     assertTrue(received().getRelease());
   }
 

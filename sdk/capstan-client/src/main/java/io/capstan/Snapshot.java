@@ -1,11 +1,13 @@
 package io.capstan;
 
+import io.capstan.runtime.Futures;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
 import java.util.stream.Stream;
@@ -34,14 +36,21 @@ public final class Snapshot implements AutoCloseable {
   }
 
   static Snapshot open(Duration lifetime, List<Caller> callers) {
+    CompletableFuture<Boolean> gaveUp = new CompletableFuture<>();
     Function<Caller, CompletionStage<io.capstan.client.Snapshot>> open =
-        sender ->
-            io.capstan.client.Snapshot.openAsync(
-                lifetime,
-                Stream.concat(Stream.of(sender), callers.stream().skip(1))
-                    .map(Caller::keyspace)
-                    .toList());
-    return new Snapshot(callers.get(0).blocking().read("snapshot", null, open).await());
+        sender -> {
+          var all = Stream.concat(Stream.of(sender), callers.stream().skip(1));
+          var opening =
+              io.capstan.client.Snapshot.openAsync(lifetime, all.map(Caller::keyspace).toList());
+          Futures.ignoreFailure(opening.thenAcceptBoth(gaveUp, (held, yes) -> held.closeAsync()));
+          return opening;
+        };
+    try {
+      return new Snapshot(callers.get(0).blocking().read("snapshot", null, open).await());
+    } catch (RuntimeException e) { // After an interrupt, the snapshot is still being taken.
+      gaveUp.complete(true);
+      throw e;
+    }
   }
 
   io.capstan.client.Snapshot raw() {
@@ -89,7 +98,7 @@ public final class Snapshot implements AutoCloseable {
     return keyspace.range(prefix).in(this).entries();
   }
 
-  /** Releases the snapshot. Never throws: an unreachable node waits for the lifetime to end. */
+  /** Releases the snapshot. Never throws: the cluster repeats a release that misses a node. */
   @Override
   public void close() {
     raw.close();

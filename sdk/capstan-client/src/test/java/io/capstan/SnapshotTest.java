@@ -8,6 +8,7 @@ import io.capstan.client.CapstanClient;
 import io.capstan.server.testing.Await;
 import io.capstan.server.testing.TestNode;
 import io.capstan.session.SessionToken;
+import io.capstan.v1.ListSnapshotsRequest;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -57,6 +58,28 @@ class SnapshotTest {
 
     assertEquals(Collections.nCopies(44, "new"), values(scan.next().join().stream()));
     assertEquals(List.of(), scan.next().join());
+  }
+
+  @Test
+  void anInterruptedCallLeavesNoSnapshot(TestNode node) {
+    Thread.currentThread().interrupt();
+    try {
+      client.snapshot(Duration.ofDays(1), numbers).close();
+    } catch (InterruptedRequestException expected) {
+      // The call fails unless its response arrives before it waits.
+    }
+    assertTrue(Thread.interrupted());
+    client.snapshot(LIFETIME, numbers).close(); // gives the first call time to finish
+
+    Await.until(
+        "the snapshot is released",
+        () ->
+            node
+                .admin()
+                .listSnapshots(ListSnapshotsRequest.getDefaultInstance())
+                .getSnapshotsList()
+                .stream()
+                .noneMatch(held -> held.getKeyspacesList().equals(List.of("numbers"))));
   }
 
   @Test
