@@ -5,6 +5,7 @@ import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.limits.Limits;
 import io.capstan.log.v1.AppliedRecord;
+import io.capstan.log.v1.Intent;
 import io.capstan.log.v1.OwnershipRecord;
 import io.capstan.server.core.Row;
 import io.capstan.server.core.ShardTime;
@@ -250,8 +251,25 @@ public final class ShardRows implements RowReader, HistoryReader {
           new FeedSnapshot(
               FeedView.of(new StoredRecords(view, keys.feed(keyspaceIncarnation))),
               applied,
-              (range, limit) -> page(view, range, limit, ShardTime.of(applied))));
+              (range, limit) ->
+                  page(view, range, limit, beforeLockedExpiries(view, ShardTime.of(applied)))));
     }
+  }
+
+  /**
+   * Returns the latest time at which all rows that intents have validated are live. A feed's reader
+   * needs those rows, because their transactions' changes precede their expiry.
+   */
+  private ShardTime beforeLockedExpiries(RowStore.View view, ShardTime time) {
+    List<Intent.Lock> locks = new ArrayList<>();
+    TransactionRecords.read(
+        view, keys, intent -> locks.addAll(intent.getLocksList()), commit -> {});
+    long millis =
+        locks.stream()
+            .mapToLong(Intent.Lock::getReadExpiryMillis)
+            .filter(expiry -> expiry != 0)
+            .reduce(time.millis(), (latest, expiry) -> Math.min(latest, expiry - 1));
+    return new ShardTime(millis, time.offsetMillis(), time.leasePauseMillis());
   }
 
   @Override

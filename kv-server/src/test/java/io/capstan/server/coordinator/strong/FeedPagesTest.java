@@ -157,6 +157,25 @@ class FeedPagesTest {
   }
 
   @Test
+  void anInitialScanHasARowThatExpiredUnderALockBecauseItsDeletionFollows() {
+    write(withTtl(put("a", "1"), 10));
+    var message = TransactionCommand.newBuilder().setAttempt(AttemptId.newBuilder().setNonce(7));
+    var prepare = message.clone().setPrepare(true);
+    Write.Builder delete =
+        prepare.addStepsBuilder().setKeyspaceIncarnation(KEYSPACE).getWriteBuilder();
+    delete.setKey(text("a")).getCompareAndSetBuilder().setPresent(true).setDelete(true);
+    apply(Command.newBuilder().setTransaction(prepare).build());
+    message.setResolve(replica.index()).setVersion(version(9, 0)).setTimeMillis(nowMillis);
+    nowMillis += 100;
+    apply();
+    bookmark = FeedBookmarks.withScan(bookmark);
+
+    assertEquals(List.of("EXISTING a1"), drain());
+    apply(Command.newBuilder().setTransaction(message).build());
+    assertEquals(List.of("DELETE a"), drain());
+  }
+
+  @Test
   void onlyABookmarkThatMissesAChangeExpires() {
     FeedBookmark early = bookmark;
     write(put("a", "1"));
