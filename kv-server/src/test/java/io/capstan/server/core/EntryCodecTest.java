@@ -84,7 +84,7 @@ class EntryCodecTest {
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"", "00", "04", "01ff", "0112ff"})
+  @ValueSource(strings = {"", "00", "05", "01ff", "0112ff"})
   void malformedEntriesAreRejected(String hex) {
     ByteBuffer bytes = ByteBuffer.wrap(HexFormat.of().parseHex(hex));
 

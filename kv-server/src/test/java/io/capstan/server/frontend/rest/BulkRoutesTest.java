@@ -105,8 +105,8 @@ class BulkRoutesTest {
 
   @Test
   void theSecondPageConfirmsAProvisionalSnapshot() {
-    putAll("p/", 3, "v");
-    String path = "strong/keys?prefix=p/&limit=1&snapshot=24h&provisional";
+    putAll("provisional/", 3, "v");
+    String path = "strong/keys?prefix=provisional/&limit=1&snapshot=24h&provisional";
     String cursor = api.get(path).expect(200).json().get("cursor").getAsString();
     assertEquals(0, snapshotsHeldForADay());
     api.get(path + "&cursor=" + cursor).expect(200);
