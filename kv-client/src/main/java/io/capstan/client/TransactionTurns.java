@@ -25,6 +25,25 @@ import org.jspecify.annotations.Nullable;
  * The reservations of one transaction (protocols/transactions.md R26). It has at most one at a
  * time, and holds none while it waits for the next. Calls run one at a time, but any thread may
  * {@link #release}.
+ *
+ * <p>A transaction starts without a reservation, and commits optimistically. It waits for a turn
+ * after a conflict, or before it commits if it has touched a row that is known to be hot.
+ *
+ * <pre>
+ * state       event                                            next state
+ * ----------  -----------------------------------------------  ---------------------------
+ * optimistic  await                                            waiting
+ * waiting     every shard grants the reservation               holding
+ *             time runs out, or the request fails              optimistic
+ *             the cluster refuses the request                  see Scope
+ * holding     committed, and the commit ended the reservation  optimistic
+ *             release, which cancels the reservation           optimistic
+ *             conflicted                                       holding, until the release
+ * </pre>
+ *
+ * <p>The state is "holding" while {@link #held} is set, and "waiting" while the result of {@link
+ * #await} is incomplete. Two things that the transaction learns outlast a reservation: its {@link
+ * Scope}, and {@link #blocksWrites}.
  */
 final class TransactionTurns {
   /**
@@ -35,14 +54,38 @@ final class TransactionTurns {
    */
   record Turn(Map<TransactionKey, GetResult> rows, @Nullable TransactionConflict stale) {}
 
+  /**
+   * The rows that the transaction may reserve. The scope only narrows.
+   *
+   * <pre>
+   * scope              refusal                then
+   * -----------------  ---------------------  ---------------------------------
+   * ALL_KEYSPACES      PERMISSION_DENIED      WRITTEN_KEYSPACES, and waits again
+   * WRITTEN_KEYSPACES  PERMISSION_DENIED      NONE, and continues optimistically
+   * either             VERSION_UNSUPPORTED    NONE, and continues optimistically
+   * </pre>
+   */
+  private enum Scope {
+    ALL_KEYSPACES,
+    /** A reservation needs the write role, which the user lacks in a keyspace that it reads. */
+    WRITTEN_KEYSPACES,
+    NONE
+  }
+
   private final TransactionCalls calls;
   private final HotKeys hot;
   private final RandomGenerator random;
   private final AtomicReference<@Nullable Reservation> held = new AtomicReference<>();
+  private Scope scope = Scope.ALL_KEYSPACES;
+
+  /** The rows and ranges that the attempt had touched when the latest reservation began. */
   private List<Name> reserved = List.of();
+
+  /**
+   * Whether later reservations also delay writers that have none. It is set by a conflict during a
+   * turn, which points to such a writer, and is never cleared.
+   */
   private boolean blocksWrites;
-  private boolean lacksRole;
-  private boolean refused;
 
   TransactionTurns(TransactionCalls calls, HotKeys hot, RandomGenerator random) {
     this.calls = calls;
@@ -51,7 +94,7 @@ final class TransactionTurns {
   }
 
   boolean areAvailable() {
-    return !refused && calls.isEnabled(Feature.LOCKING_READS);
+    return scope != Scope.NONE && calls.isEnabled(Feature.LOCKING_READS);
   }
 
   /** Returns true if an attempt with writes would probably conflict unless it waits for a turn. */
@@ -81,17 +124,20 @@ final class TransactionTurns {
         .exceptionallyCompose(
             thrown -> {
               Failure failure = CapstanException.from(thrown).failure();
-              if (failure == Failure.PERMISSION_DENIED && !lacksRole) {
-                lacksRole = true;
+              if (failure == Failure.PERMISSION_DENIED && scope == Scope.ALL_KEYSPACES) {
+                scope = Scope.WRITTEN_KEYSPACES;
                 return await(locks, bodyNanos, hasTime);
               }
-              refused =
-                  failure == Failure.PERMISSION_DENIED || failure == Failure.VERSION_UNSUPPORTED;
-              return refused ? completedFuture(Optional.empty()) : failedFuture(thrown);
+              if (failure == Failure.PERMISSION_DENIED || failure == Failure.VERSION_UNSUPPORTED) {
+                scope = Scope.NONE;
+                return completedFuture(Optional.empty());
+              }
+              return failedFuture(thrown);
             });
   }
 
   private LockSet toReserve(LockSet locks) {
+    boolean lacksRole = scope == Scope.WRITTEN_KEYSPACES;
     LockSet allowed = lacksRole ? locks.inWrittenKeyspaces() : locks;
     if (lacksRole) {
       // A row that stayed hot would cost every later transaction a refused request.

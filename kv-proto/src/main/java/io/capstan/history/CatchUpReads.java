@@ -40,7 +40,7 @@ final class CatchUpReads {
     }
 
     void add(PendingPage reader) {
-      ReadChanges request = reader.request.toBuilder().clearWaitMillis().build();
+      ReadChanges request = reader.request().toBuilder().clearWaitMillis().build();
       (inFlight.containsKey(request) ? inFlight : queued)
           .computeIfAbsent(request, any -> new ArrayList<>())
           .add(reader);

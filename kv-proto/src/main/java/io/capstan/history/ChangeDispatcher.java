@@ -39,6 +39,35 @@ import org.jspecify.annotations.Nullable;
  * <p>A tail reads the common prefix of its readers' keys. A reader outside it starts a wider tail,
  * to which the old one hands its readers after its next page.
  *
+ * <p>A reader is in one of three states, which resemble etcd's synced and unsynced watchers. Every
+ * read begins with {@link #route}, which chooses among them.
+ *
+ * <pre>
+ * state        event                                             next state
+ * -----------  ------------------------------------------------  -----------
+ * (routing)    a tail's window has changes for the reader        done
+ *              a tail accepts the reader, or starts for it       parked
+ *              the reader is behind, or must be checked          catching up
+ * parked       its keys change                                   done
+ *              its deadline or its progress target is reached    done
+ *              a revision with its keys spans several pages      catching up
+ *              its tail is replaced or redundant, or lags it     (routing)
+ *              its shard splits                                  (routing) [1]
+ *              the poll fails, but may succeed later             done [2]
+ *              the poll fails permanently                        catching up
+ *              its source may no longer read                     done
+ * catching up  its page is empty, and at the end of the log      (routing) [3]
+ *              any other page, or a failure                      done
+ *
+ * [1] Catching up, if that was the tail's first page.
+ * [2] A reader that waits UNTIL_CHANGED stays parked.
+ * [3] Done, if its deadline or progress target is reached, or the page reveals a split.
+ * </pre>
+ *
+ * <p>Each object writes only its own fields. The dispatcher owns the set of tails, a {@link Tail}
+ * owns its position and its parked readers, {@link CatchUpReads} owns the readers that catch up,
+ * and a {@link PendingPage} owns its request. The dispatcher's lock guards them all.
+ *
  * <p>Thread-safe. Sources and dependent stages run outside the lock, and must not block.
  */
 public final class ChangeDispatcher {
@@ -54,7 +83,10 @@ public final class ChangeDispatcher {
   static final int POLL_MILLIS = 1_000;
 
   /** The number of key ranges from which a common tail is preferred to an exact one. */
-  private static final int CROWD = 32;
+  private static final int FAN_OUT_MIN = 32;
+
+  /** The number of consecutive failed tails after which a reader still retries without a pause. */
+  private static final int IMMEDIATE_RETRIES_MAX = 2;
 
   private static final Duration SWEEP = Duration.ofSeconds(1);
   private static final Duration PAUSE = Duration.ofMillis(200);
@@ -63,15 +95,21 @@ public final class ChangeDispatcher {
   private static final ThreadLocal<Queue<Runnable>> DEFERRED =
       ThreadLocal.withInitial(ArrayDeque::new);
 
-  final Ticker ticker;
+  private final Ticker ticker;
   private final Timers timers;
   private final int exactPollsMax;
 
   // Guarded by this.
-  final ChangeWindow.Budget windows = new ChangeWindow.Budget();
-  final CatchUpReads catchUp = new CatchUpReads(this);
+  private final ChangeWindow.Budget windows = new ChangeWindow.Budget();
+  private final CatchUpReads catchUpReads = new CatchUpReads(this);
+
+  /** All tails, including replaced ones that have not handed over their readers yet. */
   private final Set<Tail> tails = new LinkedHashSet<>();
+
+  /** The tail to which new readers of each slot go. */
   private final Map<Slot, Tail> current = new HashMap<>();
+
+  /** Whether a sweep is scheduled, which is the case while there are tails. */
   private boolean sweeping;
 
   /**
@@ -151,28 +189,38 @@ public final class ChangeDispatcher {
     Tail tail = current.get(slot);
     long position = reader.position();
     if (tail != null) {
-      tail.shared = true;
-      tail.used = true;
+      tail.markShared();
     }
-    if (!reader.request.getContinues() && !pollChecks(reader, tail)) {
-      catchUp.read(slot.log(), reader);
-    } else if (tail == null || !(tail.polling || reader.request.getContinues())) {
+    if (!reader.isAccepted() && !pollChecks(reader, tail)) {
+      // Only a replica can refuse a new watch's position, for example because it was compacted.
+      catchUp(slot.log(), reader);
+    } else if (tail == null || !(tail.isPolling() || reader.isAccepted())) {
+      // There is no tail, or an idle one, whose window would answer a new watch unchecked.
       start(slot, reader);
     } else if (tail.accepts(reader.selection, position)) {
+      // The usual case, in which the reader needs no request of its own.
       tail.join(reader);
-    } else if (atEnd || (position >= tail.window.start() && (caughtUp || position >= tail.head))) {
+    } else if (atEnd || (tail.retains(position) && (caughtUp || position >= tail.head()))) {
+      // The reader has nothing to catch up on. The tail reads too few keys, is idle or lagging
+      // behind the reader, or starts in the future, so a new one replaces it.
       start(slot, reader);
     } else {
-      catchUp.read(slot.log(), reader);
+      // The reader is behind. A tail that started here would make the others wait for its backlog.
+      catchUp(slot.log(), reader);
     }
+  }
+
+  /** Lets a reader send its own request, after which {@link #caughtUpTo} continues. */
+  void catchUp(Log log, PendingPage reader) {
+    catchUpReads.read(log, reader);
   }
 
   /** Returns true if the poll for a new reader equals its own request, and so would fail alike. */
   private static boolean pollChecks(PendingPage reader, @Nullable Tail tail) {
-    return reader.request.getFeed().getFrom().getCursorsCount() <= 1
+    return reader.request().getFeed().getFrom().getCursorsCount() <= 1
         && (tail == null
-            || !tail.polling
-            || (tail.head == reader.position() && tail.selection.equals(reader.selection)));
+            || !tail.isPolling()
+            || (tail.head() == reader.position() && tail.selection().equals(reader.selection)));
   }
 
   private Slot slotOf(PendingPage reader) {
@@ -184,18 +232,18 @@ public final class ChangeDispatcher {
       return exact; // An empty range has no prefix to share.
     }
     boolean hasRoom = current.size() < exactPollsMax || current.containsKey(exact);
-    return hasRoom && !crowdCovers(log, reader.selection) ? exact : common;
+    return hasRoom && !commonTailServes(log, reader.selection) ? exact : common;
   }
 
-  /** Returns true if a tail with many readers already reads a selection. */
-  boolean crowdCovers(Log log, Selection selection) {
+  /** Returns true if the common tail has a high fan-out, and already reads a selection. */
+  boolean commonTailServes(Log log, Selection selection) {
     Tail common = current.get(new Slot(log, null));
-    return common != null && common.ranges >= CROWD && common.selection.covers(selection);
+    return common != null && common.fanOut() >= FAN_OUT_MIN && common.selection().covers(selection);
   }
 
   private static Log logOf(PendingPage reader) {
-    if (!reader.request.hasFeed()) {
-      return new Log(reader.scope, reader.request.getShard(), SliceRanges.NONE);
+    if (!reader.request().hasFeed()) {
+      return new Log(reader.scope, reader.request().getShard(), SliceRanges.NONE);
     }
     SliceRange own = reader.selection.slices();
     SliceRange shard;
@@ -204,20 +252,22 @@ public final class ChangeDispatcher {
     } catch (RuntimeException unknown) {
       shard = own; // The request will report the cause.
     }
-    long feed = reader.request.getFeed().getFrom().getId();
+    long feed = reader.request().getFeed().getFrom().getId();
     return new Log(reader.scope, feed, SliceRanges.contains(shard, own) ? shard : own);
   }
 
   private void start(Slot slot, PendingPage first) {
     Tail old = current.get(slot);
     Selection selection = first.selection;
-    if (old != null && !old.parked.isEmpty()) {
-      selection = old.selection.widen(selection, slot.log().slices());
-    } else if (old != null && !old.polling) {
+    if (old != null && old.hasReaders()) {
+      selection = old.selection().widen(selection, slot.log().slices());
+    } else if (old != null && !old.isPolling()) {
       remove(old);
     }
-    Tail tail = new Tail(this, slot, selection, first);
-    tail.shared = old != null;
+    Tail tail = new Tail(this, slot, selection, first, windows);
+    if (old != null) {
+      tail.markShared();
+    }
     tails.add(tail);
     current.put(slot, tail);
     tail.join(first);
@@ -234,24 +284,23 @@ public final class ChangeDispatcher {
         || !ChangePages.isCaughtUp(page)
         || ChangePages.revealsSplit(page, reader.selection)
         || reader.isDue(ticker.nanos())
-        || (reader.target > 0 && end > reader.target)) {
+        || (reader.progressTarget() > 0 && end > reader.progressTarget())) {
       reader.deliver(page);
       return;
     }
     boolean atEnd = end == reader.position();
     reader.advance(end, page);
-    reader.confirm();
     route(reader, /* caughtUp= */ true, atEnd);
   }
 
   /**
    * Sends the own request of a reader whose tail has failed, with backoff if that keeps happening.
    */
-  void readAfterSetback(PendingPage reader) {
-    if (++reader.setbacks <= 2) {
-      catchUp.read(logOf(reader), reader);
+  void readAfterTailFailure(PendingPage reader) {
+    if (reader.countTailFailure() <= IMMEDIATE_RETRIES_MAX) {
+      catchUp(logOf(reader), reader);
     } else {
-      afterPause(() -> catchUp.read(logOf(reader), reader), reader::fail);
+      afterPause(() -> catchUp(logOf(reader), reader), reader::fail);
     }
   }
 
@@ -259,27 +308,23 @@ public final class ChangeDispatcher {
     return current.get(slot);
   }
 
-  /** Removes a tail that has no readers, unless some are likely to return to its window. */
-  void stopped(Tail tail) {
-    if (!tail.shared || !tail.equals(current.get(tail.slot))) {
-      remove(tail);
-    }
+  long nanos() {
+    return ticker.nanos();
   }
 
   void remove(Tail tail) {
     tails.remove(tail);
-    current.remove(tail.slot, tail);
-    tail.window.discardBefore(Long.MAX_VALUE);
+    current.remove(tail.slot(), tail);
+    tail.discardWindow();
   }
 
   /** Removes unused tails, and authorizes each distinct source of the others. */
   private void sweep() {
     for (Tail tail : List.copyOf(tails)) {
-      if (!tail.polling && !tail.used) {
+      if (!tail.survivesSweep()) {
         remove(tail);
       }
-      tail.used = tail.polling;
-      List<ChangeSource> sources = List.copyOf(tail.parked.sources());
+      List<ChangeSource> sources = tail.sources();
       afterUpdate(() -> sources.forEach(source -> authorize(tail, source)));
     }
     sweeping = !tails.isEmpty();

@@ -20,12 +20,10 @@ final class ParkedReaders {
       new TreeSet<>(
           (a, b) ->
               a.deadlineNanos == b.deadlineNanos
-                  ? Long.compare(a.sequence, b.sequence)
+                  ? Long.compare(a.arrival(), b.arrival())
                   : Long.signum(a.deadlineNanos - b.deadlineNanos));
-  private long added;
 
   void add(PendingPage reader) {
-    reader.sequence = added++;
     byKeys.add(reader.selection.keys(), reader);
     bySource.computeIfAbsent(reader.source, any -> new LinkedHashSet<>(2)).add(reader);
     if (reader.isTimed()) {

@@ -7,7 +7,11 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/** The result of {@link ChangeDispatcher#read}. Canceling it releases the reader. Thread-safe. */
+/**
+ * The result of {@link ChangeDispatcher#read}, which inside this package is called a reader.
+ * Canceling it releases the reader. The public methods are thread-safe, and the others need the
+ * dispatcher's lock.
+ */
 public final class PendingPage extends CompletableFuture<ChangesResult> {
   final Object scope;
   final ChangeSource source;
@@ -18,21 +22,22 @@ public final class PendingPage extends CompletableFuture<ChangesResult> {
   // Guarded by the dispatcher.
 
   /** The remaining request. While the reader is parked, it has also reached its tail's head. */
-  ReadChanges request;
+  private ReadChanges request;
 
-  @Nullable Tail tail;
+  /** The tail at which the reader is parked, if any. */
+  private @Nullable Tail tail;
 
   /** The shard's status when the request last advanced, or null if it has not. */
-  @Nullable ChangesResult status;
+  private @Nullable ChangesResult status;
 
   /** The revision after which an empty page is wanted, or 0. */
-  long target;
+  private long progressTarget;
 
   /** The number of consecutive tails that failed this reader. */
-  int setbacks;
+  private int tailFailures;
 
-  /** The tiebreaker between equal deadlines. */
-  long sequence;
+  /** The reader's number among those that parked at its tail, which orders equal deadlines. */
+  private long arrival;
 
   PendingPage(
       ChangeDispatcher dispatcher,
@@ -52,9 +57,9 @@ public final class PendingPage extends CompletableFuture<ChangesResult> {
   public void completeAfterRevision(long revision) {
     dispatcher.update(
         () -> {
-          target = revision;
+          progressTarget = revision;
           if (tail != null) {
-            tail.hurry(this);
+            tail.requestProgress(this);
           }
         });
   }
@@ -69,6 +74,41 @@ public final class PendingPage extends CompletableFuture<ChangesResult> {
           }
         });
     return canceled;
+  }
+
+  ReadChanges request() {
+    return request;
+  }
+
+  long progressTarget() {
+    return progressTarget;
+  }
+
+  long arrival() {
+    return arrival;
+  }
+
+  void parkAt(Tail tail, long arrival) {
+    this.tail = tail;
+    this.arrival = arrival;
+  }
+
+  void leaveTail() {
+    tail = null;
+  }
+
+  /** Counts a tail that has failed this reader, and returns the number of those in a row. */
+  int countTailFailure() {
+    return ++tailFailures;
+  }
+
+  void resetTailFailures() {
+    tailFailures = 0;
+  }
+
+  /** Returns true if a replica has accepted the position, in this read or an earlier one. */
+  boolean isAccepted() {
+    return request.getContinues();
   }
 
   long position() {
@@ -86,17 +126,16 @@ public final class PendingPage extends CompletableFuture<ChangesResult> {
             < TimeUnit.MILLISECONDS.toNanos(ChangeDispatcher.POLL_MILLIS / 2);
   }
 
-  /** Skips positions at which the reader's keys did not change. */
+  /**
+   * Skips positions at which the reader's keys did not change, and records that a replica has
+   * accepted the reader's position.
+   */
   void advance(long position, ChangesResult latest) {
     if (position > position()) {
       request = ChangePages.advance(request, position);
       status = latest;
     }
-  }
-
-  /** Records that a replica has accepted the reader's position. */
-  void confirm() {
-    if (!request.getContinues()) {
+    if (!isAccepted()) {
       request = request.toBuilder().setContinues(true).build();
     }
   }
