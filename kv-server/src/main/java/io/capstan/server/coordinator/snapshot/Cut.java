@@ -19,7 +19,27 @@ import java.util.concurrent.atomic.AtomicLong;
 
 /**
  * One pin in each of several shards, whose windows have an instant in common. Whatever did not
- * change in its window was current at that instant. Thread-safe; every user must close it.
+ * change in its window was current at that instant.
+ *
+ * <p>For example, a client reads key a in shard 0 and key b in shard 1. Both are 0, and shard 0 is
+ * the pivot. {@code SnapshotReadsTest} runs the same steps.
+ *
+ * <pre>
+ * step  event                                   pin of 0   pin of 1   window of 1
+ * 1     shard 1 opens its pin and its window               b = 0
+ * 2     a writer sets b = 1                                b = 0      b
+ * 3     the writer then sets a = 1                         b = 0      b
+ * 4     shard 0 opens its pin: the instant      a = 1      b = 0      b
+ * 5     both confirm, and the window ends       a = 1      b = 0      b
+ * </pre>
+ *
+ * <p>The pins show a = 1 and b = 0, a state that never existed. Shard 1 finds b in its window and
+ * reports the change, so {@link CutSearch} tries again with shard 1 as the pivot, and reads a = 1
+ * and b = 1. Had step 2 written another key of shard 1, b would still have been 0 at step 4, and
+ * the first result would have been valid. A pivot needs no window, so one busy shard never forces a
+ * {@linkplain #takePaused pause}.
+ *
+ * <p>Thread-safe; every user must close it.
  */
 final class Cut implements AutoCloseable {
   private static final SnapshotCommand CONFIRM =

@@ -37,6 +37,7 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -80,6 +81,28 @@ class SnapshotReadsTest extends FaultyNodeFixture {
     assertEquals(1, Set.copyOf(values(get(a), get(b), get(c))).size());
     assertEquals(1, Set.copyOf(values(page(range(), false))).size());
     assertTrue(pauses.get() > 0);
+  }
+
+  /** The example in the comment of {@code Cut}. */
+  @Test
+  void aShardWhoseRowChangedInItsWindowBecomesThePivot() {
+    node.transact(put(a, "0"));
+    node.transact(put(b, "0"));
+    List<Integer> pivots = setBeforeFirstPivot(b, a);
+
+    assertEquals(List.of("1", "1"), values(get(a), get(b)));
+    assertEquals(List.of(0, 1), pivots);
+  }
+
+  /** The variant of the example in the comment of {@code Cut}. */
+  @Test
+  void aChangeOfAnotherRowInAWindowNeedsNoSecondAttempt() {
+    node.transact(put(a, "0"));
+    node.transact(put(b, "0"));
+    List<Integer> pivots = setBeforeFirstPivot(node.keyIn(1), a);
+
+    assertEquals(List.of("1", "0"), values(get(a), get(b)));
+    assertEquals(List.of(0), pivots);
   }
 
   @Test
@@ -350,6 +373,22 @@ class SnapshotReadsTest extends FaultyNodeFixture {
     assertRefused(
         Failure.INVALID_ARGUMENT, "malformed", () -> at(snapshot.substring(0, 9), get(a)));
     assertRefused(Failure.LIMIT_EXCEEDED, "24 hours", () -> hold(-1));
+  }
+
+  /** Sets keys to 1, in order, just before the first pivot opens. Returns a view of the pivots. */
+  private List<Integer> setBeforeFirstPivot(ByteString... keys) {
+    List<Integer> pivots = new CopyOnWriteArrayList<>();
+    Runnable writes = () -> List.of(keys).forEach(key -> node.transact(put(key, "1")));
+    node.calls =
+        own ->
+            (shard, command, deadline) ->
+                command.getSnapshot().getOpen().getPivot()
+                        && pivots.add(shard)
+                        && pivots.size() == 1
+                    ? CompletableFuture.runAsync(writes, network)
+                        .thenCompose(done -> own.call(shard, command, deadline))
+                    : own.call(shard, command, deadline);
+    return pivots;
   }
 
   /** Opens pins one at a time, and writes after each one that does not pause its shard. */

@@ -99,9 +99,31 @@ final class Verdicts {
         .filter(intent -> trace.getCommitted() && !isDuplicate(trace, intent));
   }
 
-  /** Returns true if a repeated prepare created the intent, after the original was resolved. */
+  /**
+   * Returns true if a repeated prepare created the intent, after the original was resolved.
+   * Applying such an intent would perform the transaction's writes twice.
+   *
+   * <p>For example, let shard 1 be sealed at index 10, and shards 0 and 2 be intact. Each row is a
+   * committed attempt with one unresolved intent. {@code VerdictsTest} runs the same numbers.
+   *
+   * <pre>
+   *     evidence of the commit            intent              duplicate
+   * (a) shard 0 resolved its index 4      shard 0, index 6    yes
+   * (b) shard 2 resolved its index 8      shard 0, index 5    no
+   * (c) the primary forgot the attempt    shard 2, index 7    yes
+   * (d) the primary forgot the attempt    shard 1, index 9    no
+   * </pre>
+   *
+   * <ul>
+   *   <li>(a) An attempt commits one intent per shard, and the resolve names that of shard 0. The
+   *       intent at index 6 is therefore a second one.
+   *   <li>(b) Nothing names another intent of shard 0, so this one still awaits its resolve.
+   *   <li>(c) A forget has neither a version nor indexes, but is sent only after all shards have
+   *       resolved their intents. Shard 2 has lost nothing, so its original intent is gone.
+   *   <li>(d) Shard 1 had resolved its intent too, but after index 10, so the resolve was lost.
+   * </ul>
+   */
   private boolean isDuplicate(AttemptTrace trace, Prepared intent) {
-    // Without a version, the proof is a forget, which follows the resolves in all intact shards.
     return (trace.getVersion().isEmpty() && !ends.containsKey(intent.getShard()))
         || trace.getNamedList().stream()
             .anyMatch(

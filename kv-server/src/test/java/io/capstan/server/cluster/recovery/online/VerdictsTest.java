@@ -40,6 +40,7 @@ class VerdictsTest {
     assertEquals("key0", report().getInDoubt(0).getKeys(0).getKey().toStringUtf8());
   }
 
+  /** Case (b) of the example at {@code Verdicts.isDuplicate}. */
   @Test
   void anotherShardsResolveProvesACommitThatThePrimaryLost() {
     intent(0, 5);
@@ -78,6 +79,19 @@ class VerdictsTest {
     assertTrue(report().getInDoubt(0).getCommitted());
   }
 
+  /** Cases (c) and (d) of the example at {@code Verdicts.isDuplicate}. */
+  @Test
+  void afterAForgetOnlyTheIntentOfASealedShardIsApplied() {
+    attempt = attempt.toBuilder().setPrimary(0).build();
+    log(0, TransactionCommand.newBuilder().addForget(attempt));
+    intent(2, 7);
+    intent(1, 9);
+
+    assertEquals(List.of(), verdicts().commits(2));
+    assertEquals(9, verdicts().commits(1).get(0).getResolve());
+  }
+
+  /** Case (a) of the example at {@code Verdicts.isDuplicate}. */
   @Test
   void aDuplicateIntentIsNotAppliedAgain() {
     log(0, resolve(4, 9));
