@@ -1,6 +1,6 @@
 package io.capstan.server;
 
-import io.capstan.server.node.config.LoadedConfig.Effective;
+import io.capstan.server.config.LoadedConfig.Effective;
 import io.capstan.util.JsonWriter;
 import java.util.List;
 import java.util.Optional;

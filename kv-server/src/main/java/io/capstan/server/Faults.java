@@ -1,9 +1,9 @@
 package io.capstan.server;
 
+import io.capstan.server.config.ConfigException;
+import io.capstan.server.config.Fault;
 import io.capstan.server.node.FaultProvider;
 import io.capstan.server.node.Seams;
-import io.capstan.server.node.config.ConfigException;
-import io.capstan.server.node.config.Fault;
 import java.util.List;
 import java.util.Optional;
 

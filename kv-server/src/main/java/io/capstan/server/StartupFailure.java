@@ -1,7 +1,7 @@
 package io.capstan.server;
 
 import io.capstan.error.CapstanException;
-import io.capstan.server.node.config.ConfigException;
+import io.capstan.server.config.ConfigException;
 import io.capstan.server.storage.StoreException;
 import io.capstan.server.storage.files.IdentityException;
 import io.capstan.server.storage.rocksdb.NativeLibraryException;

@@ -5,10 +5,10 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.capstan.server.config.HostPort;
+import io.capstan.server.config.Listener;
 import io.capstan.server.node.Preflight;
 import io.capstan.server.node.Seams;
-import io.capstan.server.node.config.HostPort;
-import io.capstan.server.node.config.Listener;
 import io.capstan.server.security.CompanyCa;
 import io.capstan.server.storage.files.Identity;
 import io.capstan.server.storage.files.IdentityException;

@@ -13,8 +13,8 @@ import com.tngtech.archunit.base.DescribedPredicate;
 import com.tngtech.archunit.core.domain.JavaClass;
 import com.tngtech.archunit.lang.ArchCondition;
 import io.capstan.protocol.DecimalNumber;
+import io.capstan.server.config.Help;
 import io.capstan.server.core.transaction.RangeDigest;
-import io.capstan.server.node.config.Help;
 import io.capstan.testing.ModuleRules;
 import io.capstan.util.Sha256;
 import java.io.IOException;
@@ -44,7 +44,7 @@ class ServerArchitectureTest extends ModuleRules {
       in("strong.shard", "strong.migration", "eventual.slice");
 
   private static final DescribedPredicate<JavaClass> REPLICATION =
-      in("strong", "eventual", "cluster.clock", "node.scheduling").and(not(SHARDS_AND_SLICES));
+      in("strong", "eventual", "clock", "log", "scheduling").and(not(SHARDS_AND_SLICES));
 
   @Test
   void everyClassBelongsToAKnownPart() {
@@ -55,7 +55,12 @@ class ServerArchitectureTest extends ModuleRules {
             ArchCondition.from(
                 in(
                     "bulk",
+                    "clock",
                     "cluster",
+                    "config",
+                    "log",
+                    "metadata",
+                    "scheduling",
                     "coordinator",
                     "core",
                     "eventual",
@@ -76,8 +81,7 @@ class ServerArchitectureTest extends ModuleRules {
 
   @Test
   void noComponentDependsOnTheWiring() {
-    var wiring =
-        resideInAnyPackage(ROOT).or(in("node").and(not(in("node.config", "node.scheduling"))));
+    var wiring = resideInAnyPackage(ROOT).or(in("node"));
     forbid(not(wiring), wiring);
   }
 
@@ -143,10 +147,11 @@ class ServerArchitectureTest extends ModuleRules {
         LOCAL_COORDINATOR.or(
             in(
                 "coordinator.gateway",
-                "cluster.metadata",
+                "metadata",
+                "cluster.admin",
                 "cluster.resharding",
-                "node.config",
-                "node.scheduling",
+                "config",
+                "scheduling",
                 "observability.metrics",
                 "security",
                 "transport.budget")));
@@ -165,15 +170,14 @@ class ServerArchitectureTest extends ModuleRules {
 
   @Test
   void theMetadataIsIndependentOfRequestsAndRaft() {
-    forbid(in("cluster.metadata"), in("frontend", "coordinator", "strong.raft", "strong.request"));
+    forbid(in("metadata"), in("frontend", "coordinator", "strong.raft", "strong.request"));
   }
 
   @Test
   void replicationIsIndependentOfItsUsers() {
     forbid(
-        REPLICATION,
-        in("frontend", "coordinator", "node.config").or(SHARDS_AND_SLICES).or(CONNECTIONS));
-    forbid(REPLICATION, in("cluster").and(not(in("cluster.clock"))));
+        REPLICATION, in("frontend", "coordinator", "config").or(SHARDS_AND_SLICES).or(CONNECTIONS));
+    forbid(REPLICATION, in("cluster", "metadata"));
   }
 
   @Test

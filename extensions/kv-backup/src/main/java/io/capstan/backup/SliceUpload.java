@@ -2,8 +2,8 @@ package io.capstan.backup;
 
 import io.capstan.client.routing.ClusterView;
 import io.capstan.ring.Token;
-import io.capstan.server.cluster.metadata.SliceHolders;
 import io.capstan.server.core.quorum.QuorumRule;
+import io.capstan.server.metadata.SliceHolders;
 import io.capstan.v1.LoadFile;
 import io.capstan.v1.LoadPosition;
 import io.capstan.v1.LoadRequest;

@@ -1,11 +1,11 @@
 package io.capstan.server.coordinator;
 
-import io.capstan.server.cluster.metadata.ClusterState;
 import io.capstan.server.coordinator.request.OperationRequest;
 import io.capstan.server.coordinator.request.OperationResponse;
 import io.capstan.server.coordinator.request.PackPart;
 import io.capstan.server.coordinator.request.PackedGetsResponse;
 import io.capstan.server.coordinator.request.PackedPutsResponse;
+import io.capstan.server.metadata.ClusterState;
 import io.capstan.v1.Keyspace;
 import io.capstan.v1.PackedGets;
 import io.capstan.v1.PackedPuts;

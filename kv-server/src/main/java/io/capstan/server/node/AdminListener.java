@@ -5,6 +5,8 @@ import static java.util.concurrent.CompletableFuture.supplyAsync;
 
 import io.capstan.runtime.Ticker;
 import io.capstan.server.cluster.status.NodeStatus;
+import io.capstan.server.config.HostPort;
+import io.capstan.server.config.ServerConfig;
 import io.capstan.server.frontend.console.AdminHttp;
 import io.capstan.server.frontend.console.AdminPages;
 import io.capstan.server.frontend.console.CanStopRoute;
@@ -15,8 +17,6 @@ import io.capstan.server.frontend.grpc.KeyspaceChanges;
 import io.capstan.server.frontend.http.ServerTls;
 import io.capstan.server.frontend.rest.RestApi;
 import io.capstan.server.frontend.rest.call.Backend;
-import io.capstan.server.node.config.HostPort;
-import io.capstan.server.node.config.ServerConfig;
 import io.capstan.server.security.UserAccounts;
 import io.capstan.stopping.StopSurvey;
 import io.capstan.v1.GetClusterResponse;

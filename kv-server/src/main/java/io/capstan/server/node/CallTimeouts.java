@@ -1,7 +1,7 @@
 package io.capstan.server.node;
 
-import io.capstan.server.cluster.metadata.ClusterState;
-import io.capstan.server.cluster.metadata.MembershipView;
+import io.capstan.server.metadata.ClusterState;
+import io.capstan.server.metadata.MembershipView;
 import java.time.Duration;
 
 /**

@@ -2,13 +2,13 @@ package io.capstan.server.node;
 
 import io.capstan.runtime.Clocks;
 import io.capstan.runtime.Ticker;
+import io.capstan.server.config.SecurityConfig;
+import io.capstan.server.config.ServerConfig;
 import io.capstan.server.frontend.etcd.PortTls;
 import io.capstan.server.frontend.etcd.SharedPort;
-import io.capstan.server.node.config.SecurityConfig;
-import io.capstan.server.node.config.ServerConfig;
-import io.capstan.server.node.scheduling.ThreadCounts;
 import io.capstan.server.observability.metrics.Metric;
 import io.capstan.server.observability.metrics.Metrics;
+import io.capstan.server.scheduling.ThreadCounts;
 import io.capstan.server.security.Access;
 import io.capstan.server.security.AuditedTrust;
 import io.capstan.server.security.Authenticator;

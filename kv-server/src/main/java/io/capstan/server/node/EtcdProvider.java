@@ -1,11 +1,11 @@
 package io.capstan.server.node;
 
-import io.capstan.server.cluster.metadata.MembershipView;
-import io.capstan.server.cluster.metadata.MetadataGroup;
 import io.capstan.server.coordinator.request.OperationResponse;
 import io.capstan.server.frontend.etcd.NodeHealth;
 import io.capstan.server.frontend.grpc.AdminService;
 import io.capstan.server.frontend.http.HttpServer;
+import io.capstan.server.metadata.MembershipView;
+import io.capstan.server.metadata.MetadataGroup;
 import io.capstan.server.observability.metrics.CallOutcomes;
 import io.capstan.server.observability.metrics.ClientMeters;
 import io.capstan.server.security.Access;

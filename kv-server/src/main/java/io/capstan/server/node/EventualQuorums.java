@@ -1,12 +1,12 @@
 package io.capstan.server.node;
 
+import io.capstan.server.config.EventualConfig;
 import io.capstan.server.eventual.crdt.CrdtHints;
 import io.capstan.server.eventual.hints.HintDelivery;
 import io.capstan.server.eventual.hints.HintStore;
 import io.capstan.server.eventual.quorum.HintKeeper;
 import io.capstan.server.eventual.quorum.QuorumOperations;
 import io.capstan.server.eventual.slice.RegionHints;
-import io.capstan.server.node.config.EventualConfig;
 import io.capstan.server.observability.metrics.Metric;
 import io.capstan.server.observability.metrics.Metrics;
 import io.capstan.server.strong.log.ReplicaRuntime;

@@ -1,5 +1,6 @@
 package io.capstan.server.node;
 
+import io.capstan.server.config.EventualConfig;
 import io.capstan.server.eventual.antientropy.AntiEntropy;
 import io.capstan.server.eventual.antientropy.Rebuild;
 import io.capstan.server.eventual.antientropy.RepairBudget;
@@ -8,7 +9,6 @@ import io.capstan.server.eventual.ingest.SliceCopier;
 import io.capstan.server.eventual.ingest.SliceSource;
 import io.capstan.server.eventual.replica.HeldReplica;
 import io.capstan.server.eventual.slice.RegionRepair;
-import io.capstan.server.node.config.EventualConfig;
 import io.capstan.server.observability.metrics.Metric;
 import io.capstan.server.observability.metrics.Metrics;
 import io.capstan.server.storage.IoBudget;

@@ -1,8 +1,7 @@
 package io.capstan.server.node;
 
 import io.capstan.runtime.Timers;
-import io.capstan.server.cluster.metadata.MembershipView;
-import io.capstan.server.coordinator.request.Placements;
+import io.capstan.server.config.ServerConfig;
 import io.capstan.server.eventual.antientropy.FileRepair;
 import io.capstan.server.eventual.ingest.DeferredRows;
 import io.capstan.server.eventual.ingest.DeferredWrites;
@@ -20,7 +19,8 @@ import io.capstan.server.eventual.slice.RegionRoutes;
 import io.capstan.server.eventual.slice.RemoteReplicas;
 import io.capstan.server.eventual.slice.SliceArrivals;
 import io.capstan.server.eventual.slice.SliceReplicas;
-import io.capstan.server.node.config.ServerConfig;
+import io.capstan.server.metadata.MembershipView;
+import io.capstan.server.metadata.Placements;
 import io.capstan.server.observability.metrics.Metric;
 import io.capstan.server.observability.metrics.Metrics;
 import io.capstan.server.strong.log.ReplicaRuntime;

@@ -6,7 +6,7 @@ import io.capstan.server.cluster.placement.ArrivingSlices;
 import io.capstan.server.eventual.antientropy.Rebuild;
 import io.capstan.server.eventual.replica.WriterThreads;
 import io.capstan.server.eventual.slice.TombstoneGcTask;
-import io.capstan.server.node.scheduling.ThreadCounts;
+import io.capstan.server.scheduling.ThreadCounts;
 import java.util.List;
 import java.util.concurrent.ExecutorService;
 

@@ -1,6 +1,6 @@
 package io.capstan.server.node;
 
-import io.capstan.server.node.config.Fault;
+import io.capstan.server.config.Fault;
 import java.util.Optional;
 
 /**
@@ -12,7 +12,7 @@ public interface FaultProvider {
    * Injects a fault into a node's environment.
    *
    * @return the environment with the fault, or empty if this provider does not know the fault
-   * @throws io.capstan.server.node.config.ConfigException if the fault's argument is invalid
+   * @throws io.capstan.server.config.ConfigException if the fault's argument is invalid
    */
   Optional<Seams> inject(Fault fault, Seams machine);
 }

@@ -1,8 +1,7 @@
 package io.capstan.server.node;
 
-import io.capstan.server.cluster.metadata.Greeter;
-import io.capstan.server.cluster.metadata.MetadataApplier;
 import io.capstan.server.cluster.placement.LeaderBalance;
+import io.capstan.server.config.HostPort;
 import io.capstan.server.frontend.etcd.CallTracker;
 import io.capstan.server.frontend.grpc.AdminService;
 import io.capstan.server.frontend.grpc.BackupService;
@@ -10,9 +9,10 @@ import io.capstan.server.frontend.grpc.KeyValueService;
 import io.capstan.server.frontend.grpc.PeerService;
 import io.capstan.server.frontend.grpc.TunnelQuota;
 import io.capstan.server.frontend.grpc.TunnelService;
-import io.capstan.server.node.config.HostPort;
-import io.capstan.server.node.scheduling.ThreadCounts;
+import io.capstan.server.metadata.Greeter;
+import io.capstan.server.metadata.MetadataApplier;
 import io.capstan.server.observability.metrics.Metric;
+import io.capstan.server.scheduling.ThreadCounts;
 import io.capstan.server.security.UserAccounts;
 import io.capstan.server.strong.request.FreshnessHandler;
 import io.capstan.server.strong.request.TermCheckHandler;

@@ -1,8 +1,8 @@
 package io.capstan.server.node;
 
 import com.sun.management.OperatingSystemMXBean;
-import io.capstan.server.node.config.ServerConfig;
-import io.capstan.server.node.scheduling.ThreadCounts;
+import io.capstan.server.config.ServerConfig;
+import io.capstan.server.scheduling.ThreadCounts;
 import io.capstan.server.storage.files.FileOps;
 import java.io.IOException;
 import java.lang.management.ManagementFactory;

@@ -13,8 +13,8 @@ import io.capstan.server.cluster.status.ReplicaUsage;
 import io.capstan.server.cluster.status.RequestedCompactions;
 import io.capstan.server.cluster.status.UsageReport;
 import io.capstan.server.cluster.upgrade.Upgrade;
-import io.capstan.server.node.scheduling.BackgroundScans;
 import io.capstan.server.observability.metrics.Metric;
+import io.capstan.server.scheduling.BackgroundScans;
 import io.capstan.server.storage.files.DiskGuard;
 import io.capstan.server.strong.raft.host.RaftHost;
 

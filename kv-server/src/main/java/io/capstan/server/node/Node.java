@@ -2,13 +2,13 @@ package io.capstan.server.node;
 
 import io.capstan.error.CapstanException;
 import io.capstan.runtime.Futures;
-import io.capstan.server.cluster.metadata.ClusterState;
-import io.capstan.server.cluster.metadata.MetadataApplier;
-import io.capstan.server.cluster.metadata.MetadataFollower;
 import io.capstan.server.cluster.placement.LeaderRanks;
 import io.capstan.server.cluster.recovery.online.Fence;
-import io.capstan.server.node.config.ServerConfig;
-import io.capstan.server.node.config.Timeouts;
+import io.capstan.server.config.ServerConfig;
+import io.capstan.server.config.Timeouts;
+import io.capstan.server.metadata.ClusterState;
+import io.capstan.server.metadata.MetadataApplier;
+import io.capstan.server.metadata.MetadataFollower;
 import io.capstan.server.strong.shard.StaleDiskCheck;
 import io.capstan.server.transport.RunningServer;
 import java.io.IOException;
@@ -61,7 +61,7 @@ public final class Node implements AutoCloseable {
    * Binds the ports and starts serving.
    *
    * @throws IOException if the Raft groups cannot be opened
-   * @throws io.capstan.server.node.config.ConfigException if a port cannot be bound
+   * @throws io.capstan.server.config.ConfigException if a port cannot be bound
    */
   public void start() throws IOException {
     listeners.startAdmin();

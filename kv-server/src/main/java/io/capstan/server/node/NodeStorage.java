@@ -1,11 +1,11 @@
 package io.capstan.server.node;
 
+import io.capstan.server.config.ServerConfig;
 import io.capstan.server.eventual.hints.HintStore;
 import io.capstan.server.eventual.merkle.TreeFile;
 import io.capstan.server.eventual.replica.ClosedStamps;
 import io.capstan.server.eventual.replica.Completeness;
 import io.capstan.server.eventual.slice.EventualRows;
-import io.capstan.server.node.config.ServerConfig;
 import io.capstan.server.observability.metrics.Metric;
 import io.capstan.server.observability.metrics.Metrics;
 import io.capstan.server.storage.IoBudget;

@@ -1,8 +1,5 @@
 package io.capstan.server.node;
 
-import io.capstan.server.cluster.metadata.Hellos;
-import io.capstan.server.cluster.metadata.MembershipView;
-import io.capstan.server.cluster.metadata.MetadataGroup;
 import io.capstan.server.cluster.placement.GroupMoves;
 import io.capstan.server.cluster.placement.LeaderBalance;
 import io.capstan.server.cluster.placement.PlacedGroups;
@@ -10,10 +7,13 @@ import io.capstan.server.cluster.placement.PlacementKeeper;
 import io.capstan.server.cluster.placement.PreferredLeaders;
 import io.capstan.server.cluster.placement.Replacements;
 import io.capstan.server.cluster.placement.SliceMoves;
+import io.capstan.server.config.ServerConfig;
 import io.capstan.server.eventual.slice.Decisions;
 import io.capstan.server.eventual.slice.KnownEpochs;
-import io.capstan.server.node.config.ServerConfig;
-import io.capstan.server.node.scheduling.WorkerLagProbe;
+import io.capstan.server.metadata.Hellos;
+import io.capstan.server.metadata.MembershipView;
+import io.capstan.server.metadata.MetadataGroup;
+import io.capstan.server.scheduling.WorkerLagProbe;
 import io.capstan.server.strong.migration.Migrations;
 import io.capstan.server.strong.shard.LocalShards;
 import io.capstan.server.transport.PeerClient;

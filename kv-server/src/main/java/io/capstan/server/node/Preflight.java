@@ -1,7 +1,7 @@
 package io.capstan.server.node;
 
-import io.capstan.server.node.config.ConfigException;
-import io.capstan.server.node.config.ServerConfig;
+import io.capstan.server.config.ConfigException;
+import io.capstan.server.config.ServerConfig;
 import io.capstan.server.storage.files.FileOps;
 import io.capstan.server.storage.files.NodeDirectory;
 import java.io.IOException;

@@ -4,7 +4,7 @@ import io.capstan.runtime.Blocking;
 import io.capstan.server.cluster.resharding.EarlierClientDetector;
 import io.capstan.server.cluster.resharding.ShardChanges;
 import io.capstan.server.cluster.resharding.ShardPolicyTask;
-import io.capstan.server.node.config.ServerConfig;
+import io.capstan.server.config.ServerConfig;
 import io.capstan.server.observability.metrics.Metric;
 import io.capstan.server.observability.metrics.Metrics;
 import io.capstan.server.observability.progress.LongOperations;

@@ -2,8 +2,8 @@ package io.capstan.server.node;
 
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
-import io.capstan.server.node.config.ClusterConfig;
-import io.capstan.server.node.config.HostPort;
+import io.capstan.server.config.ClusterConfig;
+import io.capstan.server.config.HostPort;
 import java.net.InetAddress;
 import java.net.UnknownHostException;
 import java.util.List;

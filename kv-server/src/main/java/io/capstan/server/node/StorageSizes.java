@@ -1,9 +1,9 @@
 package io.capstan.server.node;
 
-import io.capstan.server.node.config.EventualConfig;
-import io.capstan.server.node.config.RaftConfig;
-import io.capstan.server.node.config.ServerConfig;
-import io.capstan.server.node.scheduling.ThreadCounts;
+import io.capstan.server.config.EventualConfig;
+import io.capstan.server.config.RaftConfig;
+import io.capstan.server.config.ServerConfig;
+import io.capstan.server.scheduling.ThreadCounts;
 import io.capstan.server.storage.files.DiskReserve;
 import io.capstan.server.storage.rocksdb.RocksOptions;
 import io.capstan.server.storage.rocksdb.SharedRocks;

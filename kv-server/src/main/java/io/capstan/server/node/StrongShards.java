@@ -1,11 +1,11 @@
 package io.capstan.server.node;
 
-import io.capstan.server.cluster.metadata.MembershipView;
-import io.capstan.server.cluster.metadata.StagedMetadataSnapshot;
-import io.capstan.server.node.config.ServerConfig;
-import io.capstan.server.node.scheduling.BackgroundScans;
+import io.capstan.server.config.ServerConfig;
+import io.capstan.server.metadata.MembershipView;
+import io.capstan.server.metadata.StagedMetadataSnapshot;
 import io.capstan.server.observability.metrics.Metric;
 import io.capstan.server.observability.metrics.Metrics;
+import io.capstan.server.scheduling.BackgroundScans;
 import io.capstan.server.storage.LoadPaths;
 import io.capstan.server.storage.files.NodeDirectory;
 import io.capstan.server.strong.apply.ShardSnapshots;

@@ -1,7 +1,6 @@
 package io.capstan.server.node;
 
 import io.capstan.server.coordinator.eventual.WriteStamps;
-import io.capstan.server.coordinator.strong.ShardReplica;
 import io.capstan.server.eventual.antientropy.Rebuild;
 import io.capstan.server.eventual.merkle.KeyspaceSlice;
 import io.capstan.server.eventual.merkle.TreeFile;
@@ -16,6 +15,7 @@ import io.capstan.server.storage.rocksdb.RocksOptions;
 import io.capstan.server.strong.log.LogDisk;
 import io.capstan.server.strong.migration.ShardWriter;
 import io.capstan.server.strong.shard.ShardCalls;
+import io.capstan.server.strong.shard.ShardReplica;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.InstantSource;

@@ -2,7 +2,6 @@ package io.capstan.server.node;
 
 import io.capstan.peer.v1.ReplicaAnswer;
 import io.capstan.peer.v1.ReplicaRequest;
-import io.capstan.server.cluster.metadata.MembershipView;
 import io.capstan.server.coordinator.snapshot.SnapshotCoordinator;
 import io.capstan.server.coordinator.snapshot.SnapshotParticipant;
 import io.capstan.server.coordinator.strong.StrongOperations;
@@ -12,6 +11,7 @@ import io.capstan.server.coordinator.transaction.Participant;
 import io.capstan.server.coordinator.transaction.Resolver;
 import io.capstan.server.coordinator.transaction.RunningAttempts;
 import io.capstan.server.coordinator.transaction.TransactionCoordinator;
+import io.capstan.server.metadata.MembershipView;
 import io.capstan.server.observability.metrics.Metric;
 import io.capstan.server.observability.metrics.Metrics;
 import io.capstan.server.storage.files.DiskGuard;

@@ -1,10 +1,10 @@
 package io.capstan.server.node;
 
-import io.capstan.server.node.config.HostPort;
-import io.capstan.server.node.config.ListenConfig;
-import io.capstan.server.node.config.RaftConfig;
-import io.capstan.server.node.config.ServerConfig;
-import io.capstan.server.node.config.StorageConfig;
+import io.capstan.server.config.HostPort;
+import io.capstan.server.config.ListenConfig;
+import io.capstan.server.config.RaftConfig;
+import io.capstan.server.config.ServerConfig;
+import io.capstan.server.config.StorageConfig;
 import io.capstan.server.strong.log.RaftSettings;
 import io.capstan.server.strong.log.ReadMode;
 import io.capstan.server.strong.log.ShardSettings;

@@ -4,7 +4,7 @@ import com.google.protobuf.ByteString;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.log.v1.UserRecord;
-import io.capstan.server.cluster.metadata.ClusterState;
+import io.capstan.server.metadata.ClusterState;
 import io.capstan.server.observability.logging.Audit;
 import io.capstan.server.security.Caller.Proof;
 import io.capstan.v1.Role;

@@ -5,7 +5,7 @@ import com.github.benmanes.caffeine.cache.LoadingCache;
 import com.google.protobuf.ByteString;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
-import io.capstan.server.node.config.SecurityConfig;
+import io.capstan.server.config.SecurityConfig;
 import io.capstan.server.security.Caller.Proof;
 import io.capstan.transport.CertificateNames;
 import io.capstan.transport.Certificates;

@@ -1,6 +1,6 @@
 package io.capstan.server.security;
 
-import io.capstan.server.node.config.ServerConfig;
+import io.capstan.server.config.ServerConfig;
 import io.capstan.transport.CertificateChains;
 import io.capstan.transport.CertificateChains.Usage;
 import io.capstan.transport.CertificateNames;

@@ -30,7 +30,7 @@ import io.capstan.peer.v1.TransferResponse;
 import io.capstan.runtime.Futures;
 import io.capstan.runtime.Ticker;
 import io.capstan.runtime.Timers;
-import io.capstan.server.node.config.Timeouts;
+import io.capstan.server.config.Timeouts;
 import io.capstan.stopping.StopSurvey;
 import io.capstan.transport.ChannelFactory;
 import io.capstan.v1.AdminGrpc;

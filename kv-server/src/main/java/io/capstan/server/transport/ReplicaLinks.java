@@ -8,7 +8,7 @@ import io.capstan.peer.v1.ReplicaRequest;
 import io.capstan.runtime.RoundTrips;
 import io.capstan.runtime.Sweeper;
 import io.capstan.runtime.Ticker;
-import io.capstan.server.node.config.Timeouts;
+import io.capstan.server.config.Timeouts;
 import io.capstan.transport.ChannelFactory;
 import java.util.Map;
 import java.util.Set;

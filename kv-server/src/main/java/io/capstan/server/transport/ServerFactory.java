@@ -1,6 +1,6 @@
 package io.capstan.server.transport;
 
-import io.capstan.server.node.config.HostPort;
+import io.capstan.server.config.HostPort;
 import io.grpc.BindableService;
 import java.util.List;
 
@@ -11,7 +11,7 @@ public interface ServerFactory {
    * NOT_SERVING).
    *
    * @param address the address to bind; port 0 selects any free port
-   * @throws io.capstan.server.node.config.ConfigException if the port cannot be bound
+   * @throws io.capstan.server.config.ConfigException if the port cannot be bound
    */
   RunningServer start(HostPort address, List<BindableService> services);
 }

@@ -2,7 +2,7 @@ package io.capstan.server.node;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import io.capstan.server.cluster.metadata.MembershipView;
+import io.capstan.server.metadata.MembershipView;
 import java.time.Duration;
 import java.util.List;
 import java.util.stream.Stream;

@@ -9,7 +9,7 @@ import com.google.protobuf.ByteString;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.error.GrpcErrors;
-import io.capstan.server.cluster.metadata.MetadataTransition;
+import io.capstan.server.metadata.MetadataTransition;
 import io.capstan.server.testing.Await;
 import io.capstan.server.testing.TestNode;
 import io.capstan.session.SessionToken;

@@ -2,9 +2,9 @@ package io.capstan.server.node;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.capstan.server.strong.log.LogApplier;
-import io.capstan.server.strong.log.LogAppliers;
-import io.capstan.server.strong.log.LogPosition;
+import io.capstan.server.log.LogApplier;
+import io.capstan.server.log.LogAppliers;
+import io.capstan.server.log.LogPosition;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;

@@ -1,11 +1,11 @@
 package io.capstan.server.node;
 
 import io.capstan.runtime.Threads;
-import io.capstan.server.cluster.metadata.MetadataTransition;
-import io.capstan.server.node.config.ServerConfig;
-import io.capstan.server.strong.log.LogApplier;
+import io.capstan.server.config.ServerConfig;
+import io.capstan.server.log.LogApplier;
+import io.capstan.server.log.LogPosition;
+import io.capstan.server.metadata.MetadataTransition;
 import io.capstan.server.strong.log.LogDisk;
-import io.capstan.server.strong.log.LogPosition;
 import io.capstan.server.strong.log.RaftSettings;
 import io.capstan.server.strong.log.ReplicaEvents;
 import io.capstan.server.strong.log.ReplicaRuntime;

@@ -5,7 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.capstan.server.node.config.ConfigException;
+import io.capstan.server.config.ConfigException;
 import io.capstan.server.testing.TestNode;
 import io.capstan.v1.GetClusterRequest;
 import java.io.IOException;

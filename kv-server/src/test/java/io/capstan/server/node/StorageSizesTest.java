@@ -4,8 +4,8 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.capstan.server.node.config.ServerConfig;
-import io.capstan.server.node.scheduling.ThreadCounts;
+import io.capstan.server.config.ServerConfig;
+import io.capstan.server.scheduling.ThreadCounts;
 import io.capstan.server.storage.files.FileOps;
 import io.capstan.server.storage.rocksdb.RocksOptions;
 import io.capstan.server.strong.log.RaftSettings;

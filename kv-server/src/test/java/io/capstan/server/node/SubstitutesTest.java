@@ -3,13 +3,13 @@ package io.capstan.server.node;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.capstan.server.coordinator.eventual.WriteStamps;
-import io.capstan.server.coordinator.strong.ShardReplica;
 import io.capstan.server.eventual.merkle.KeyspaceSlice;
 import io.capstan.server.eventual.quorum.HintKeeper;
 import io.capstan.server.eventual.quorum.SliceQuorums;
 import io.capstan.server.storage.RowStore;
 import io.capstan.server.storage.rocksdb.RocksOptions;
 import io.capstan.server.strong.log.LogDisk;
+import io.capstan.server.strong.shard.ShardReplica;
 import io.capstan.server.testing.TestNode;
 import java.io.IOException;
 import java.nio.file.Path;

@@ -9,7 +9,7 @@ import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.log.v1.ClusterMetadata;
 import io.capstan.log.v1.UserRecord;
-import io.capstan.server.cluster.metadata.ClusterState;
+import io.capstan.server.metadata.ClusterState;
 import io.capstan.server.security.Caller.Proof;
 import io.capstan.v1.Grant;
 import io.capstan.v1.Role;

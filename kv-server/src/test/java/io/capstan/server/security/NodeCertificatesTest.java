@@ -7,7 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.capstan.runtime.Clocks;
-import io.capstan.server.node.config.ServerConfig;
+import io.capstan.server.config.ServerConfig;
 import io.capstan.transport.CertificateFileException;
 import io.capstan.transport.Credentials;
 import java.nio.file.Path;

@@ -3,7 +3,7 @@ package io.capstan.server.testing;
 import io.capstan.log.v1.Bootstrap;
 import io.capstan.log.v1.ClusterMetadata;
 import io.capstan.log.v1.MetadataCommand;
-import io.capstan.server.cluster.metadata.MetadataTransition;
+import io.capstan.server.metadata.MetadataTransition;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 

@@ -1,7 +1,7 @@
 package io.capstan.server.testing;
 
 import io.capstan.runtime.Threads;
-import io.capstan.server.node.scheduling.LoopTasks;
+import io.capstan.server.scheduling.LoopTasks;
 import io.grpc.netty.shaded.io.netty.channel.DefaultEventLoop;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;

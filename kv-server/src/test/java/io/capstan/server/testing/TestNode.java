@@ -1,8 +1,8 @@
 package io.capstan.server.testing;
 
+import io.capstan.server.config.ServerConfig;
 import io.capstan.server.node.Node;
 import io.capstan.server.node.Seams;
-import io.capstan.server.node.config.ServerConfig;
 import io.capstan.transport.PlaintextChannels;
 import io.capstan.transport.UnusedPorts;
 import io.capstan.v1.AdminGrpc;

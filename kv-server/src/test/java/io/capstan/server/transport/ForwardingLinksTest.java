@@ -7,7 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import com.google.protobuf.ByteString;
 import io.capstan.error.Failure;
 import io.capstan.runtime.Threads;
-import io.capstan.server.node.config.HostPort;
+import io.capstan.server.config.HostPort;
 import io.capstan.server.testing.Await;
 import io.capstan.transport.PlaintextChannels;
 import io.capstan.transport.UnusedPorts;

@@ -6,8 +6,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.capstan.peer.v1.HelloRequest;
 import io.capstan.peer.v1.PeerGrpc;
-import io.capstan.server.node.config.ConfigException;
-import io.capstan.server.node.config.HostPort;
+import io.capstan.server.config.ConfigException;
+import io.capstan.server.config.HostPort;
 import io.capstan.transport.PlaintextChannels;
 import io.capstan.v1.Node;
 import io.grpc.ManagedChannel;

@@ -13,7 +13,7 @@ import io.capstan.peer.v1.ReplicaAnswer;
 import io.capstan.peer.v1.ReplicaFrame;
 import io.capstan.peer.v1.ReplicaRequest;
 import io.capstan.runtime.Ticker;
-import io.capstan.server.node.config.HostPort;
+import io.capstan.server.config.HostPort;
 import io.capstan.server.testing.Await;
 import io.capstan.transport.PlaintextChannels;
 import io.capstan.v1.Node;

@@ -2,11 +2,11 @@ package io.capstan.faults;
 
 import static java.util.concurrent.TimeUnit.MILLISECONDS;
 
+import io.capstan.server.config.ConfigException;
+import io.capstan.server.config.Fault;
 import io.capstan.server.node.FaultProvider;
 import io.capstan.server.node.Seams;
 import io.capstan.server.node.Substitutes;
-import io.capstan.server.node.config.ConfigException;
-import io.capstan.server.node.config.Fault;
 import io.capstan.server.storage.RowStore;
 import io.capstan.server.storage.rocksdb.RocksOptions;
 import io.capstan.server.strong.log.LogDisk;

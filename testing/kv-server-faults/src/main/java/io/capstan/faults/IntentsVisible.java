@@ -2,9 +2,9 @@ package io.capstan.faults;
 
 import com.google.protobuf.ByteString;
 import io.capstan.log.v1.Intent;
-import io.capstan.server.coordinator.strong.ShardReplica;
 import io.capstan.server.core.Row;
 import io.capstan.server.strong.apply.RowReader;
+import io.capstan.server.strong.shard.ShardReplica;
 import io.capstan.version.LogVersion;
 import org.jspecify.annotations.Nullable;
 

@@ -1,10 +1,10 @@
 package io.capstan.faults;
 
+import io.capstan.server.config.ConfigException;
+import io.capstan.server.config.Fault;
 import io.capstan.server.node.FaultProvider;
 import io.capstan.server.node.Seams;
 import io.capstan.server.node.Substitutes;
-import io.capstan.server.node.config.ConfigException;
-import io.capstan.server.node.config.Fault;
 import java.time.Duration;
 import java.util.Optional;
 

@@ -1,11 +1,11 @@
 package io.capstan.faults;
 
 import io.capstan.runtime.Ticker;
+import io.capstan.server.config.ConfigException;
+import io.capstan.server.config.Fault;
 import io.capstan.server.node.FaultProvider;
 import io.capstan.server.node.Seams;
 import io.capstan.server.node.Substitutes;
-import io.capstan.server.node.config.ConfigException;
-import io.capstan.server.node.config.Fault;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Optional;

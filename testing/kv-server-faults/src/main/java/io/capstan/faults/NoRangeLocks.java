@@ -3,12 +3,12 @@ package io.capstan.faults;
 import com.google.protobuf.ByteString;
 import io.capstan.log.v1.Command;
 import io.capstan.log.v1.TransactionStep;
-import io.capstan.server.coordinator.strong.ShardReplica;
 import io.capstan.server.core.transaction.RangeDigest;
 import io.capstan.server.strong.apply.RowReader;
 import io.capstan.server.strong.request.CommandResult;
 import io.capstan.server.strong.request.ForwardingShardLog;
 import io.capstan.server.strong.request.ShardLog;
+import io.capstan.server.strong.shard.ShardReplica;
 import io.capstan.v1.KeyRange;
 import java.util.concurrent.CompletionStage;
 

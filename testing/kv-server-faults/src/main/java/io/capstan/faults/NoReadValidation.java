@@ -2,10 +2,10 @@ package io.capstan.faults;
 
 import io.capstan.log.v1.Command;
 import io.capstan.log.v1.Write;
-import io.capstan.server.coordinator.strong.ShardReplica;
 import io.capstan.server.strong.request.CommandResult;
 import io.capstan.server.strong.request.ForwardingShardLog;
 import io.capstan.server.strong.request.ShardLog;
+import io.capstan.server.strong.shard.ShardReplica;
 import java.util.concurrent.CompletionStage;
 
 /**

@@ -1,6 +1,5 @@
 package io.capstan.faults;
 
-import io.capstan.server.coordinator.strong.ShardReplica;
 import io.capstan.server.core.quorum.QuorumRule;
 import io.capstan.server.core.quorum.SessionFloor;
 import io.capstan.server.eventual.quorum.ReadResult;
@@ -9,6 +8,7 @@ import io.capstan.server.eventual.quorum.SliceQuorums;
 import io.capstan.server.strong.request.ForwardingShardLog;
 import io.capstan.server.strong.request.ReadPoint;
 import io.capstan.server.strong.request.ShardLog;
+import io.capstan.server.strong.shard.ShardReplica;
 import io.capstan.v1.Level;
 import java.util.concurrent.CompletionStage;
 

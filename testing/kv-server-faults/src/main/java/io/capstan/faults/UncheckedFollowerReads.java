@@ -1,9 +1,9 @@
 package io.capstan.faults;
 
-import io.capstan.server.coordinator.strong.ShardReplica;
 import io.capstan.server.strong.request.ForwardingShardLog;
 import io.capstan.server.strong.request.ReadPoint;
 import io.capstan.server.strong.request.ShardLog;
+import io.capstan.server.strong.shard.ShardReplica;
 import io.capstan.v1.Level;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;

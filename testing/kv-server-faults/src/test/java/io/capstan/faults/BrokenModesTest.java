@@ -4,10 +4,10 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
+import io.capstan.server.config.ConfigException;
+import io.capstan.server.config.Fault;
 import io.capstan.server.node.FaultProvider;
 import io.capstan.server.node.Seams;
-import io.capstan.server.node.config.ConfigException;
-import io.capstan.server.node.config.Fault;
 import io.capstan.v1.Level;
 import java.io.IOException;
 import java.nio.file.Files;

@@ -4,10 +4,10 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
+import io.capstan.server.config.ConfigException;
+import io.capstan.server.config.Fault;
 import io.capstan.server.node.FaultProvider;
 import io.capstan.server.node.Seams;
-import io.capstan.server.node.config.ConfigException;
-import io.capstan.server.node.config.Fault;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Optional;

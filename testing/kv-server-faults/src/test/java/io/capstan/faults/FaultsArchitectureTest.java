@@ -16,7 +16,7 @@ class FaultsArchitectureTest extends ModuleRules {
         .resideInAnyPackage(
             "io.capstan.faults",
             "io.capstan.server.node",
-            "io.capstan.server.node.config",
+            "io.capstan.server.config",
             "io.capstan.server.storage.files",
             "io.capstan.runtime",
             // The types that the substituted components use.

@@ -5,8 +5,8 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.capstan.error.Failure;
-import io.capstan.server.coordinator.strong.ShardReplica;
 import io.capstan.server.strong.request.ReadPoint;
+import io.capstan.server.strong.shard.ShardReplica;
 import io.capstan.v1.Level;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;

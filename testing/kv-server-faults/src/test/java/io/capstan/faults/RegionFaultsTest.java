@@ -4,8 +4,8 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.capstan.server.coordinator.strong.ShardReplica;
 import io.capstan.server.core.quorum.QuorumRule;
+import io.capstan.server.strong.shard.ShardReplica;
 import java.util.List;
 import java.util.Set;
 import org.junit.jupiter.api.Test;

@@ -30,7 +30,7 @@ import io.capstan.server.eventual.replica.ReplicaWriter;
 import io.capstan.server.eventual.replica.SliceRows;
 import io.capstan.server.eventual.replica.WriterThreads;
 import io.capstan.server.node.Substitutes;
-import io.capstan.server.node.scheduling.DiskStalls;
+import io.capstan.server.scheduling.DiskStalls;
 import io.capstan.server.storage.MemoryRowStore;
 import io.capstan.version.HybridTime;
 import io.capstan.version.Stamp;

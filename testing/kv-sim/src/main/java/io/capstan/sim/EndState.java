@@ -1,9 +1,9 @@
 package io.capstan.sim;
 
-import io.capstan.server.cluster.metadata.ClusterState;
 import io.capstan.server.core.Row;
 import io.capstan.server.core.quorum.LastWriteWins;
 import io.capstan.server.eventual.index.IndexCheck;
+import io.capstan.server.metadata.ClusterState;
 import io.capstan.server.storage.RowCodec;
 import java.util.Collection;
 import java.util.LinkedHashMap;

@@ -298,7 +298,7 @@ class SimulationTest {
             provider ->
                 provider
                     .get()
-                    .inject(new io.capstan.server.node.config.Fault(fault, ""), Seams.system())
+                    .inject(new io.capstan.server.config.Fault(fault, ""), Seams.system())
                     .stream())
         .findFirst()
         .orElseThrow()

@@ -8,7 +8,7 @@ import io.capstan.etcd.store.Calls;
 import io.capstan.etcd.store.EtcdError;
 import io.capstan.etcd.store.Stores;
 import io.capstan.log.v1.UserRecord;
-import io.capstan.server.cluster.metadata.ClusterState;
+import io.capstan.server.metadata.ClusterState;
 import io.capstan.server.security.Access;
 import io.capstan.server.security.Authenticator;
 import io.capstan.server.security.Caller;

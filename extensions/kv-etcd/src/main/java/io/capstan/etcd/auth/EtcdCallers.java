@@ -2,8 +2,8 @@ package io.capstan.etcd.auth;
 
 import io.capstan.error.CapstanException;
 import io.capstan.etcd.store.EtcdError;
-import io.capstan.server.cluster.metadata.ClusterState;
 import io.capstan.server.frontend.etcd.PortTls;
+import io.capstan.server.metadata.ClusterState;
 import io.capstan.server.security.Access;
 import io.capstan.server.security.Authenticator;
 import io.capstan.server.security.Caller;

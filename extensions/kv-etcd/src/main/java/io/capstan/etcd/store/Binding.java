@@ -1,7 +1,7 @@
 package io.capstan.etcd.store;
 
 import com.google.protobuf.ByteString;
-import io.capstan.server.cluster.metadata.ClusterState;
+import io.capstan.server.metadata.ClusterState;
 import io.capstan.v1.Keyspace;
 import io.capstan.v1.Level;
 import io.capstan.v1.OperationHeader;

@@ -1,7 +1,7 @@
 package io.capstan.server.cluster.load;
 
-import io.capstan.server.cluster.metadata.ClusterState;
-import io.capstan.server.cluster.metadata.MetadataTransition;
+import io.capstan.server.metadata.ClusterState;
+import io.capstan.server.metadata.MetadataTransition;
 import io.capstan.server.storage.RowStore;
 import io.capstan.server.storage.StoreException;
 import io.capstan.server.strong.raft.host.RaftHost;

@@ -1,13 +1,13 @@
 package io.capstan.server.cluster.placement;
 
 import io.capstan.runtime.Ticker;
-import io.capstan.server.cluster.metadata.ClusterState;
-import io.capstan.server.cluster.metadata.SliceHolders;
 import io.capstan.server.eventual.ingest.BulkCopy;
 import io.capstan.server.eventual.merkle.KeyspaceSlice;
 import io.capstan.server.eventual.quorum.PeerTimeout;
 import io.capstan.server.eventual.slice.Decisions;
 import io.capstan.server.eventual.slice.KnownEpochs;
+import io.capstan.server.metadata.ClusterState;
+import io.capstan.server.metadata.SliceHolders;
 import io.capstan.v1.Node;
 import java.util.ArrayList;
 import java.util.List;

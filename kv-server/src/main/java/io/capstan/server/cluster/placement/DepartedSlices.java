@@ -3,12 +3,12 @@ package io.capstan.server.cluster.placement;
 import static io.capstan.server.cluster.placement.MoveQuorums.eventual;
 
 import io.capstan.runtime.Ticker;
-import io.capstan.server.cluster.metadata.ClusterState;
-import io.capstan.server.cluster.metadata.MembershipView;
 import io.capstan.server.core.quorum.Quorums;
 import io.capstan.server.eventual.quorum.PeerTimeout;
 import io.capstan.server.eventual.replica.ReplicaWriter;
 import io.capstan.server.eventual.replica.SliceRows;
+import io.capstan.server.metadata.ClusterState;
+import io.capstan.server.metadata.MembershipView;
 import java.util.List;
 import java.util.concurrent.ExecutionException;
 

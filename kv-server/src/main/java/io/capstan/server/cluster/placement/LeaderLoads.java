@@ -1,7 +1,7 @@
 package io.capstan.server.cluster.placement;
 
 import io.capstan.peer.v1.HelloResponse;
-import io.capstan.server.cluster.metadata.ClusterState;
+import io.capstan.server.metadata.ClusterState;
 import io.capstan.v1.Node;
 import io.capstan.v1.Shard;
 import java.util.Comparator;

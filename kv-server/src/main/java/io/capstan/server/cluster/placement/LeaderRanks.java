@@ -1,6 +1,6 @@
 package io.capstan.server.cluster.placement;
 
-import io.capstan.server.cluster.metadata.ClusterState;
+import io.capstan.server.metadata.ClusterState;
 import io.capstan.v1.Shard;
 import java.util.Comparator;
 import java.util.List;

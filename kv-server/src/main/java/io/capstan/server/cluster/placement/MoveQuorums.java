@@ -1,9 +1,9 @@
 package io.capstan.server.cluster.placement;
 
-import io.capstan.server.cluster.metadata.ClusterState;
 import io.capstan.server.core.quorum.QuorumRule;
 import io.capstan.server.core.quorum.Quorums;
 import io.capstan.server.eventual.slice.EventualSlices;
+import io.capstan.server.metadata.ClusterState;
 import io.capstan.v1.Keyspace;
 import io.capstan.v1.Mode;
 import io.capstan.v1.Slice;

@@ -1,8 +1,8 @@
 package io.capstan.server.cluster.placement;
 
 import io.capstan.runtime.Futures;
-import io.capstan.server.cluster.metadata.ClusterState;
-import io.capstan.server.cluster.metadata.MetadataGroup;
+import io.capstan.server.metadata.ClusterState;
+import io.capstan.server.metadata.MetadataGroup;
 import io.capstan.server.strong.raft.RaftGroup;
 import io.capstan.server.strong.raft.host.RaftHost;
 import io.capstan.v1.Shard;

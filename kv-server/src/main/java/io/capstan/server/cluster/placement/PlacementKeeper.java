@@ -1,6 +1,6 @@
 package io.capstan.server.cluster.placement;
 
-import io.capstan.server.cluster.metadata.MembershipView;
+import io.capstan.server.metadata.MembershipView;
 import io.capstan.server.strong.migration.Migrations;
 import io.capstan.server.strong.shard.LocalShards;
 

@@ -2,7 +2,7 @@ package io.capstan.server.cluster.placement;
 
 import io.capstan.runtime.Futures;
 import io.capstan.runtime.Ticker;
-import io.capstan.server.cluster.metadata.ClusterState;
+import io.capstan.server.metadata.ClusterState;
 import io.capstan.server.strong.raft.Handover;
 import io.capstan.server.strong.raft.RaftGroup;
 import io.capstan.server.strong.raft.host.RaftHost;

@@ -2,11 +2,11 @@ package io.capstan.server.cluster.placement;
 
 import io.capstan.runtime.Futures;
 import io.capstan.runtime.Ticker;
-import io.capstan.server.cluster.metadata.ClusterState;
-import io.capstan.server.cluster.metadata.Hellos;
-import io.capstan.server.cluster.metadata.MemberChanges;
-import io.capstan.server.cluster.metadata.MembershipView;
-import io.capstan.server.cluster.metadata.Topology;
+import io.capstan.server.metadata.ClusterState;
+import io.capstan.server.metadata.Hellos;
+import io.capstan.server.metadata.MemberChanges;
+import io.capstan.server.metadata.MembershipView;
+import io.capstan.server.metadata.Topology;
 import io.capstan.server.strong.raft.RaftGroup;
 import io.capstan.server.strong.raft.host.RaftHost;
 import io.capstan.server.transport.PeerClient;

@@ -2,7 +2,7 @@ package io.capstan.server.cluster.placement;
 
 import io.capstan.runtime.Ticker;
 import io.capstan.server.eventual.antientropy.SliceComparison;
-import io.capstan.server.node.scheduling.WorkerLagProbe;
+import io.capstan.server.scheduling.WorkerLagProbe;
 import java.time.Duration;
 
 /**

@@ -1,7 +1,7 @@
 package io.capstan.server.cluster.placement;
 
-import io.capstan.server.cluster.metadata.ClusterState;
-import io.capstan.server.cluster.metadata.MembershipView;
+import io.capstan.server.metadata.ClusterState;
+import io.capstan.server.metadata.MembershipView;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicBoolean;

@@ -7,7 +7,7 @@ import io.capstan.log.v1.ClusterMetadata;
 import io.capstan.log.v1.OwnershipRecord;
 import io.capstan.ring.ShardLayout;
 import io.capstan.ring.SliceRanges;
-import io.capstan.server.cluster.metadata.ClusterState;
+import io.capstan.server.metadata.ClusterState;
 import io.capstan.server.storage.RecordCodec;
 import io.capstan.server.storage.RowCodec;
 import io.capstan.server.storage.RowKey;

@@ -3,7 +3,7 @@ package io.capstan.server.cluster.resharding;
 import io.capstan.log.v1.MetadataCommand;
 import io.capstan.log.v1.ShardChange;
 import io.capstan.runtime.Futures;
-import io.capstan.server.cluster.metadata.ClusterState;
+import io.capstan.server.metadata.ClusterState;
 import io.capstan.v1.GetClusterRequest;
 import io.capstan.v1.ShardPolicyState.EarlierClients;
 import java.time.Instant;

@@ -2,8 +2,8 @@ package io.capstan.server.cluster.resharding;
 
 import io.capstan.protocol.Feature;
 import io.capstan.ring.ShardUsages;
-import io.capstan.server.cluster.metadata.ClusterState;
-import io.capstan.server.cluster.metadata.LoadTransition;
+import io.capstan.server.metadata.ClusterState;
+import io.capstan.server.metadata.LoadTransition;
 import io.capstan.v1.GetNodeStatusResponse;
 import io.capstan.v1.ShardPolicyState;
 import java.time.Instant;

@@ -2,7 +2,7 @@ package io.capstan.server.cluster.status;
 
 import io.capstan.log.v1.FeedHead;
 import io.capstan.protocol.FeedOptions;
-import io.capstan.server.cluster.metadata.ClusterState;
+import io.capstan.server.metadata.ClusterState;
 import io.capstan.server.observability.metrics.Metric;
 import io.capstan.server.observability.metrics.Metrics;
 import io.capstan.server.strong.apply.ShardApplier;

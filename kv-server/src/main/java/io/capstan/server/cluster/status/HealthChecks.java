@@ -1,9 +1,9 @@
 package io.capstan.server.cluster.status;
 
 import io.capstan.ring.ShardLayout;
-import io.capstan.server.cluster.metadata.ClusterState;
-import io.capstan.server.cluster.metadata.MembershipView;
 import io.capstan.server.eventual.slice.EventualStatus;
+import io.capstan.server.metadata.ClusterState;
+import io.capstan.server.metadata.MembershipView;
 import io.capstan.server.security.NodeCertificates;
 import io.capstan.server.strong.raft.RaftGroup;
 import io.capstan.server.strong.raft.host.RaftHost;

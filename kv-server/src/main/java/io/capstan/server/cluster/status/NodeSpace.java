@@ -1,7 +1,7 @@
 package io.capstan.server.cluster.status;
 
 import io.capstan.protocol.FeedOptions;
-import io.capstan.server.cluster.metadata.ClusterState;
+import io.capstan.server.metadata.ClusterState;
 import io.capstan.server.observability.metrics.Metric;
 import io.capstan.server.observability.metrics.Metrics;
 import io.capstan.server.storage.RowKey;

@@ -1,6 +1,6 @@
 package io.capstan.server.cluster.status;
 
-import io.capstan.server.cluster.metadata.MembershipView;
+import io.capstan.server.metadata.MembershipView;
 import io.capstan.server.observability.metrics.Metric;
 import io.capstan.server.observability.metrics.Metrics;
 import io.capstan.v1.GetNodeStatusResponse;

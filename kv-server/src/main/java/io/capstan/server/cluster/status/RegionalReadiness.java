@@ -1,7 +1,7 @@
 package io.capstan.server.cluster.status;
 
 import io.capstan.runtime.Ticker;
-import io.capstan.server.cluster.metadata.ClusterState;
+import io.capstan.server.metadata.ClusterState;
 import io.capstan.v1.Node;
 import io.capstan.v1.Shard;
 import java.util.List;

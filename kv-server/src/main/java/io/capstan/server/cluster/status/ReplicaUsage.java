@@ -2,8 +2,8 @@ package io.capstan.server.cluster.status;
 
 import io.capstan.protocol.FeedOptions;
 import io.capstan.ring.ShardLayout;
-import io.capstan.server.cluster.metadata.ClusterState;
 import io.capstan.server.coordinator.admission.SliceLoad;
+import io.capstan.server.metadata.ClusterState;
 import io.capstan.server.observability.metrics.Metric;
 import io.capstan.server.observability.metrics.Metrics;
 import io.capstan.server.storage.RowStore;

@@ -5,7 +5,7 @@ import io.capstan.ring.ShardLayout;
 import io.capstan.ring.SliceRanges;
 import io.capstan.ring.Token;
 import io.capstan.runtime.Ticker;
-import io.capstan.server.cluster.metadata.ClusterState;
+import io.capstan.server.metadata.ClusterState;
 import io.capstan.v1.Keyspace;
 import io.capstan.v1.Shard;
 import io.capstan.v1.ShardUsage;

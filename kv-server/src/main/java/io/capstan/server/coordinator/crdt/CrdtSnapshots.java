@@ -18,7 +18,7 @@ import io.capstan.server.eventual.quorum.ReadResult;
 import io.capstan.server.eventual.quorum.ReplicaKey;
 import io.capstan.server.eventual.quorum.RowPage;
 import io.capstan.server.eventual.quorum.SliceQuorums;
-import io.capstan.server.node.scheduling.KeyspaceScheduler;
+import io.capstan.server.scheduling.KeyspaceScheduler;
 import io.capstan.server.storage.RowKey;
 import java.util.ArrayList;
 import java.util.HashMap;

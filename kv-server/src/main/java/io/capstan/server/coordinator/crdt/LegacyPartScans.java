@@ -8,7 +8,7 @@ import io.capstan.server.core.quorum.QuorumRule;
 import io.capstan.server.eventual.crdt.PartPages;
 import io.capstan.server.eventual.quorum.PageRequest;
 import io.capstan.server.eventual.quorum.RowPage;
-import io.capstan.server.node.scheduling.KeyspaceScheduler;
+import io.capstan.server.scheduling.KeyspaceScheduler;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;

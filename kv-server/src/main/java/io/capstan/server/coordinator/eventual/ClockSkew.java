@@ -2,7 +2,7 @@ package io.capstan.server.coordinator.eventual;
 
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
-import io.capstan.server.cluster.clock.PeerClocks;
+import io.capstan.server.clock.PeerClocks;
 import io.capstan.server.core.Row;
 import io.capstan.version.Stamp;
 import java.time.Duration;

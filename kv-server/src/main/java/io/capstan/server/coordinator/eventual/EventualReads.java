@@ -14,7 +14,7 @@ import io.capstan.server.core.quorum.SessionFloor;
 import io.capstan.server.eventual.quorum.ReadResult;
 import io.capstan.server.eventual.quorum.ReplicaKey;
 import io.capstan.server.eventual.quorum.SliceQuorums;
-import io.capstan.server.node.scheduling.KeyspaceScheduler;
+import io.capstan.server.scheduling.KeyspaceScheduler;
 import io.capstan.session.SessionToken;
 import io.capstan.session.SettledScope;
 import io.capstan.v1.BatchGetResult;

@@ -15,7 +15,7 @@ import io.capstan.server.eventual.merkle.SliceParts;
 import io.capstan.server.eventual.quorum.PageRequest;
 import io.capstan.server.eventual.quorum.RowPage;
 import io.capstan.server.eventual.quorum.SliceQuorums;
-import io.capstan.server.node.scheduling.KeyspaceScheduler;
+import io.capstan.server.scheduling.KeyspaceScheduler;
 import io.capstan.server.storage.ScanOrder;
 import io.capstan.session.SessionToken;
 import io.capstan.v1.Level;

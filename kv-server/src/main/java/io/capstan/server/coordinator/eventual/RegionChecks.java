@@ -3,7 +3,7 @@ package io.capstan.server.coordinator.eventual;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.protocol.Feature;
-import io.capstan.server.cluster.metadata.ClusterState;
+import io.capstan.server.metadata.ClusterState;
 import io.capstan.v1.Quorum;
 import io.capstan.v1.Region;
 import java.util.List;

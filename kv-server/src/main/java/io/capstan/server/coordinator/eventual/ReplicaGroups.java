@@ -1,9 +1,9 @@
 package io.capstan.server.coordinator.eventual;
 
-import io.capstan.server.cluster.metadata.ClusterState;
 import io.capstan.server.coordinator.request.PackPart;
 import io.capstan.server.coordinator.request.PackPositions;
 import io.capstan.server.eventual.quorum.ReplicaKey;
+import io.capstan.server.metadata.ClusterState;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Function;

@@ -4,7 +4,7 @@ import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.server.core.quorum.Footprints;
 import io.capstan.server.eventual.quorum.InFlightRuns;
-import io.capstan.server.node.scheduling.KeyspaceScheduler;
+import io.capstan.server.scheduling.KeyspaceScheduler;
 import java.util.ArrayDeque;
 import java.util.Map;
 import java.util.Queue;

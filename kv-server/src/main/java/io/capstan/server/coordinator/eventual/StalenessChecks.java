@@ -2,14 +2,14 @@ package io.capstan.server.coordinator.eventual;
 
 import io.capstan.runtime.Futures;
 import io.capstan.runtime.Ticker;
-import io.capstan.server.cluster.metadata.ClusterState;
-import io.capstan.server.coordinator.request.Placements;
 import io.capstan.server.core.Row;
 import io.capstan.server.core.quorum.LastWriteWins;
 import io.capstan.server.core.quorum.QuorumRule;
 import io.capstan.server.core.quorum.SessionFloor;
 import io.capstan.server.eventual.quorum.ReplicaKey;
 import io.capstan.server.eventual.quorum.SliceQuorums;
+import io.capstan.server.metadata.ClusterState;
+import io.capstan.server.metadata.Placements;
 import io.capstan.version.Stamp;
 import java.time.Duration;
 import java.util.ArrayDeque;

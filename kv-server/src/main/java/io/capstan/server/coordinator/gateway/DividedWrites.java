@@ -2,9 +2,9 @@ package io.capstan.server.coordinator.gateway;
 
 import com.google.protobuf.ByteString;
 import io.capstan.error.Failure;
-import io.capstan.server.cluster.metadata.ClusterState;
 import io.capstan.server.coordinator.request.OperationResponse;
 import io.capstan.server.coordinator.strong.RangeDeletes;
+import io.capstan.server.metadata.ClusterState;
 import io.capstan.session.SessionToken;
 import io.capstan.v1.DeleteRange;
 import io.capstan.v1.DeleteRangeResult;

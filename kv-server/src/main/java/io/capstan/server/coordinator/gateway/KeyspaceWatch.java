@@ -7,7 +7,7 @@ import io.capstan.error.Failure;
 import io.capstan.history.PendingPage;
 import io.capstan.ring.SliceRanges;
 import io.capstan.ring.Token;
-import io.capstan.server.cluster.metadata.ClusterState;
+import io.capstan.server.metadata.ClusterState;
 import io.capstan.v1.Change;
 import io.capstan.v1.ChangesResult;
 import io.capstan.v1.FeedBookmark;

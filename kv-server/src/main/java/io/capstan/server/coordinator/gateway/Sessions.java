@@ -2,8 +2,8 @@ package io.capstan.server.coordinator.gateway;
 
 import com.google.protobuf.ByteString;
 import io.capstan.protocol.Feature;
-import io.capstan.server.cluster.metadata.ClusterState;
 import io.capstan.server.coordinator.request.OperationResponse;
+import io.capstan.server.metadata.ClusterState;
 import io.capstan.session.SessionToken;
 import io.capstan.session.UnsettledFloors;
 import io.capstan.v1.OutcomeHeader;

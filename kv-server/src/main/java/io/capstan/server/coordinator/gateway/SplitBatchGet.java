@@ -3,7 +3,7 @@ package io.capstan.server.coordinator.gateway;
 import com.google.protobuf.ByteString;
 import io.capstan.limits.Limits;
 import io.capstan.ring.KeySlices;
-import io.capstan.server.cluster.metadata.ClusterState;
+import io.capstan.server.metadata.ClusterState;
 import io.capstan.v1.BatchGet;
 import io.capstan.v1.BatchGetResult;
 import io.capstan.v1.GetResult;

@@ -1,8 +1,8 @@
 package io.capstan.server.coordinator.gateway;
 
 import io.capstan.error.CapstanException;
-import io.capstan.server.cluster.metadata.ClusterState;
 import io.capstan.server.coordinator.request.OperationResponse;
+import io.capstan.server.metadata.ClusterState;
 import io.capstan.session.SessionToken;
 import io.capstan.v1.OutcomeHeader;
 import io.capstan.v1.Receipt;

@@ -1,6 +1,6 @@
 package io.capstan.server.coordinator.gateway;
 
-import io.capstan.server.cluster.metadata.ClusterState;
+import io.capstan.server.metadata.ClusterState;
 import io.capstan.v1.Operation;
 import io.capstan.v1.Outcome;
 import java.util.ArrayList;

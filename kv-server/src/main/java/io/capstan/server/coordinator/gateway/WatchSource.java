@@ -5,7 +5,7 @@ import io.capstan.history.ChangeSource;
 import io.capstan.history.PendingPage;
 import io.capstan.ring.ShardLayout;
 import io.capstan.ring.SliceRanges;
-import io.capstan.server.cluster.metadata.ClusterState;
+import io.capstan.server.metadata.ClusterState;
 import io.capstan.server.security.Caller;
 import io.capstan.v1.ChangesResult;
 import io.capstan.v1.Keyspace;

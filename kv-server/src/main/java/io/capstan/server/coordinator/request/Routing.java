@@ -8,7 +8,7 @@ import io.capstan.protocol.TransactSteps;
 import io.capstan.ring.BatchKeys;
 import io.capstan.ring.ShardLayout;
 import io.capstan.ring.SliceRanges;
-import io.capstan.server.cluster.metadata.ClusterState;
+import io.capstan.server.metadata.ClusterState;
 import io.capstan.session.ClusterIncarnation;
 import io.capstan.v1.Keyspace;
 import io.capstan.v1.Level;

@@ -16,6 +16,7 @@ import io.capstan.server.core.feed.Positions;
 import io.capstan.server.core.transaction.Claim;
 import io.capstan.server.strong.apply.FeedSnapshot;
 import io.capstan.server.strong.request.LockWaits;
+import io.capstan.server.strong.shard.ShardReplica;
 import io.capstan.v1.ChangesResult;
 import io.capstan.v1.FeedBookmark;
 import io.capstan.v1.FeedPage;

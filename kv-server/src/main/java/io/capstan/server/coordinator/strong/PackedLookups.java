@@ -6,7 +6,7 @@ import io.capstan.server.coordinator.admission.InboundQueue;
 import io.capstan.server.coordinator.request.PackedGetsResponse;
 import io.capstan.server.core.Row;
 import io.capstan.server.core.transaction.Claim;
-import io.capstan.server.node.scheduling.LoopTasks;
+import io.capstan.server.scheduling.LoopTasks;
 import io.capstan.server.storage.CorruptRowException;
 import io.capstan.server.storage.StoreException;
 import io.capstan.server.strong.apply.LockQueue;

@@ -2,12 +2,13 @@ package io.capstan.server.coordinator.strong;
 
 import com.google.protobuf.ByteString;
 import io.capstan.error.CapstanException;
-import io.capstan.server.cluster.metadata.ClusterState;
 import io.capstan.server.coordinator.request.OperationRequest;
 import io.capstan.server.coordinator.request.PackPart;
 import io.capstan.server.coordinator.request.PackPositions;
 import io.capstan.server.coordinator.request.PackedGetsResponse;
 import io.capstan.server.coordinator.request.Routing;
+import io.capstan.server.metadata.ClusterState;
+import io.capstan.server.strong.shard.ShardReplica;
 import io.capstan.v1.Keyspace;
 import io.capstan.v1.Level;
 import io.capstan.v1.PackedGets;

@@ -2,8 +2,8 @@ package io.capstan.server.coordinator.strong;
 
 import io.capstan.log.v1.LogFloor;
 import io.capstan.ring.ShardLayout.Part;
-import io.capstan.server.cluster.metadata.ClusterState;
 import io.capstan.server.coordinator.request.OperationRequest;
+import io.capstan.server.metadata.ClusterState;
 import io.capstan.v1.Outcome;
 import java.util.List;
 import java.util.concurrent.CompletionStage;

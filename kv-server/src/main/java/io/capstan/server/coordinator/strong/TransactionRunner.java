@@ -3,6 +3,7 @@ package io.capstan.server.coordinator.strong;
 import io.capstan.log.v1.WriteOutcome;
 import io.capstan.server.core.transaction.Plan;
 import io.capstan.server.strong.request.CommandResult;
+import io.capstan.server.strong.shard.ShardReplica;
 import io.capstan.v1.Reserve;
 import java.util.concurrent.CompletionStage;
 

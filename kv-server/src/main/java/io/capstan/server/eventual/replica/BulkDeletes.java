@@ -2,7 +2,7 @@ package io.capstan.server.eventual.replica;
 
 import io.capstan.runtime.Futures;
 import io.capstan.server.eventual.merkle.MerkleTrees;
-import io.capstan.server.node.scheduling.DiskStalls;
+import io.capstan.server.scheduling.DiskStalls;
 import io.capstan.server.storage.StoreCorruptException;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.AtomicBoolean;

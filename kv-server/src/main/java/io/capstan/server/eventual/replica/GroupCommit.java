@@ -4,7 +4,7 @@ import io.capstan.error.CapstanException;
 import io.capstan.runtime.Flushes;
 import io.capstan.runtime.Futures;
 import io.capstan.runtime.Ticker;
-import io.capstan.server.node.scheduling.DiskStalls;
+import io.capstan.server.scheduling.DiskStalls;
 import io.capstan.server.storage.RowStore;
 import java.util.ArrayList;
 import java.util.List;

@@ -5,7 +5,7 @@ import io.capstan.server.core.Row;
 import io.capstan.server.core.quorum.Footprints;
 import io.capstan.server.eventual.quorum.KeyRows;
 import io.capstan.server.eventual.quorum.ReplicaKey;
-import io.capstan.server.node.scheduling.LoopTasks;
+import io.capstan.server.scheduling.LoopTasks;
 import io.capstan.server.storage.CorruptRowException;
 import io.capstan.server.storage.RowCodec;
 import io.capstan.server.storage.RowStore;

@@ -18,7 +18,7 @@ import io.capstan.server.eventual.quorum.ReplicaWrite;
 import io.capstan.server.eventual.quorum.RowPage;
 import io.capstan.server.eventual.quorum.Stored;
 import io.capstan.server.eventual.replica.MergedBatch.Source;
-import io.capstan.server.node.scheduling.KeyspaceScheduler;
+import io.capstan.server.scheduling.KeyspaceScheduler;
 import io.capstan.server.storage.CorruptRowException;
 import io.capstan.server.storage.RowKey;
 import io.capstan.server.storage.StoreException;

@@ -10,7 +10,7 @@ import io.capstan.server.eventual.merkle.MerkleTrees;
 import io.capstan.server.eventual.quorum.Stored;
 import io.capstan.server.eventual.replica.MergedBatch.Source;
 import io.capstan.server.eventual.replica.MergedBatch.Task;
-import io.capstan.server.node.scheduling.DiskStalls;
+import io.capstan.server.scheduling.DiskStalls;
 import io.capstan.server.storage.RowKey;
 import io.capstan.server.storage.RowStore;
 import io.capstan.server.storage.RowStore.KeyRange;

@@ -1,7 +1,7 @@
 package io.capstan.server.eventual.slice;
 
 import io.capstan.peer.v1.ReplicaAnswer;
-import io.capstan.server.cluster.metadata.ClusterState;
+import io.capstan.server.metadata.ClusterState;
 import io.capstan.v1.Keyspace;
 import io.capstan.v1.Mode;
 import java.time.Duration;

@@ -2,14 +2,14 @@ package io.capstan.server.eventual.slice;
 
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
-import io.capstan.server.cluster.metadata.ClusterState;
-import io.capstan.server.cluster.metadata.MembershipView;
-import io.capstan.server.cluster.metadata.SliceHolders;
 import io.capstan.server.core.quorum.QuorumRule;
 import io.capstan.server.core.quorum.Quorums;
 import io.capstan.server.eventual.antientropy.Rebuild.Held;
 import io.capstan.server.eventual.merkle.KeyspaceSlice;
 import io.capstan.server.eventual.replica.RepairingReplica.Part;
+import io.capstan.server.metadata.ClusterState;
+import io.capstan.server.metadata.MembershipView;
+import io.capstan.server.metadata.SliceHolders;
 import io.capstan.v1.Keyspace;
 import io.capstan.v1.Mode;
 import io.capstan.v1.Quorum;

@@ -1,7 +1,6 @@
 package io.capstan.server.eventual.slice;
 
-import io.capstan.server.cluster.clock.PeerClocks;
-import io.capstan.server.cluster.metadata.MembershipView;
+import io.capstan.server.clock.PeerClocks;
 import io.capstan.server.eventual.antientropy.Rebuild;
 import io.capstan.server.eventual.hints.HintStore;
 import io.capstan.server.eventual.quorum.QuorumOperations;
@@ -9,6 +8,7 @@ import io.capstan.server.eventual.replica.ArrivingRows;
 import io.capstan.server.eventual.replica.Completeness;
 import io.capstan.server.eventual.replica.ReplicaWriter;
 import io.capstan.server.eventual.replica.SliceRows;
+import io.capstan.server.metadata.MembershipView;
 import io.capstan.server.storage.StoreException;
 import java.time.Duration;
 import java.util.Map;

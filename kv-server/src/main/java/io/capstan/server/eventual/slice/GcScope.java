@@ -1,7 +1,7 @@
 package io.capstan.server.eventual.slice;
 
 import io.capstan.protocol.Feature;
-import io.capstan.server.cluster.metadata.ClusterState;
+import io.capstan.server.metadata.ClusterState;
 import io.capstan.v1.Node;
 import io.capstan.v1.Slice;
 import java.util.Collections;

@@ -2,9 +2,9 @@ package io.capstan.server.eventual.slice;
 
 import io.capstan.log.v1.MetadataCommand;
 import io.capstan.protocol.Feature;
-import io.capstan.server.cluster.metadata.ClusterState;
-import io.capstan.server.cluster.metadata.MembershipView;
-import io.capstan.server.cluster.metadata.MetadataGroup;
+import io.capstan.server.metadata.ClusterState;
+import io.capstan.server.metadata.MembershipView;
+import io.capstan.server.metadata.MetadataGroup;
 import io.capstan.server.strong.raft.RaftGroup;
 import io.capstan.server.strong.raft.host.RaftHost;
 import java.util.concurrent.CompletionStage;

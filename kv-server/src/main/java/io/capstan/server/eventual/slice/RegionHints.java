@@ -1,6 +1,5 @@
 package io.capstan.server.eventual.slice;
 
-import io.capstan.server.cluster.metadata.MembershipView;
 import io.capstan.server.core.Row;
 import io.capstan.server.core.quorum.LastWriteWins;
 import io.capstan.server.eventual.hints.HintDelivery;
@@ -9,6 +8,7 @@ import io.capstan.server.eventual.quorum.HintKeeper;
 import io.capstan.server.eventual.quorum.Replica;
 import io.capstan.server.eventual.quorum.ReplicaKey;
 import io.capstan.server.eventual.quorum.Stored;
+import io.capstan.server.metadata.MembershipView;
 import io.capstan.v1.Node;
 import java.util.ArrayList;
 import java.util.HashSet;

@@ -1,8 +1,5 @@
 package io.capstan.server.eventual.slice;
 
-import io.capstan.server.cluster.metadata.ClusterState;
-import io.capstan.server.cluster.metadata.MembershipView;
-import io.capstan.server.cluster.metadata.SliceHolders;
 import io.capstan.server.core.Row;
 import io.capstan.server.core.quorum.LastWriteWins;
 import io.capstan.server.eventual.antientropy.DistantPeers;
@@ -11,6 +8,9 @@ import io.capstan.server.eventual.quorum.ForwardingReplica;
 import io.capstan.server.eventual.quorum.Replica;
 import io.capstan.server.eventual.quorum.ReplicaKey;
 import io.capstan.server.eventual.quorum.Stored;
+import io.capstan.server.metadata.ClusterState;
+import io.capstan.server.metadata.MembershipView;
+import io.capstan.server.metadata.SliceHolders;
 import io.capstan.version.Stamp;
 import java.util.ArrayList;
 import java.util.List;

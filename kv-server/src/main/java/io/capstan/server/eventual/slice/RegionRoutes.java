@@ -1,8 +1,6 @@
 package io.capstan.server.eventual.slice;
 
 import io.capstan.runtime.Ticker;
-import io.capstan.server.cluster.metadata.ClusterState;
-import io.capstan.server.cluster.metadata.MembershipView;
 import io.capstan.server.core.Row;
 import io.capstan.server.eventual.quorum.Replica;
 import io.capstan.server.eventual.quorum.ReplicaKey;
@@ -10,6 +8,8 @@ import io.capstan.server.eventual.quorum.Stored;
 import io.capstan.server.eventual.quorum.WriteRoute;
 import io.capstan.server.eventual.remote.RelayedWrite;
 import io.capstan.server.eventual.remote.Relays;
+import io.capstan.server.metadata.ClusterState;
+import io.capstan.server.metadata.MembershipView;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;

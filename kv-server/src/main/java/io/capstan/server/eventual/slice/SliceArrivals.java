@@ -1,13 +1,13 @@
 package io.capstan.server.eventual.slice;
 
 import io.capstan.protocol.Feature;
-import io.capstan.server.cluster.metadata.ClusterState;
-import io.capstan.server.cluster.metadata.MembershipView;
-import io.capstan.server.cluster.metadata.SliceHolders;
 import io.capstan.server.eventual.ingest.Arrivals;
 import io.capstan.server.eventual.ingest.SliceSource.Purpose;
 import io.capstan.server.eventual.merkle.KeyspaceSlice;
 import io.capstan.server.eventual.replica.Completeness;
+import io.capstan.server.metadata.ClusterState;
+import io.capstan.server.metadata.MembershipView;
+import io.capstan.server.metadata.SliceHolders;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;

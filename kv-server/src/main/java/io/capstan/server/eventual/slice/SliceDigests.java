@@ -1,10 +1,10 @@
 package io.capstan.server.eventual.slice;
 
 import com.google.protobuf.ByteString;
-import io.capstan.server.cluster.metadata.ClusterState;
 import io.capstan.server.eventual.merkle.SliceSum;
 import io.capstan.server.eventual.replica.SliceRows;
-import io.capstan.server.node.scheduling.BackgroundScans;
+import io.capstan.server.metadata.ClusterState;
+import io.capstan.server.scheduling.BackgroundScans;
 import io.capstan.v1.Keyspace;
 import io.capstan.v1.Mode;
 import io.capstan.v1.SliceDigest;

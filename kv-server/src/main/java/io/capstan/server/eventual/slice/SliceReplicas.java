@@ -1,7 +1,5 @@
 package io.capstan.server.eventual.slice;
 
-import io.capstan.server.cluster.metadata.MembershipView;
-import io.capstan.server.cluster.metadata.SliceHolders;
 import io.capstan.server.eventual.antientropy.FileRepair;
 import io.capstan.server.eventual.antientropy.Rebuild.Held;
 import io.capstan.server.eventual.ingest.DeferredWrites;
@@ -13,6 +11,8 @@ import io.capstan.server.eventual.replica.CountedReplica;
 import io.capstan.server.eventual.replica.LocalReplica;
 import io.capstan.server.eventual.replica.RepairingReplica;
 import io.capstan.server.eventual.replica.RepairingReplica.Part;
+import io.capstan.server.metadata.MembershipView;
+import io.capstan.server.metadata.SliceHolders;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Function;

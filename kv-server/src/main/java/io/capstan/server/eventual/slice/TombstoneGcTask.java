@@ -1,10 +1,10 @@
 package io.capstan.server.eventual.slice;
 
 import io.capstan.error.CapstanException;
-import io.capstan.server.cluster.metadata.ClusterState;
 import io.capstan.server.eventual.antientropy.Rebuild.Held;
 import io.capstan.server.eventual.purge.Purge;
 import io.capstan.server.eventual.replica.ClosedStamps;
+import io.capstan.server.metadata.ClusterState;
 import io.capstan.server.observability.metrics.Metric;
 import io.capstan.server.observability.metrics.Metrics;
 import io.capstan.v1.Keyspace;

@@ -3,6 +3,9 @@ package io.capstan.server.frontend.console;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import com.google.protobuf.ByteString;
+import io.capstan.server.config.HostPort;
+import io.capstan.server.config.Listener;
+import io.capstan.server.config.ServerConfig;
 import io.capstan.server.frontend.console.playground.Playground;
 import io.capstan.server.frontend.console.playground.PostRequest;
 import io.capstan.server.frontend.console.playground.Reply;
@@ -14,11 +17,8 @@ import io.capstan.server.frontend.http.ServerTls;
 import io.capstan.server.frontend.http.WebRequest;
 import io.capstan.server.frontend.http.WebResponse;
 import io.capstan.server.frontend.rest.RestApi;
-import io.capstan.server.node.config.HostPort;
-import io.capstan.server.node.config.Listener;
-import io.capstan.server.node.config.ServerConfig;
-import io.capstan.server.node.scheduling.ThreadCounts;
 import io.capstan.server.observability.metrics.ClientRequest;
+import io.capstan.server.scheduling.ThreadCounts;
 import io.capstan.util.JsonWriter;
 import java.io.IOException;
 import java.net.InetSocketAddress;
@@ -117,7 +117,7 @@ public final class AdminHttp implements AutoCloseable {
    * @param requests the number of requests served concurrently, not counting probes and the HTTP
    *     API; further ones are queued
    * @param tls the TLS context, or empty for plain HTTP
-   * @throws io.capstan.server.node.config.ConfigException if the address cannot be bound
+   * @throws io.capstan.server.config.ConfigException if the address cannot be bound
    */
   public static AdminHttp start(
       HostPort address,

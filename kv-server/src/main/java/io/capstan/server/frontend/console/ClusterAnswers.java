@@ -1,7 +1,7 @@
 package io.capstan.server.frontend.console;
 
 import io.capstan.ring.RegionPair;
-import io.capstan.server.cluster.metadata.ClusterState;
+import io.capstan.server.metadata.ClusterState;
 import io.capstan.v1.GetNodeStatusResponse;
 import io.capstan.v1.Node;
 import java.util.List;

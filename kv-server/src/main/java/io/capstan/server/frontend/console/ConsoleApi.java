@@ -1,8 +1,8 @@
 package io.capstan.server.frontend.console;
 
 import io.capstan.runtime.Ticker;
-import io.capstan.server.cluster.metadata.ClusterState;
 import io.capstan.server.frontend.console.ClusterAnswers.Member;
+import io.capstan.server.metadata.ClusterState;
 import io.capstan.util.JsonWriter;
 import io.capstan.v1.GetNodeStatusRequest;
 import io.capstan.v1.GetNodeStatusResponse;

@@ -1,9 +1,9 @@
 package io.capstan.server.frontend.etcd;
 
 import io.capstan.runtime.Threads;
+import io.capstan.server.config.HostPort;
+import io.capstan.server.config.Listener;
 import io.capstan.server.frontend.http.HttpService;
-import io.capstan.server.node.config.HostPort;
-import io.capstan.server.node.config.Listener;
 import io.capstan.server.transport.AnonymousCalls;
 import io.capstan.server.transport.NettyServers;
 import io.capstan.server.transport.RunningServer;
@@ -99,7 +99,7 @@ public final class SharedPort {
   /**
    * Binds the port. Closing the returned server also closes the HTTP connections.
    *
-   * @throws io.capstan.server.node.config.ConfigException if the port cannot be bound
+   * @throws io.capstan.server.config.ConfigException if the port cannot be bound
    */
   public RunningServer start(
       HostPort address,

@@ -4,7 +4,7 @@ import static java.util.stream.Collectors.joining;
 
 import com.google.protobuf.Message;
 import io.capstan.log.v1.UserRecord;
-import io.capstan.server.cluster.metadata.ClusterState;
+import io.capstan.server.metadata.ClusterState;
 import io.capstan.v1.Grant;
 import io.capstan.v1.ReplaceKeyspacesRequest;
 import io.capstan.v1.RotateTokenRequest;

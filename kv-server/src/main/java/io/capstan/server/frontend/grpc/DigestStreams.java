@@ -2,6 +2,7 @@ package io.capstan.server.frontend.grpc;
 
 import io.capstan.error.GrpcErrors;
 import io.capstan.runtime.Futures;
+import io.capstan.server.cluster.admin.LocalAdministration;
 import io.capstan.server.security.Access;
 import io.capstan.server.security.Caller;
 import io.capstan.server.security.Need;

@@ -6,7 +6,7 @@ import io.capstan.limits.Limits;
 import io.capstan.log.v1.MetadataCommand;
 import io.capstan.protocol.Feature;
 import io.capstan.ring.Member;
-import io.capstan.server.node.config.HostPort;
+import io.capstan.server.config.HostPort;
 import io.capstan.server.security.UserAccounts;
 import io.capstan.v1.ChangeNodesRequest;
 import io.capstan.v1.CreateKeyspaceRequest;

@@ -4,6 +4,7 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import io.capstan.crdt.EntryIds;
 import io.capstan.ring.PartKey;
+import io.capstan.server.config.HttpConfig;
 import io.capstan.server.frontend.http.WebResponse;
 import io.capstan.server.frontend.rest.call.BulkWork;
 import io.capstan.server.frontend.rest.call.Call;
@@ -16,7 +17,6 @@ import io.capstan.server.frontend.rest.rows.RangeDeleteRoute;
 import io.capstan.server.frontend.rest.rows.ScanRoute;
 import io.capstan.server.frontend.rest.rows.TransactRoute;
 import io.capstan.server.frontend.rest.watch.WatchRoute;
-import io.capstan.server.node.config.HttpConfig;
 import io.capstan.server.security.KeyspaceAdministration;
 import java.util.concurrent.CompletionStage;
 

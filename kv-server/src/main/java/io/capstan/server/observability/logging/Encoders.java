@@ -5,7 +5,7 @@ import ch.qos.logback.classic.encoder.JsonEncoder;
 import ch.qos.logback.classic.encoder.PatternLayoutEncoder;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.encoder.Encoder;
-import io.capstan.server.node.config.LogConfig;
+import io.capstan.server.config.LogConfig;
 
 /** Factories for the Logback encoders of the log files and the console. */
 final class Encoders {

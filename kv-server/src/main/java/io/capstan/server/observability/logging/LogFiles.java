@@ -5,8 +5,8 @@ import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.rolling.RollingFileAppender;
 import ch.qos.logback.core.rolling.SizeBasedTriggeringPolicy;
 import ch.qos.logback.core.util.FileSize;
-import io.capstan.server.node.config.ConfigException;
-import io.capstan.server.node.config.LogConfig;
+import io.capstan.server.config.ConfigException;
+import io.capstan.server.config.LogConfig;
 import java.nio.file.Path;
 import java.time.Duration;
 

@@ -8,7 +8,7 @@ import ch.qos.logback.core.Appender;
 import ch.qos.logback.core.ConsoleAppender;
 import ch.qos.logback.core.encoder.Encoder;
 import ch.qos.logback.core.spi.FilterReply;
-import io.capstan.server.node.config.LogConfig;
+import io.capstan.server.config.LogConfig;
 import java.nio.file.Path;
 import java.time.Duration;
 import org.slf4j.Logger;
@@ -46,7 +46,7 @@ public final class Logging {
    * Configures logging, replacing any previous configuration.
    *
    * @param directory an existing directory for the log files
-   * @throws io.capstan.server.node.config.ConfigException if the log files cannot be written
+   * @throws io.capstan.server.config.ConfigException if the log files cannot be written
    */
   public static void configure(LogConfig config, Path directory) {
     SkipDefaultConfiguration.enable();

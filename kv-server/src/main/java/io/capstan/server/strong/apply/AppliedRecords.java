@@ -1,10 +1,10 @@
 package io.capstan.server.strong.apply;
 
 import io.capstan.log.v1.AppliedRecord;
+import io.capstan.server.log.LogPosition;
 import io.capstan.server.storage.RecordCodec;
 import io.capstan.server.storage.RowStore;
 import io.capstan.server.storage.ShardKeys;
-import io.capstan.server.strong.log.LogPosition;
 import java.util.Optional;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;

@@ -1,7 +1,7 @@
 package io.capstan.server.strong.apply;
 
 import com.google.protobuf.ByteString;
-import io.capstan.server.strong.log.LogPosition;
+import io.capstan.server.log.LogPosition;
 
 /**
  * A hash of a replica's contents just after an entry. Healthy replicas have equal digests.

@@ -1,7 +1,7 @@
 package io.capstan.server.strong.apply;
 
 import io.capstan.log.v1.WriteOutcome;
-import io.capstan.server.strong.log.LogPosition;
+import io.capstan.server.log.LogPosition;
 import java.util.List;
 
 /**

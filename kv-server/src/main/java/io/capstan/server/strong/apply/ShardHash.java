@@ -1,12 +1,12 @@
 package io.capstan.server.strong.apply;
 
 import com.google.protobuf.ByteString;
+import io.capstan.server.log.LogPosition;
 import io.capstan.server.storage.RowKey;
 import io.capstan.server.storage.RowStore;
 import io.capstan.server.storage.RowStore.Entry;
 import io.capstan.server.storage.RowStore.PageLimit;
 import io.capstan.server.storage.ShardKeys;
-import io.capstan.server.strong.log.LogPosition;
 import io.capstan.util.Sha256;
 import java.nio.ByteBuffer;
 import java.security.MessageDigest;

@@ -2,7 +2,7 @@ package io.capstan.server.strong.log;
 
 import io.capstan.runtime.RoundTrips;
 import io.capstan.runtime.Ticker;
-import io.capstan.server.node.scheduling.DiskStalls;
+import io.capstan.server.scheduling.DiskStalls;
 import io.capstan.server.strong.scheduling.ShardScheduler;
 import java.time.InstantSource;
 import java.util.concurrent.Executor;

@@ -1,9 +1,9 @@
 package io.capstan.server.strong.migration;
 
 import io.capstan.log.v1.MetadataCommand;
-import io.capstan.server.cluster.metadata.ClusterState;
-import io.capstan.server.cluster.metadata.Hellos;
-import io.capstan.server.cluster.metadata.MetadataGroup;
+import io.capstan.server.metadata.ClusterState;
+import io.capstan.server.metadata.Hellos;
+import io.capstan.server.metadata.MetadataGroup;
 import io.capstan.server.transport.PeerClient;
 import io.capstan.v1.Node;
 import java.util.List;

@@ -3,7 +3,7 @@ package io.capstan.server.strong.migration;
 import com.google.protobuf.ByteString;
 import io.capstan.ring.ShardLayout;
 import io.capstan.runtime.Ticker;
-import io.capstan.server.cluster.metadata.ClusterState;
+import io.capstan.server.metadata.ClusterState;
 import io.capstan.server.observability.progress.LongOperations;
 import io.capstan.server.observability.progress.Progress;
 import io.capstan.server.observability.progress.Unit;

@@ -2,7 +2,7 @@ package io.capstan.server.strong.raft;
 
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
-import io.capstan.server.strong.log.LogPosition;
+import io.capstan.server.log.LogPosition;
 import io.capstan.server.strong.log.ReplicaRuntime;
 import java.util.ArrayList;
 import java.util.Comparator;

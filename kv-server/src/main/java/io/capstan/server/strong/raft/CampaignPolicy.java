@@ -1,7 +1,7 @@
 package io.capstan.server.strong.raft;
 
 import io.capstan.runtime.Ticker;
-import io.capstan.server.node.scheduling.DiskStalls;
+import io.capstan.server.scheduling.DiskStalls;
 import java.time.Duration;
 import java.util.concurrent.atomic.AtomicInteger;
 

@@ -1,7 +1,7 @@
 package io.capstan.server.strong.raft;
 
-import io.capstan.server.strong.log.LogApplier;
-import io.capstan.server.strong.log.LogPosition;
+import io.capstan.server.log.LogApplier;
+import io.capstan.server.log.LogPosition;
 import io.capstan.server.strong.log.LogSize;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;

@@ -3,7 +3,7 @@ package io.capstan.server.strong.raft;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.runtime.Futures;
-import io.capstan.server.strong.log.LogPosition;
+import io.capstan.server.log.LogPosition;
 import io.capstan.server.strong.raft.appender.GroupAppenders;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;

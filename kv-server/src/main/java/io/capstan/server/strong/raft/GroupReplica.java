@@ -2,8 +2,8 @@ package io.capstan.server.strong.raft;
 
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
+import io.capstan.server.log.LogPosition;
 import io.capstan.server.strong.log.EntryLog;
-import io.capstan.server.strong.log.LogPosition;
 import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
 

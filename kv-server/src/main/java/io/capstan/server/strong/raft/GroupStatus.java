@@ -1,6 +1,6 @@
 package io.capstan.server.strong.raft;
 
-import io.capstan.server.strong.log.LogPosition;
+import io.capstan.server.log.LogPosition;
 import org.jspecify.annotations.Nullable;
 
 /**

@@ -1,6 +1,6 @@
 package io.capstan.server.strong.raft;
 
-import io.capstan.server.strong.log.LogPosition;
+import io.capstan.server.log.LogPosition;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.function.BiConsumer;

@@ -2,7 +2,7 @@ package io.capstan.server.strong.raft;
 
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
-import io.capstan.server.strong.log.LogPosition;
+import io.capstan.server.log.LogPosition;
 import java.util.ArrayDeque;
 import java.util.List;
 import java.util.Queue;

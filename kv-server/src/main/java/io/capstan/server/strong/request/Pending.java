@@ -3,7 +3,7 @@ package io.capstan.server.strong.request;
 import io.capstan.error.CapstanException;
 import io.capstan.log.v1.Command;
 import io.capstan.server.core.PutPacks;
-import io.capstan.server.strong.log.LogPosition;
+import io.capstan.server.log.LogPosition;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 

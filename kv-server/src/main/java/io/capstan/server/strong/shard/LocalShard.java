@@ -1,6 +1,5 @@
 package io.capstan.server.strong.shard;
 
-import io.capstan.server.coordinator.strong.ShardReplica;
 import io.capstan.server.strong.apply.DigestMarks;
 import io.capstan.server.strong.apply.ShardApplier;
 import io.capstan.server.strong.raft.GroupStatus;

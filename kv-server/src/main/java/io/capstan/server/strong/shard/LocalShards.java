@@ -1,9 +1,8 @@
 package io.capstan.server.strong.shard;
 
 import io.capstan.error.CapstanException;
-import io.capstan.server.cluster.metadata.ClusterState;
-import io.capstan.server.cluster.metadata.FoundingVoters;
-import io.capstan.server.coordinator.strong.ShardReplica;
+import io.capstan.server.metadata.ClusterState;
+import io.capstan.server.metadata.FoundingVoters;
 import io.capstan.server.strong.log.ReplicaRuntime;
 import io.capstan.server.strong.log.ShardSettings;
 import io.capstan.server.strong.raft.GroupReplica;

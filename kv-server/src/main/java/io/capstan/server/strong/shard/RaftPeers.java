@@ -1,6 +1,6 @@
 package io.capstan.server.strong.shard;
 
-import io.capstan.server.cluster.metadata.MembershipView;
+import io.capstan.server.metadata.MembershipView;
 import io.capstan.server.strong.raft.transport.RaftPeerSpec;
 import io.capstan.v1.Node;
 import java.util.Optional;

@@ -4,7 +4,7 @@ import com.google.protobuf.ByteString;
 import io.capstan.peer.v1.HashOfShardRequest;
 import io.capstan.peer.v1.HashOfShardResponse;
 import io.capstan.runtime.Futures;
-import io.capstan.server.cluster.metadata.ClusterState;
+import io.capstan.server.metadata.ClusterState;
 import io.capstan.server.strong.apply.DigestMarks;
 import io.capstan.server.strong.log.ReplicaRuntime;
 import io.capstan.server.transport.PeerClient;

@@ -3,7 +3,7 @@ package io.capstan.server.strong.shard;
 import io.capstan.peer.v1.FreshnessRequest;
 import io.capstan.peer.v1.FreshnessResponse;
 import io.capstan.protocol.Feature;
-import io.capstan.server.cluster.metadata.MembershipView;
+import io.capstan.server.metadata.MembershipView;
 import io.capstan.server.strong.raft.host.RaftHost;
 import io.capstan.server.strong.request.PeerFreshness;
 import java.util.concurrent.CompletionStage;

@@ -4,7 +4,7 @@ import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.peer.v1.TermCheckRequest;
 import io.capstan.peer.v1.TermCheckResponse;
-import io.capstan.server.cluster.metadata.MembershipView;
+import io.capstan.server.metadata.MembershipView;
 import io.capstan.server.strong.raft.host.RaftHost;
 import io.capstan.server.strong.request.PeerTerms;
 import io.capstan.v1.Node;

@@ -6,7 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.capstan.log.v1.ClusterMetadata;
 import io.capstan.log.v1.WriteOutcome;
 import io.capstan.ring.Shards;
-import io.capstan.server.cluster.metadata.ClusterState;
+import io.capstan.server.metadata.ClusterState;
 import io.capstan.server.strong.shard.ShardCalls;
 import io.capstan.v1.PauseTransactionsRequest;
 import io.capstan.v1.PauseTransactionsResponse;

@@ -9,7 +9,7 @@ import io.capstan.error.Failure;
 import io.capstan.log.v1.ClusterMetadata;
 import io.capstan.protocol.Feature;
 import io.capstan.runtime.Timers;
-import io.capstan.server.cluster.metadata.MembershipView;
+import io.capstan.server.metadata.MembershipView;
 import io.capstan.v1.BeginCheckpointResponse;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;

@@ -4,8 +4,8 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.capstan.log.v1.ClusterMetadata;
 import io.capstan.peer.v1.HelloResponse;
-import io.capstan.server.cluster.metadata.ClusterState;
 import io.capstan.server.cluster.placement.LeaderLoads.Transfer;
+import io.capstan.server.metadata.ClusterState;
 import io.capstan.v1.Migration;
 import io.capstan.v1.Node;
 import io.capstan.v1.Shard;

@@ -2,8 +2,8 @@ package io.capstan.server.cluster.placement;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import io.capstan.server.cluster.metadata.ClusterState;
-import io.capstan.server.cluster.metadata.RegionalCluster;
+import io.capstan.server.metadata.ClusterState;
+import io.capstan.server.metadata.RegionalCluster;
 import io.capstan.v1.Node;
 import java.util.Optional;
 import java.util.Set;

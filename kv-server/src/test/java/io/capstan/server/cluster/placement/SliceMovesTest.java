@@ -4,10 +4,10 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.capstan.log.v1.ClusterMetadata;
 import io.capstan.log.v1.MetadataCommand;
-import io.capstan.server.cluster.metadata.MembershipView;
 import io.capstan.server.eventual.slice.Decisions;
 import io.capstan.server.eventual.slice.KnownEpochs;
-import io.capstan.server.node.scheduling.WorkerLagProbe;
+import io.capstan.server.metadata.MembershipView;
+import io.capstan.server.scheduling.WorkerLagProbe;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;

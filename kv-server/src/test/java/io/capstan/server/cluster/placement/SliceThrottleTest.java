@@ -3,7 +3,7 @@ package io.capstan.server.cluster.placement;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.capstan.runtime.Ticker;
-import io.capstan.server.node.scheduling.WorkerLagProbe;
+import io.capstan.server.scheduling.WorkerLagProbe;
 import java.util.ArrayDeque;
 import java.util.Queue;
 import java.util.concurrent.atomic.AtomicLong;

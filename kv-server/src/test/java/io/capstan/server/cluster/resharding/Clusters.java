@@ -2,7 +2,7 @@ package io.capstan.server.cluster.resharding;
 
 import io.capstan.log.v1.ClusterMetadata;
 import io.capstan.ring.Shards;
-import io.capstan.server.cluster.metadata.ClusterState;
+import io.capstan.server.metadata.ClusterState;
 import io.capstan.v1.ChangeShardsRequest;
 import io.capstan.v1.Duty;
 import io.capstan.v1.Mode;

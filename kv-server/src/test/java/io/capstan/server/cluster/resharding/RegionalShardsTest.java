@@ -2,7 +2,7 @@ package io.capstan.server.cluster.resharding;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import io.capstan.server.cluster.metadata.RegionalCluster;
+import io.capstan.server.metadata.RegionalCluster;
 import io.capstan.v1.ChangeShardsRequest;
 import io.capstan.v1.Shard;
 import java.util.List;

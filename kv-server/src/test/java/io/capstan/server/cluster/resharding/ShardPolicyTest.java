@@ -9,8 +9,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
-import io.capstan.server.cluster.metadata.ClusterState;
-import io.capstan.server.node.config.ShardPolicyConfig;
+import io.capstan.server.config.ShardPolicyConfig;
+import io.capstan.server.metadata.ClusterState;
 import io.capstan.v1.ChangeShardsRequest;
 import io.capstan.v1.ChangeShardsResponse;
 import io.capstan.v1.GetNodeStatusResponse;

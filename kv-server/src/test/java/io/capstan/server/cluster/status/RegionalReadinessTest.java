@@ -3,8 +3,8 @@ package io.capstan.server.cluster.status;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.capstan.log.v1.ClusterMetadata;
-import io.capstan.server.cluster.metadata.ClusterState;
 import io.capstan.server.cluster.status.RegionalReadiness.Shards;
+import io.capstan.server.metadata.ClusterState;
 import io.capstan.server.testing.FakeTimers;
 import java.time.Duration;
 import java.util.HashSet;

@@ -5,9 +5,9 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.capstan.server.cluster.metadata.MembershipView;
 import io.capstan.server.coordinator.request.OperationRequest;
 import io.capstan.server.coordinator.request.OperationResponse;
+import io.capstan.server.metadata.MembershipView;
 import io.capstan.server.observability.metrics.Metrics;
 import io.capstan.server.observability.tracing.Tracing;
 import io.capstan.v1.OperationHeader;

@@ -3,7 +3,7 @@ package io.capstan.server.coordinator.eventual;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.capstan.log.v1.ClusterMetadata;
-import io.capstan.server.cluster.metadata.ClusterState;
+import io.capstan.server.metadata.ClusterState;
 import io.capstan.v1.Node;
 import io.capstan.v1.Slice;
 import java.util.List;

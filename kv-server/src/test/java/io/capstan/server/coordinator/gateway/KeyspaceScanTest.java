@@ -6,9 +6,9 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.protobuf.ByteString;
 import io.capstan.limits.Limits;
-import io.capstan.server.cluster.metadata.ClusterState;
 import io.capstan.server.coordinator.OneNode;
 import io.capstan.server.coordinator.request.OperationResponse;
+import io.capstan.server.metadata.ClusterState;
 import io.capstan.server.testing.Await;
 import io.capstan.v1.Operation;
 import io.capstan.v1.Outcome;

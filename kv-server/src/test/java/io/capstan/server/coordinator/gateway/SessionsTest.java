@@ -4,8 +4,8 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.protobuf.ByteString;
-import io.capstan.server.cluster.metadata.ClusterState;
 import io.capstan.server.coordinator.request.OperationResponse;
+import io.capstan.server.metadata.ClusterState;
 import io.capstan.session.SessionToken;
 import io.capstan.v1.Outcome;
 import io.capstan.v1.OutcomeHeader;

@@ -22,7 +22,7 @@ import io.capstan.server.coordinator.request.PackedGetsResponse;
 import io.capstan.server.core.Row;
 import io.capstan.server.eventual.quorum.FakeReplica;
 import io.capstan.server.eventual.quorum.ReplicaKey;
-import io.capstan.server.node.scheduling.LoopTasks;
+import io.capstan.server.scheduling.LoopTasks;
 import io.capstan.server.testing.TestLoop;
 import io.capstan.session.SessionToken;
 import io.capstan.session.SettledScope;

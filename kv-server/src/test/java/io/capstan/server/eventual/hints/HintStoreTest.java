@@ -17,7 +17,7 @@ import io.capstan.server.eventual.replica.ClosedStamps;
 import io.capstan.server.eventual.replica.ReplicaWriter;
 import io.capstan.server.eventual.replica.TestWriters;
 import io.capstan.server.eventual.replica.WriterThreads;
-import io.capstan.server.node.scheduling.DiskStalls;
+import io.capstan.server.scheduling.DiskStalls;
 import io.capstan.server.storage.FaultyRowStore;
 import io.capstan.server.storage.MemoryRowStore;
 import io.capstan.server.storage.RowKey;

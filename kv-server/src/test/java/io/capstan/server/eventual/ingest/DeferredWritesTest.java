@@ -22,7 +22,7 @@ import io.capstan.server.eventual.replica.LocalReplica;
 import io.capstan.server.eventual.replica.ReplicaWriter;
 import io.capstan.server.eventual.replica.SliceRows;
 import io.capstan.server.eventual.replica.WriterThreads;
-import io.capstan.server.node.scheduling.DiskStalls;
+import io.capstan.server.scheduling.DiskStalls;
 import io.capstan.server.storage.IoBudget;
 import io.capstan.server.storage.MemoryRowStore;
 import io.capstan.server.storage.RowKey;

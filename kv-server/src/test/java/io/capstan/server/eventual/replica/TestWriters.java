@@ -2,7 +2,7 @@ package io.capstan.server.eventual.replica;
 
 import io.capstan.runtime.Ticker;
 import io.capstan.server.eventual.feed.ConflictJournal;
-import io.capstan.server.node.scheduling.DiskStalls;
+import io.capstan.server.scheduling.DiskStalls;
 import io.capstan.server.storage.RowStore;
 import java.util.List;
 import java.util.concurrent.Executor;

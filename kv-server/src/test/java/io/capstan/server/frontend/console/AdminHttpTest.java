@@ -6,13 +6,13 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.capstan.log.v1.ClusterMetadata;
 import io.capstan.runtime.Ticker;
-import io.capstan.server.cluster.metadata.ClusterState;
+import io.capstan.server.config.ConfigException;
+import io.capstan.server.config.HostPort;
 import io.capstan.server.frontend.console.playground.Playgrounds;
 import io.capstan.server.frontend.http.HttpLimits;
 import io.capstan.server.frontend.http.RawClients;
 import io.capstan.server.frontend.http.ServerTls;
-import io.capstan.server.node.config.ConfigException;
-import io.capstan.server.node.config.HostPort;
+import io.capstan.server.metadata.ClusterState;
 import io.capstan.server.testing.Await;
 import io.capstan.v1.GetNodeStatusResponse;
 import io.capstan.v1.Node;

@@ -1,7 +1,6 @@
 package io.capstan.server.frontend.packs;
 
 import io.capstan.log.v1.Command;
-import io.capstan.server.coordinator.strong.ShardReplica;
 import io.capstan.server.eventual.merkle.KeyspaceSlice;
 import io.capstan.server.eventual.quorum.HintKeeper;
 import io.capstan.server.node.Substitutes;
@@ -9,6 +8,7 @@ import io.capstan.server.strong.request.CommandResult;
 import io.capstan.server.strong.request.ForwardingShardLog;
 import io.capstan.server.strong.request.ShardLog;
 import io.capstan.server.strong.shard.ShardCalls;
+import io.capstan.server.strong.shard.ShardReplica;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;

@@ -7,7 +7,7 @@ import io.capstan.log.v1.ShardEntry;
 import io.capstan.log.v1.Write;
 import io.capstan.log.v1.WriteOutcome;
 import io.capstan.server.core.EntryCodec;
-import io.capstan.server.strong.log.LogPosition;
+import io.capstan.server.log.LogPosition;
 import java.util.Arrays;
 import java.util.List;
 

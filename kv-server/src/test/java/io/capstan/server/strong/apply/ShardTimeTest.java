@@ -20,7 +20,7 @@ import io.capstan.server.core.Commands;
 import io.capstan.server.core.Row;
 import io.capstan.server.core.VersionFloor;
 import io.capstan.server.core.history.LeaseReads;
-import io.capstan.server.strong.log.LogPosition;
+import io.capstan.server.log.LogPosition;
 import io.capstan.server.testing.Await;
 import io.capstan.v1.HistoryRead;
 import io.capstan.v1.HistoryWrite;

@@ -7,8 +7,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
+import io.capstan.server.log.LogPosition;
 import io.capstan.server.strong.log.FakeRuntime;
-import io.capstan.server.strong.log.LogPosition;
 import io.capstan.server.testing.Await;
 import java.time.Duration;
 import java.util.List;

@@ -1,8 +1,8 @@
 package io.capstan.server.strong.raft;
 
+import io.capstan.server.log.LogApplier;
+import io.capstan.server.log.LogPosition;
 import io.capstan.server.strong.apply.ShardEntries;
-import io.capstan.server.strong.log.LogApplier;
-import io.capstan.server.strong.log.LogPosition;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;

@@ -5,13 +5,13 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.capstan.server.core.Commands;
+import io.capstan.server.log.LogPosition;
 import io.capstan.server.storage.RowStore;
 import io.capstan.server.storage.cache.BoundedRowCache;
 import io.capstan.server.storage.cache.CachedRowStore;
 import io.capstan.server.storage.rocksdb.RocksOptions;
 import io.capstan.server.storage.rocksdb.RocksRowStore;
 import io.capstan.server.strong.apply.Replica;
-import io.capstan.server.strong.log.LogPosition;
 import io.capstan.server.strong.log.LogSize;
 import io.capstan.server.testing.Await;
 import java.nio.file.Path;

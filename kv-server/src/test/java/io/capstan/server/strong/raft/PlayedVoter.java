@@ -2,7 +2,7 @@ package io.capstan.server.strong.raft;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.capstan.server.strong.log.LogPosition;
+import io.capstan.server.log.LogPosition;
 import io.capstan.server.strong.raft.transport.Endpoint;
 import io.capstan.server.strong.raft.transport.RaftPeerSpec;
 import java.io.IOException;

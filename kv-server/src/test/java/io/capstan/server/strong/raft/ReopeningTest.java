@@ -6,9 +6,9 @@ import static org.junit.jupiter.api.Assertions.assertNotSame;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.capstan.server.log.LogPosition;
 import io.capstan.server.storage.StoreException;
 import io.capstan.server.strong.log.LogDisk;
-import io.capstan.server.strong.log.LogPosition;
 import io.capstan.server.strong.raft.host.GroupSpec;
 import io.capstan.server.strong.raft.host.RaftHost;
 import io.capstan.server.strong.raft.storage.RaftDirectory;

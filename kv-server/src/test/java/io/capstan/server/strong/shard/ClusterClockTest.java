@@ -6,9 +6,9 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.capstan.log.v1.ShardEntry;
 import io.capstan.runtime.Threads;
-import io.capstan.server.cluster.clock.PeerClocks;
-import io.capstan.server.cluster.metadata.ClusterState;
+import io.capstan.server.clock.PeerClocks;
 import io.capstan.server.core.EntryCodec;
+import io.capstan.server.metadata.ClusterState;
 import io.capstan.server.node.ThreeHolders;
 import io.capstan.server.testing.Await;
 import java.time.Duration;

@@ -9,7 +9,7 @@ import com.google.protobuf.ByteString;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.error.GrpcErrors;
-import io.capstan.server.node.config.HostPort;
+import io.capstan.server.config.HostPort;
 import io.capstan.server.testing.Await;
 import io.capstan.server.transport.NettyServers;
 import io.capstan.server.transport.RunningServer;

@@ -2,7 +2,7 @@ package io.capstan.sim.strong;
 
 import com.google.protobuf.ByteString;
 import io.capstan.ring.KeySlices;
-import io.capstan.server.cluster.metadata.ClusterState;
+import io.capstan.server.metadata.ClusterState;
 import io.capstan.sim.strong.cluster.MetadataLog;
 import io.capstan.sim.strong.model.Key;
 import java.util.ArrayList;

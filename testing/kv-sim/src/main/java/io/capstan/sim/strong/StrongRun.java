@@ -1,7 +1,7 @@
 package io.capstan.sim.strong;
 
 import io.capstan.client.NearCache;
-import io.capstan.server.cluster.metadata.ClusterState;
+import io.capstan.server.metadata.ClusterState;
 import io.capstan.server.node.Substitutes;
 import io.capstan.sim.environment.Events;
 import io.capstan.sim.strong.cluster.Host;

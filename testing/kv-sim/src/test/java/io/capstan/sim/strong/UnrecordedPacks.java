@@ -1,11 +1,11 @@
 package io.capstan.sim.strong;
 
 import io.capstan.log.v1.Command;
-import io.capstan.server.coordinator.strong.ShardReplica;
 import io.capstan.server.node.Substitutes;
 import io.capstan.server.strong.request.CommandResult;
 import io.capstan.server.strong.request.ForwardingShardLog;
 import io.capstan.server.strong.request.ShardLog;
+import io.capstan.server.strong.shard.ShardReplica;
 import java.util.concurrent.CompletionStage;
 
 /**

@@ -3,8 +3,8 @@ package io.capstan.server.frontend.rest.call;
 import io.capstan.error.CapstanException;
 import io.capstan.protocol.Feature;
 import io.capstan.protocol.RegionalQuorums;
-import io.capstan.server.cluster.metadata.ClusterState;
 import io.capstan.server.frontend.http.WebRequest;
+import io.capstan.server.metadata.ClusterState;
 import io.capstan.v1.Quorum;
 
 /** The region that an HTTP request names. */

@@ -2,7 +2,7 @@ package io.capstan.server.frontend.rest.call;
 
 import com.google.protobuf.ByteString;
 import io.capstan.ring.KeySlices;
-import io.capstan.server.cluster.metadata.ClusterState;
+import io.capstan.server.metadata.ClusterState;
 import io.capstan.v1.Keyspace;
 import io.capstan.v1.Mode;
 import java.util.List;

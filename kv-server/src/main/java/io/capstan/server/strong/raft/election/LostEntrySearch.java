@@ -1,7 +1,7 @@
 package io.capstan.server.strong.raft.election;
 
 import io.capstan.runtime.Futures;
-import io.capstan.server.strong.log.LogPosition;
+import io.capstan.server.log.LogPosition;
 import io.capstan.server.strong.raft.LostEntries;
 import io.capstan.server.strong.raft.RaftGroup;
 import io.capstan.server.strong.raft.transport.Priority;

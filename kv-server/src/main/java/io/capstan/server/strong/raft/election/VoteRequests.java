@@ -1,6 +1,6 @@
 package io.capstan.server.strong.raft.election;
 
-import io.capstan.server.strong.log.LogPosition;
+import io.capstan.server.log.LogPosition;
 import io.capstan.server.strong.raft.RaftGroup;
 import io.capstan.server.strong.raft.RatisInternals;
 import io.capstan.server.strong.raft.transport.VoterConnections;

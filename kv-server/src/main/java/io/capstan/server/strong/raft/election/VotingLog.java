@@ -1,6 +1,6 @@
 package io.capstan.server.strong.raft.election;
 
-import io.capstan.server.strong.log.LogPosition;
+import io.capstan.server.log.LogPosition;
 import io.capstan.server.strong.raft.RaftGroup;
 import java.util.Collection;
 import java.util.HashSet;

@@ -1,7 +1,7 @@
 package io.capstan.server.strong.raft.host;
 
 import io.capstan.runtime.Threads;
-import io.capstan.server.node.scheduling.DiskStalls;
+import io.capstan.server.scheduling.DiskStalls;
 import io.capstan.server.strong.log.LogDisk;
 import io.capstan.server.strong.log.ReplicaRuntime;
 import java.io.IOException;

@@ -5,7 +5,7 @@ import io.capstan.peer.v1.DiskCheckResponse;
 import io.capstan.runtime.Futures;
 import io.capstan.runtime.Threads;
 import io.capstan.runtime.Ticker;
-import io.capstan.server.node.scheduling.DiskStalls;
+import io.capstan.server.scheduling.DiskStalls;
 import io.capstan.server.strong.log.ReplicaEvents;
 import io.capstan.server.strong.log.ReplicaRuntime;
 import io.capstan.server.strong.raft.Candidacy;

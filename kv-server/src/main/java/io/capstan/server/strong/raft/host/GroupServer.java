@@ -6,7 +6,7 @@ import io.capstan.peer.v1.FreshnessResponse;
 import io.capstan.peer.v1.TermCheckRequest;
 import io.capstan.peer.v1.TermCheckResponse;
 import io.capstan.runtime.Ticker;
-import io.capstan.server.strong.log.LogAppliers;
+import io.capstan.server.log.LogAppliers;
 import io.capstan.server.strong.log.RaftSettings;
 import io.capstan.server.strong.log.ReplicaRuntime;
 import io.capstan.server.strong.raft.AppliedIndex;

@@ -1,6 +1,6 @@
 package io.capstan.server.strong.raft.host;
 
-import io.capstan.server.node.scheduling.DiskStalls;
+import io.capstan.server.scheduling.DiskStalls;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;

@@ -2,7 +2,7 @@ package io.capstan.server.strong.raft.host;
 
 import io.capstan.runtime.Futures;
 import io.capstan.runtime.Timers;
-import io.capstan.server.node.scheduling.ThreadCounts;
+import io.capstan.server.scheduling.ThreadCounts;
 import io.capstan.server.strong.raft.ElectionGuard;
 import io.capstan.server.strong.raft.Handover;
 import io.capstan.server.strong.raft.RaftGroup;

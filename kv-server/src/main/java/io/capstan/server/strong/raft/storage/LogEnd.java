@@ -1,6 +1,6 @@
 package io.capstan.server.strong.raft.storage;
 
-import io.capstan.server.strong.log.LogPosition;
+import io.capstan.server.log.LogPosition;
 
 /**
  * The end of a log.

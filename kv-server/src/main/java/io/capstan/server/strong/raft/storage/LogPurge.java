@@ -1,7 +1,7 @@
 package io.capstan.server.strong.raft.storage;
 
 import io.capstan.runtime.Futures;
-import io.capstan.server.strong.log.LogPosition;
+import io.capstan.server.log.LogPosition;
 import io.capstan.server.strong.log.LogSize;
 import java.io.IOException;
 import java.nio.file.Files;

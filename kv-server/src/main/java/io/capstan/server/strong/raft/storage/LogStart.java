@@ -2,7 +2,7 @@ package io.capstan.server.strong.raft.storage;
 
 import static java.nio.charset.StandardCharsets.US_ASCII;
 
-import io.capstan.server.strong.log.LogPosition;
+import io.capstan.server.log.LogPosition;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;

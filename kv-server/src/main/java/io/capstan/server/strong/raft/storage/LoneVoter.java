@@ -1,8 +1,8 @@
 package io.capstan.server.strong.raft.storage;
 
-import io.capstan.server.strong.log.LogApplier;
-import io.capstan.server.strong.log.LogAppliers;
-import io.capstan.server.strong.log.LogPosition;
+import io.capstan.server.log.LogApplier;
+import io.capstan.server.log.LogAppliers;
+import io.capstan.server.log.LogPosition;
 import io.capstan.server.strong.raft.transport.RaftPeerSpec;
 import java.io.IOException;
 import java.nio.file.Files;

@@ -1,7 +1,7 @@
 package io.capstan.server.strong.raft.storage;
 
-import io.capstan.server.strong.log.LogAppliers;
-import io.capstan.server.strong.log.LogPosition;
+import io.capstan.server.log.LogAppliers;
+import io.capstan.server.log.LogPosition;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Optional;

@@ -1,7 +1,7 @@
 package io.capstan.server.strong.raft.storage;
 
+import io.capstan.server.log.LogPosition;
 import io.capstan.server.storage.files.FileOps;
-import io.capstan.server.strong.log.LogPosition;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;

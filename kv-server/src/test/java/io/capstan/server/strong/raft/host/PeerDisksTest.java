@@ -4,7 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.capstan.server.node.scheduling.DiskStalls;
+import io.capstan.server.scheduling.DiskStalls;
 import java.time.Duration;
 import java.util.Set;
 import java.util.stream.IntStream;

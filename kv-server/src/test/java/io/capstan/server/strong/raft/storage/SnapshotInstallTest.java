@@ -3,9 +3,9 @@ package io.capstan.server.strong.raft.storage;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.capstan.server.strong.log.LogApplier;
-import io.capstan.server.strong.log.LogAppliers;
-import io.capstan.server.strong.log.LogPosition;
+import io.capstan.server.log.LogApplier;
+import io.capstan.server.log.LogAppliers;
+import io.capstan.server.log.LogPosition;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;

@@ -2,7 +2,7 @@ package io.capstan.sim.strong.cluster;
 
 import static java.util.Objects.requireNonNull;
 
-import io.capstan.server.strong.log.LogAppliers;
+import io.capstan.server.log.LogAppliers;
 import io.capstan.server.strong.raft.GroupReplica;
 import io.capstan.server.strong.raft.host.GroupHost;
 import io.capstan.server.strong.raft.host.GroupSpec;

@@ -3,7 +3,7 @@ package io.capstan.sim.strong.cluster;
 import static java.util.Objects.requireNonNull;
 
 import com.google.protobuf.ByteString;
-import io.capstan.server.strong.log.LogPosition;
+import io.capstan.server.log.LogPosition;
 import org.jspecify.annotations.Nullable;
 
 /**

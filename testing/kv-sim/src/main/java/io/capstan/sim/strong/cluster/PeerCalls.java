@@ -10,7 +10,7 @@ import io.capstan.peer.v1.ReplicaRequest;
 import io.capstan.peer.v1.TermCheckRequest;
 import io.capstan.peer.v1.TermCheckResponse;
 import io.capstan.runtime.Futures;
-import io.capstan.server.cluster.metadata.ClusterState;
+import io.capstan.server.metadata.ClusterState;
 import io.capstan.server.node.StrongNode;
 import io.capstan.server.strong.request.FreshnessHandler;
 import io.capstan.server.strong.request.TermCheckHandler;

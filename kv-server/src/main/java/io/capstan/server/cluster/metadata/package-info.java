@@ -1,9 +1,0 @@
-/**
- * Cluster metadata: members, keyspaces and replica placement. The state is replicated by a Raft
- * group on up to five nodes, and exposed to the rest of the server as an immutable {@link
- * io.capstan.server.cluster.metadata.ClusterState}.
- */
-@NullMarked
-package io.capstan.server.cluster.metadata;
-
-import org.jspecify.annotations.NullMarked;

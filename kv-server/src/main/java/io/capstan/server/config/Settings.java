@@ -1,0 +1,47 @@
+package io.capstan.server.config;
+
+import static java.util.stream.Collectors.toUnmodifiableMap;
+
+import java.util.List;
+import java.util.Map;
+import java.util.function.Function;
+import java.util.stream.Stream;
+
+/** The registry of all settings. */
+public final class Settings {
+  /** All sections, in the order of the help text and the documentation. */
+  public static final List<Section> SECTIONS =
+      List.of(
+          NodeConfig.SECTION,
+          ClusterConfig.SECTION,
+          ShardPolicyConfig.SECTION,
+          ListenConfig.SECTION,
+          ConsoleConfig.SECTION,
+          HttpConfig.SECTION,
+          SecurityConfig.SECTION,
+          RaftConfig.SECTION,
+          StorageConfig.SECTION,
+          EventualConfig.SECTION,
+          Limits.SECTION,
+          Timeouts.SECTION,
+          LogConfig.SECTION,
+          TraceConfig.SECTION,
+          EtcdConfig.SECTION);
+
+  private static final Map<String, Setting<?>> BY_KEY =
+      all().collect(toUnmodifiableMap(Setting::key, Function.identity()));
+
+  private Settings() {}
+
+  public static Stream<Setting<?>> all() {
+    return SECTIONS.stream().flatMap(section -> section.settings().stream());
+  }
+
+  public static Stream<Relation<?>> relations() {
+    return SECTIONS.stream().flatMap(section -> section.relations().stream());
+  }
+
+  static Map<String, Setting<?>> byKey() {
+    return BY_KEY;
+  }
+}

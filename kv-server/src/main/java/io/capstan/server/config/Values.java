@@ -1,0 +1,100 @@
+package io.capstan.server.config;
+
+import static java.util.Objects.requireNonNull;
+
+import java.util.LinkedHashMap;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The parsed values of all settings on this node. Immutable.
+ *
+ * <p>Construction validates each value and each relation. The error for an invalid value names its
+ * source, because an operator has three places to look.
+ */
+public final class Values {
+  /** The text to parse, and the flag, variable, or file and line that supplied it. */
+  public record Given(String text, String origin) {}
+
+  private record Parsed(Given given, Object value) {}
+
+  private final Map<Setting<?>, Parsed> parsed = new LinkedHashMap<>();
+
+  private Values(Map<String, Given> given) {
+    Settings.all()
+        .forEach(setting -> parsed.put(setting, parse(setting, given.get(setting.key()))));
+  }
+
+  /**
+   * Parses and validates the given values, using defaults for the other settings.
+   *
+   * @param given the values by key; all keys must be known
+   * @throws ConfigException if a value is invalid, a relation is violated, or a required setting is
+   *     missing
+   */
+  static Values of(Map<String, Given> given) {
+    Values values = new Values(given);
+    Settings.relations()
+        .flatMap(relation -> relation.violation(values).stream())
+        .findFirst()
+        .ifPresent(
+            violation -> {
+              throw new ConfigException(violation);
+            });
+    return values;
+  }
+
+  // The cast is safe: each value was parsed by its own setting's type.
+  @SuppressWarnings("unchecked")
+  public <T> T get(Setting<T> setting) {
+    return (T) found(setting).value();
+  }
+
+  /** Returns a size. A default is lowered to a part of the heap, but not below {@code min}. */
+  long scaledToHeap(Setting<Long> setting, int heapPart, long min) {
+    long fitting = Math.max(min, Runtime.getRuntime().maxMemory() / heapPart);
+    return found(setting).given().equals(defaultOf(setting))
+        ? Math.min(get(setting), fitting)
+        : get(setting);
+  }
+
+  /** Returns a setting's value as it was written. */
+  String text(Setting<?> setting) {
+    return found(setting).given().text();
+  }
+
+  String origin(Setting<?> setting) {
+    return found(setting).given().origin();
+  }
+
+  private Parsed found(Setting<?> setting) {
+    return requireNonNull(parsed.get(setting), () -> setting.key() + " is not in Settings");
+  }
+
+  private static Parsed parse(Setting<?> setting, @Nullable Given given) {
+    Given chosen = given == null ? defaultOf(setting) : given;
+    try {
+      return new Parsed(chosen, setting.type().parse(chosen.text()));
+    } catch (IllegalArgumentException e) {
+      throw new ConfigException(
+          "%s: %s. Correct it there. Description: %s"
+              .formatted(chosen.origin(), e.getMessage(), setting.doc()),
+          e);
+    }
+  }
+
+  static Given defaultOf(Setting<?> setting) {
+    String text = setting.defaultText();
+    if (text == null) {
+      throw new ConfigException(
+          "%s is not set and has no default (%s). Set it with %s=…, with %s=…, or in %s."
+              .formatted(
+                  setting.key(),
+                  setting.doc(),
+                  setting.flag(),
+                  setting.variable(),
+                  Sources.DEFAULT_FILE));
+    }
+    return new Given(text, "default");
+  }
+}

@@ -1,0 +1,371 @@
+package io.capstan.server.metadata;
+
+import io.capstan.error.CapstanException;
+import io.capstan.error.Failure;
+import io.capstan.log.v1.Bootstrap;
+import io.capstan.log.v1.ClusterMetadata;
+import io.capstan.log.v1.ClusterMetadataOrBuilder;
+import io.capstan.log.v1.MetadataCommand;
+import io.capstan.log.v1.MetadataResult;
+import io.capstan.protocol.EventualTags;
+import io.capstan.protocol.Feature;
+import io.capstan.protocol.FeedOptions;
+import io.capstan.ring.KeyspaceIncarnations;
+import io.capstan.ring.Token;
+import io.capstan.session.ClusterIncarnation;
+import io.capstan.v1.AlterKeyspaceRequest;
+import io.capstan.v1.CreateKeyspaceRequest;
+import io.capstan.v1.Error;
+import io.capstan.v1.Keyspace;
+import io.capstan.v1.KeyspaceOptions;
+import io.capstan.v1.Level;
+import io.capstan.v1.Mode;
+import io.capstan.v1.Node;
+import io.capstan.v1.Quorum;
+import java.nio.charset.StandardCharsets;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * The transition function of the cluster metadata, which applies a command to a state.
+ *
+ * <p>The function is pure, so every metadata replica computes the same result. An invalid command
+ * leaves the state unchanged and returns an error. Commands are validated here rather than when
+ * they are proposed, because their order is known only here.
+ */
+public final class MetadataTransition {
+  /** The name of the STRONG keyspace that is created at bootstrap. */
+  public static final String FIRST_KEYSPACE = "strong";
+
+  /** The name of the EVENTUAL keyspace that is created at bootstrap. */
+  public static final String FIRST_EVENTUAL_KEYSPACE = "eventual";
+
+  private static final KeyspaceOptions NO_OPTIONS = KeyspaceOptions.getDefaultInstance();
+
+  private MetadataTransition() {}
+
+  /** Applies a command. The result's {@code metadata} is the new state. */
+  public static MetadataResult apply(ClusterMetadata state, MetadataCommand command) {
+    if (state.getClusterId().isEmpty() != command.hasBootstrap()) {
+      return command.hasBootstrap()
+          ? done(state)
+          : refused(state, Failure.UNAVAILABLE, "the cluster is still forming; try again");
+    }
+    return switch (command.getKindCase()) {
+      case BOOTSTRAP -> done(bootstrap(command.getBootstrap()));
+      case ADD_NODE -> addNode(state, command.getAddNode());
+      case MOVE_NODE -> moveNode(state, command.getMoveNode());
+      case CREATE_KEYSPACE -> create(state, command.getCreateKeyspace());
+      case ALTER_KEYSPACE -> alter(state, command.getAlterKeyspace());
+      case DROP_KEYSPACE -> drop(state, command.getDropKeyspace().getName());
+      case PLAN_REPLICAS -> GroupTransition.plan(state, command.getPlanReplicas());
+      case REPORT_VOTERS -> GroupTransition.report(state, command.getReportVoters());
+      case ADVANCE_SLICES -> SliceTransition.advance(state, command.getAdvanceSlices());
+      case REMOVE_NODE -> GroupTransition.remove(state, command.getRemoveNode());
+      case CHANGE_USER -> UserTransition.change(state, command.getChangeUser());
+      case REMOVE_USER -> UserTransition.remove(state, command.getRemoveUser().getName());
+      case PURGE_DELETED -> PurgeTransition.decide(state, command.getPurgeDeleted());
+      case RAISE_FORMAT -> raiseFormat(state, command.getRaiseFormat());
+      case REPLACE_KEYSPACE -> ReplacementTransition.unfenced(state, command.getReplaceKeyspace());
+      case REPLACE_KEYSPACES -> ReplacementTransition.fenced(state, command.getReplaceKeyspaces());
+      case FINISH_REPLACEMENT ->
+          ReplacementTransition.finish(state, command.getFinishReplacement());
+      case ALLOW_REJOIN -> RejoinTransition.allow(state, command.getAllowRejoin().getId());
+      case REJOIN_NODE -> RejoinTransition.rejoin(state, command.getRejoinNode());
+      case PLAN_RECOVERY -> RecoveryTransition.plan(state, command.getPlanRecovery());
+      case FINISH_RECOVERY -> RecoveryTransition.finish(state, command.getFinishRecovery());
+      case CHANGE_LOAD -> LoadTransition.apply(state, command.getChangeLoad());
+      case CHANGE_SHARDS -> ShardTransition.apply(state, command.getChangeShards());
+      case SET_LEADER_REGIONS ->
+          LeaderRegionsTransition.apply(state, command.getSetLeaderRegions().getRegionsList());
+      case KIND_NOT_SET ->
+          refused(
+              state,
+              Failure.OPERATION_UNSUPPORTED,
+              "this release does not support the command's kind");
+    };
+  }
+
+  public static long metadataLineage(String clusterId) {
+    return lineage(clusterId, "metadata");
+  }
+
+  /** Returns the lineage that identifies a STRONG shard in session tokens and as a Raft group. */
+  public static long shardLineage(String clusterId, int shard) {
+    return lineage(clusterId, "shard/" + shard);
+  }
+
+  private static long lineage(String clusterId, String group) {
+    return Token.of((clusterId + "/" + group).getBytes(StandardCharsets.UTF_8));
+  }
+
+  private static ClusterMetadata bootstrap(Bootstrap command) {
+    var state =
+        ClusterMetadata.newBuilder()
+            .setClusterId(command.getClusterId())
+            .setEpoch(1)
+            .addAllNodes(command.getNodesList())
+            .setReplication(command.getReplication())
+            .setFormat(command.getFormat())
+            .setNextIncarnation(3)
+            .setIncarnation(ClusterIncarnation.of(command.getNodes(0).getIncarnation()))
+            .addKeyspaces(keyspace(FIRST_KEYSPACE, 1, Mode.MODE_STRONG, NO_OPTIONS))
+            .addKeyspaces(keyspace(FIRST_EVENTUAL_KEYSPACE, 2, Mode.MODE_EVENTUAL, NO_OPTIONS));
+    int shards = command.getStrongShards();
+    if (Feature.RESHARDING.isIn(command.getFormat())) {
+      state.setShardPolicy(ShardPolicyTransition.initial(shards));
+    }
+    InitialPlacement.apply(state, shards);
+    return state.build();
+  }
+
+  private static MetadataResult raiseFormat(ClusterMetadata state, int format) {
+    return done(format > state.getFormat() ? nextEpoch(state).setFormat(format).build() : state);
+  }
+
+  private static MetadataResult addNode(ClusterMetadata state, Node node) {
+    try {
+      IdentityChecks.checkKnown(state.getNodesList(), node);
+    } catch (CapstanException refusal) {
+      return refused(state, refusal.failure(), refusal.error().getMessage());
+    }
+    if (state.getNodesList().stream().anyMatch(known -> known.getId().equals(node.getId()))) {
+      return done(state);
+    }
+    return done(nextEpoch(state).addNodes(node).build());
+  }
+
+  private static MetadataResult moveNode(ClusterMetadata state, Node moved) {
+    for (int i = 0; i < state.getNodesCount(); i++) {
+      Node known = state.getNodes(i);
+      if (known.getId().equals(moved.getId())) {
+        if (!known.getIncarnation().equals(moved.getIncarnation())) {
+          CapstanException refusal = IdentityChecks.taken(known, moved);
+          return refused(state, refusal.failure(), refusal.error().getMessage());
+        }
+        Node now = IdentityChecks.withAddressesOf(known, moved);
+        return known.equals(now) ? done(state) : done(nextEpoch(state).setNodes(i, now).build());
+      }
+    }
+    return refused(
+        state, Failure.INVALID_ARGUMENT, "node '%s' is not a member".formatted(moved.getId()));
+  }
+
+  private static MetadataResult create(ClusterMetadata state, CreateKeyspaceRequest request) {
+    String name = request.getName();
+    if (indexOf(state, name) >= 0) {
+      return refused(
+          state,
+          Failure.KEYSPACE_EXISTS,
+          "keyspace '" + name + "' already exists; choose another name");
+    }
+    boolean registers = request.getLinearizableRegister();
+    Optional<String> problem =
+        RegisterOptions.validationError(
+            registers,
+            request.getMode(),
+            request.getOptions(),
+            options -> validationError(state, request.getMode(), registers, options));
+    if (problem.isPresent()) {
+      return refused(state, Failure.INVALID_ARGUMENT, problem.get());
+    }
+    // Releases 2 and 3 log such a request, and refuse it only when they apply the entry.
+    if (request.getHashTags()
+        && request.getMode() != Mode.MODE_STRONG
+        && !Feature.EVENTUAL_HASH_TAGS.isIn(state.getFormat())) {
+      CapstanException refusal = Feature.EVENTUAL_HASH_TAGS.refusal();
+      return refused(state, refusal.failure(), refusal.error().getMessage());
+    }
+    if (KeyspaceIncarnations.areExhausted(state.getNextIncarnation())) {
+      return refused(
+          state,
+          Failure.LIMIT_EXCEEDED,
+          "this cluster has used all keyspace incarnations; restore a backup into a new cluster");
+    }
+    if (request.getSiblings() && (request.getMode() != Mode.MODE_EVENTUAL || registers)) {
+      return refused(
+          state,
+          Failure.INVALID_ARGUMENT,
+          registers
+              ? "writes to linearizable registers are ordered and leave no siblings; choose"
+                  + " one of the two"
+              : "siblings are for EVENTUAL keyspaces; in a STRONG one every write has seen the one"
+                  + " before it");
+    }
+    if (request.hasHistory() && request.getMode() != Mode.MODE_STRONG) {
+      return refused(
+          state,
+          Failure.INVALID_ARGUMENT,
+          "history requires a total order of writes, which EVENTUAL keyspaces do not have");
+    }
+    if (request.getPinned() && request.getMode() != Mode.MODE_STRONG) {
+      return refused(state, Failure.INVALID_ARGUMENT, ShardTransition.ONLY_STRONG_IS_PINNED);
+    }
+    int incarnation = KeyspaceIncarnations.of(state.getNextIncarnation(), request);
+    Keyspace.Builder created =
+        keyspace(name, incarnation, request.getMode(), request.getOptions()).toBuilder()
+            .setHashTags(request.getHashTags())
+            .setPinned(request.getPinned())
+            .setLinearizableRegister(registers)
+            .setSiblings(request.getSiblings());
+    if (request.hasHistory()) {
+      created.setHistory(request.getHistory());
+    }
+    problem = FeedTransition.validationError(created, FeedOptions.of(request));
+    if (problem.isPresent()) {
+      return refused(state, Failure.INVALID_ARGUMENT, problem.get());
+    }
+    FeedTransition.apply(created, FeedOptions.of(request), state.getEpoch() + 1);
+    ClusterMetadata after =
+        nextEpoch(state).setNextIncarnation(incarnation + 1).addKeyspaces(created).build();
+    return MetadataResult.newBuilder().setMetadata(after).setKeyspace(created).build();
+  }
+
+  private static MetadataResult alter(ClusterMetadata state, AlterKeyspaceRequest request) {
+    int index = indexOf(state, request.getName());
+    if (index < 0) {
+      return unknown(state, request.getName());
+    }
+    KeyspaceOptions.Builder options = state.getKeyspaces(index).getOptions().toBuilder();
+    if (request.hasDefaultLevel()) {
+      options.setDefaultLevel(request.getDefaultLevel());
+    }
+    if (request.hasMaxValueBytes()) {
+      options.setMaxValueBytes(request.getMaxValueBytes());
+    }
+    alterQuorums(request, options);
+    Mode mode = state.getKeyspaces(index).getMode();
+    boolean registers = state.getKeyspaces(index).getLinearizableRegister();
+    Optional<String> problem =
+        RegisterOptions.validationError(
+                registers,
+                mode,
+                options.build(),
+                others -> validationError(state, mode, registers, others))
+            .or(() -> FeedTransition.validationError(state.getKeyspaces(index), request));
+    if (problem.isEmpty() && request.getPin()) {
+      problem = ShardTransition.pinProblem(state, state.getKeyspaces(index));
+    }
+    if (problem.isPresent()) {
+      return refused(state, Failure.INVALID_ARGUMENT, problem.get());
+    }
+    Keyspace.Builder altered = state.getKeyspaces(index).toBuilder().setOptions(options);
+    altered.setPinned(altered.getPinned() || request.getPin());
+    FeedTransition.apply(altered, request, state.getEpoch() + 1);
+    ClusterMetadata after = nextEpoch(state).setKeyspaces(index, altered).build();
+    return MetadataResult.newBuilder().setMetadata(after).setKeyspace(altered).build();
+  }
+
+  private static void alterQuorums(AlterKeyspaceRequest request, KeyspaceOptions.Builder options) {
+    if (request.hasReadQuorum()) {
+      options.setReadQuorum(request.getReadQuorum());
+    }
+    if (request.hasWriteQuorum()) {
+      options.setWriteQuorum(request.getWriteQuorum());
+    }
+    if (request.hasMinWrite()) {
+      options.setMinWrite(request.getMinWrite());
+    }
+    if (request.hasSyncIntervalMillis()) {
+      options.setSyncIntervalMillis(request.getSyncIntervalMillis());
+    }
+    if (request.hasConflictJournal()) {
+      options.setConflictJournal(request.getConflictJournal());
+    }
+  }
+
+  /** Returns why the options are invalid for a keyspace of this mode, or empty if valid. */
+  private static Optional<String> validationError(
+      ClusterMetadata state, Mode mode, boolean registers, KeyspaceOptions options) {
+    if (mode == Mode.MODE_STRONG) {
+      boolean quorums =
+          options.getReadQuorum() != Quorum.QUORUM_UNSPECIFIED
+              || options.getWriteQuorum() != Quorum.QUORUM_UNSPECIFIED
+              || options.getMinWrite() != 0
+              || options.getSyncIntervalMillis() != 0
+              || options.getConflictJournal() != 0;
+      return quorums
+          ? Optional.of(
+              "quorums, min_write, sync_interval and conflict_journal are for EVENTUAL keyspaces; a"
+                  + " STRONG one writes to a majority, always syncs, and has no conflicts")
+          : Optional.empty();
+    }
+    if (EventualTags.isMarked(options)) {
+      return Optional.of(
+          "min_write %d marks the backup of an EVENTUAL keyspace with hash tags, which releases 2 and 3 cannot restore; upgrade the client, or select other keyspaces with --keyspace"
+              .formatted(options.getMinWrite()));
+    }
+    Optional<String> problem = QuorumOptions.validationError(state, registers, options);
+    if (problem.isPresent()) {
+      return problem;
+    }
+    return options.getDefaultLevel() == Level.LEVEL_STRONG
+        ? Optional.of("an EVENTUAL keyspace has no STRONG reads; choose another default level")
+        : Optional.empty();
+  }
+
+  private static MetadataResult drop(ClusterMetadata state, String name) {
+    int index = indexOf(state, name);
+    if (index < 0) {
+      return unknown(state, name);
+    }
+    ClusterMetadata.Builder after = nextEpoch(state);
+    remove(after, index);
+    // Before this format a drop kept the grants, and replaying it must have the same effect.
+    if (Feature.ATOMIC_GRANT_REVOCATION.isIn(state.getFormat())) {
+      UserTransition.revoke(after, name);
+    }
+    return done(after.build());
+  }
+
+  static void remove(ClusterMetadata.Builder state, int index) {
+    Keyspace dropped = state.getKeyspaces(index);
+    state.removeKeyspaces(index);
+    PurgeTransition.forget(state, dropped.getIncarnation());
+    if (dropped.getMode() == Mode.MODE_STRONG) {
+      state.addDropped(dropped.getIncarnation());
+    }
+  }
+
+  private static Keyspace keyspace(
+      String name, int incarnation, Mode mode, KeyspaceOptions options) {
+    return Keyspace.newBuilder()
+        .setName(name)
+        .setIncarnation(incarnation)
+        .setMode(mode)
+        .setOptions(options)
+        .build();
+  }
+
+  static int indexOf(ClusterMetadataOrBuilder state, String name) {
+    for (int i = 0; i < state.getKeyspacesCount(); i++) {
+      if (state.getKeyspaces(i).getName().equals(name)) {
+        return i;
+      }
+    }
+    return -1;
+  }
+
+  static ClusterMetadata.Builder nextEpoch(ClusterMetadata state) {
+    // Store the incarnation explicitly, so that it survives the removal of the first member.
+    return state.toBuilder()
+        .setEpoch(state.getEpoch() + 1)
+        .setIncarnation(ClusterState.incarnation(state));
+  }
+
+  static MetadataResult done(ClusterMetadata state) {
+    return MetadataResult.newBuilder().setMetadata(state).build();
+  }
+
+  private static MetadataResult unknown(ClusterMetadata state, String name) {
+    List<String> names = state.getKeyspacesList().stream().map(Keyspace::getName).toList();
+    return refused(state, Failure.KEYSPACE_UNKNOWN, ClusterState.unknownKeyspace(name, names));
+  }
+
+  static MetadataResult refused(ClusterMetadata state, Failure failure, String message) {
+    return MetadataResult.newBuilder()
+        .setMetadata(state)
+        .setError(Error.newBuilder().setCode(failure.proto()).setMessage(message))
+        .build();
+  }
+}

@@ -1,8 +1,0 @@
-/**
- * Scheduling that both kinds of keyspace share: fair use of threads, disk stall detection, and the
- * throttling of background work.
- */
-@NullMarked
-package io.capstan.server.node.scheduling;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,5 @@
+/** Tests of cluster membership and metadata. */
+@NullMarked
+package io.capstan.server.metadata;
+
+import org.jspecify.annotations.NullMarked;
