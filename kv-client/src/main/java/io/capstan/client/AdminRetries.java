@@ -2,6 +2,7 @@ package io.capstan.client;
 
 import io.capstan.client.routing.ClusterView;
 import io.capstan.client.routing.ClusterViews;
+import io.capstan.client.routing.FreshViews;
 import io.capstan.client.transport.AdminCalls;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;

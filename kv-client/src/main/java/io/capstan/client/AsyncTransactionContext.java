@@ -2,6 +2,7 @@ package io.capstan.client;
 
 import static java.util.concurrent.CompletableFuture.failedFuture;
 
+import io.capstan.client.transaction.TransactionAttempt;
 import io.capstan.error.CapstanException;
 import io.capstan.runtime.Futures;
 import java.time.Duration;
@@ -24,12 +25,12 @@ import org.jspecify.annotations.Nullable;
  * transaction fails.
  */
 public final class AsyncTransactionContext {
-  private final TransactionAttempt attempt;
+  private final AttemptOperations attempt;
   private final Executor executor;
   private final AtomicInteger readsInFlight = new AtomicInteger();
 
   AsyncTransactionContext(TransactionAttempt attempt, Executor executor) {
-    this.attempt = attempt;
+    this.attempt = new AttemptOperations(attempt);
     this.executor = executor;
   }
 

@@ -2,6 +2,10 @@ package io.capstan.client;
 
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
+import io.capstan.client.transaction.TransactionAttempt;
+import io.capstan.client.transaction.TransactionCalls;
+import io.capstan.client.transaction.TransactionConflict;
+import io.capstan.client.transaction.TransactionRun;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -16,11 +20,13 @@ import org.jspecify.annotations.Nullable;
 /** The blocking form of a transaction's attempt. Thread-safe; calls run one at a time. */
 final class BlockingTransaction implements TransactionContext {
   private final TransactionAttempt attempt;
+  private final AttemptOperations operations;
   private final @Nullable Thread owner;
 
   /** Creates a context that only {@code owner} may use, or any thread if it is null. */
   BlockingTransaction(TransactionAttempt attempt, @Nullable Thread owner) {
     this.attempt = attempt;
+    this.operations = new AttemptOperations(attempt);
     this.owner = owner;
   }
 
@@ -77,37 +83,37 @@ final class BlockingTransaction implements TransactionContext {
 
   @Override
   public List<Optional<byte[]>> getAll(String keyspace, List<byte[]> keys) {
-    return await(() -> attempt.getAll(keyspace, keys));
+    return await(() -> operations.getAll(keyspace, keys));
   }
 
   @Override
   public Optional<Value> entry(String keyspace, byte[] key) {
-    return await(() -> attempt.entry(keyspace, key));
+    return await(() -> operations.entry(keyspace, key));
   }
 
   @Override
   public List<Row> scan(String keyspace, ScanRange range, @Nullable KeyFilter filter) {
-    return await(() -> attempt.scan(keyspace, range, filter));
+    return await(() -> operations.scan(keyspace, range, filter));
   }
 
   @Override
   public void put(String keyspace, byte[] key, byte[] value, Duration ttl) {
-    write(() -> attempt.put(keyspace, key, value, ttl));
+    write(() -> operations.put(keyspace, key, value, ttl));
   }
 
   @Override
   public void putKeepingExpiry(String keyspace, byte[] key, byte[] value, Duration ttl) {
-    write(() -> attempt.putKeepingExpiry(keyspace, key, value, ttl));
+    write(() -> operations.putKeepingExpiry(keyspace, key, value, ttl));
   }
 
   @Override
   public void delete(String keyspace, byte[] key) {
-    write(() -> attempt.delete(keyspace, key));
+    write(() -> operations.delete(keyspace, key));
   }
 
   @Override
   public void increment(String keyspace, byte[] key, long delta, Bounds bounds, Duration ttl) {
-    write(() -> attempt.increment(keyspace, key, delta, bounds, ttl));
+    write(() -> operations.increment(keyspace, key, delta, bounds, ttl));
   }
 
   private synchronized void write(Supplier<CompletableFuture<?>> write) {

@@ -5,6 +5,7 @@ import io.capstan.client.CacheFreshness.Mark;
 import io.capstan.client.CachedRows.Entry;
 import io.capstan.client.CachedRows.Fill;
 import io.capstan.client.session.HeldToken;
+import io.capstan.client.util.Stages;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
@@ -83,7 +84,7 @@ final class CachedRead {
       }
     }
     if (shared.size() == keys.size()) {
-      return inTime(ShardedReads.allOf(shared))
+      return inTime(Stages.allOf(shared))
           .thenCompose(done -> done.isPresent() ? serve(shared) : bypass());
     }
     return inTime(fill(own))

@@ -2,6 +2,7 @@ package io.capstan.client;
 
 import io.capstan.client.retry.Requests;
 import io.capstan.client.routing.ClusterView;
+import io.capstan.client.routing.FreshViews;
 import io.capstan.client.routing.Router;
 import io.capstan.client.session.HeldToken;
 import io.capstan.runtime.Clocks;

@@ -3,6 +3,7 @@ package io.capstan.client;
 import com.google.protobuf.ByteString;
 import io.capstan.client.Conflicts.Found;
 import io.capstan.client.transport.AdminCalls;
+import io.capstan.client.util.Stages;
 import io.capstan.error.CapstanException;
 import io.capstan.error.GrpcErrors;
 import io.capstan.limits.Limits;
@@ -53,7 +54,7 @@ final class ConflictRun {
   CompletableFuture<Found> run(ListConflictsRequest request) {
     long wanted = Math.min(Limits.SCAN_ROWS_MAX, limit - found.size());
     ListConflictsRequest page = request.toBuilder().setLimit((int) wanted).build();
-    return ShardedReads.allOf(liveNodes.stream().map(node -> fetchPage(node, page)).toList())
+    return Stages.allOf(liveNodes.stream().map(node -> fetchPage(node, page)).toList())
         .thenCompose(pages -> mergePages(request, pages));
   }
 

@@ -2,6 +2,7 @@ package io.capstan.client;
 
 import com.google.protobuf.ByteString;
 import io.capstan.client.routing.ClusterView;
+import io.capstan.client.routing.FreshViews;
 import io.capstan.client.session.HeldToken;
 import io.capstan.client.transport.AdminCalls;
 import io.capstan.error.CapstanException;

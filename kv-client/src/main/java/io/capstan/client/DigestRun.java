@@ -3,6 +3,7 @@ package io.capstan.client;
 import io.capstan.client.routing.ClusterView;
 import io.capstan.client.transport.AdminCalls;
 import io.capstan.client.transport.DigestStream;
+import io.capstan.client.util.Stages;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.runtime.Futures;
@@ -53,7 +54,7 @@ final class DigestRun {
 
   private static <T> CompletableFuture<List<T>> allOrFirstFailure(
       List<CompletableFuture<T>> parts) {
-    CompletableFuture<List<T>> all = ShardedReads.allOf(parts);
+    CompletableFuture<List<T>> all = Stages.allOf(parts);
     parts.forEach(part -> forwardFailure(part, all));
     return all;
   }

@@ -2,6 +2,7 @@ package io.capstan.client;
 
 import com.google.protobuf.ByteString;
 import io.capstan.client.routing.ClusterView;
+import io.capstan.client.routing.FreshViews;
 import io.capstan.protocol.Feature;
 import io.capstan.runtime.Ticker;
 import io.capstan.v1.Operation;

@@ -2,6 +2,7 @@ package io.capstan.client;
 
 import io.capstan.client.routing.ClusterView;
 import io.capstan.client.routing.Target;
+import io.capstan.client.util.Stages;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.ring.ShardLayout;
@@ -106,7 +107,7 @@ public final class Feed {
     return divide(from)
         .thenCompose(
             parts ->
-                ShardedReads.allOf(
+                Stages.allOf(
                     parts.stream()
                         .map(part -> locateInShard(keys, part, atEnd).toCompletableFuture())
                         .toList()))

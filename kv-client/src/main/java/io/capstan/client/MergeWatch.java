@@ -3,6 +3,7 @@ package io.capstan.client;
 import io.capstan.client.Watches.Page;
 import io.capstan.client.routing.ClusterView;
 import io.capstan.client.routing.Target;
+import io.capstan.client.util.Stages;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.error.GrpcErrors;
@@ -108,7 +109,7 @@ final class MergeWatch {
                     return true;
                   }));
     }
-    return ShardedReads.allOf(asked)
+    return Stages.allOf(asked)
         .thenApply(
             all -> {
               if (!covers(ends.keySet(), keyspace, view, keys)) {

@@ -1,5 +1,7 @@
 package io.capstan.client;
 
+import io.capstan.client.transaction.TransactionAttempt;
+import io.capstan.client.transaction.TransactionConflict;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import java.time.Duration;

@@ -1,6 +1,8 @@
 package io.capstan.client;
 
 import com.google.protobuf.ByteString;
+import io.capstan.client.transaction.BufferedIncrement;
+import io.capstan.client.transaction.TransactionKey;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 
@@ -12,24 +14,24 @@ public final class OutOfBoundsException extends CapstanException {
   private final ByteString key;
   private final long value;
 
-  OutOfBoundsException(TransactionKey key, long value, long delta, Bounds bounds) {
-    super(CapstanException.of(Failure.OUT_OF_BOUNDS, describe(key, value, delta, bounds)).error());
+  OutOfBoundsException(TransactionKey key, long value, BufferedIncrement increment) {
+    super(CapstanException.of(Failure.OUT_OF_BOUNDS, describe(key, value, increment)).error());
     this.keyspace = key.keyspace();
     this.key = key.bytes();
     this.value = value;
   }
 
-  private static String describe(TransactionKey key, long value, long delta, Bounds bounds) {
-    long sum = value + delta;
+  private static String describe(TransactionKey key, long value, BufferedIncrement increment) {
+    long sum = value + increment.delta();
     return "%s is %d, and adding %d gives %d, which is %s; nothing was written"
         .formatted(
             key.describe(),
             value,
-            delta,
+            increment.delta(),
             sum,
-            sum < bounds.min()
-                ? "below the minimum of " + bounds.min()
-                : "above the maximum of " + bounds.max());
+            sum < increment.min()
+                ? "below the minimum of " + increment.min()
+                : "above the maximum of " + increment.max());
   }
 
   public String keyspace() {

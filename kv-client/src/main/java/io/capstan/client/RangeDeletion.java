@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 import io.capstan.client.retry.UnknownWrite;
 import io.capstan.client.routing.ClusterView;
 import io.capstan.client.routing.Target;
+import io.capstan.client.util.Stages;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.ring.CrdtKey;
@@ -170,7 +171,7 @@ public final class RangeDeletion {
   private CompletionStage<Progress> deleteAll(ScanPage found) {
     page = found;
     return rows.view()
-        .thenCompose(view -> ShardedReads.allOf(deletes(view, found)))
+        .thenCompose(view -> Stages.allOf(deletes(view, found)))
         .thenApply(
             answers -> {
               page = null;

@@ -3,6 +3,7 @@ package io.capstan.client;
 import com.google.protobuf.ByteString;
 import io.capstan.client.retry.Completion;
 import io.capstan.client.routing.Target;
+import io.capstan.client.util.Stages;
 import io.capstan.v1.Scan;
 import io.capstan.v1.ScanResult;
 import java.util.ArrayDeque;
@@ -181,7 +182,7 @@ public final class Scanner {
                 .thenApply(cursor::take));
       }
     }
-    return ShardedReads.allOf(fetches)
+    return Stages.allOf(fetches)
         .exceptionallyCompose(this::ignoreIfOutdated)
         .thenApply(this::merge);
   }

@@ -7,6 +7,7 @@ import io.capstan.client.retry.Requests;
 import io.capstan.client.routing.ClusterView;
 import io.capstan.client.routing.Target;
 import io.capstan.client.session.HeldToken;
+import io.capstan.client.util.Stages;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.limits.Limits;
@@ -174,7 +175,7 @@ final class ShardedReads {
     positions.forEach(
         (target, part) ->
             answers.add(readKeys(view, target, part.stream().map(keys::get).toList(), endNanos)));
-    return allOf(answers)
+    return Stages.allOf(answers)
         .thenApply(completions -> merge(keys.size(), parts, completions))
         .exceptionallyCompose(
             failure -> {
@@ -303,11 +304,6 @@ final class ShardedReads {
     return completions.stream()
         .flatMap(completion -> Results.receipts(header.getWantReceipt(), completion).stream())
         .toList();
-  }
-
-  static <T> CompletableFuture<List<T>> allOf(List<CompletableFuture<T>> parts) {
-    return CompletableFuture.allOf(parts.toArray(CompletableFuture[]::new))
-        .thenApply(done -> parts.stream().map(CompletableFuture::join).toList());
   }
 
   private CompletableFuture<Completion> send(

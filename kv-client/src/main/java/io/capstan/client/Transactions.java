@@ -1,12 +1,14 @@
 package io.capstan.client;
 
+import io.capstan.client.routing.FreshViews;
 import io.capstan.client.session.HeldToken;
+import io.capstan.client.transaction.Grant;
+import io.capstan.client.transaction.TransactionAttempt;
+import io.capstan.client.transaction.TransactionCalls;
+import io.capstan.client.transaction.TransactionKey;
+import io.capstan.client.transaction.TransactionRun;
 import io.capstan.error.CapstanException;
-import io.capstan.protocol.Feature;
-import io.capstan.v1.GetResult;
 import java.time.Duration;
-import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -127,8 +129,7 @@ public final class Transactions {
    */
   public OpenTransaction begin() {
     TransactionCalls calls = start(OpenTransaction.DURATION_MAX);
-    return new OpenTransaction(
-        new TransactionAttempt(calls, new TransactionReads(calls, false), wiring.clock().millis()));
+    return new OpenTransaction(TransactionAttempt.single(calls, wiring.clock().millis()));
   }
 
   /** Returns true if {@link #reserve} is known to work in the keyspace. Sends no request. */
@@ -144,17 +145,12 @@ public final class Transactions {
    */
   public CompletionStage<Optional<Reservation>> reserve(
       String keyspace, byte[] key, Reservation.Terms terms) {
-    var calls = new TransactionCalls(wiring.requests(), fresh, options, session, deadline);
-    TransactionKey row = TransactionKey.of(keyspace, key);
-    var locks = new LockSet(Map.of(row, GetResult.getDefaultInstance()), List.of(), List.of(row));
-    var wait =
-        new Reservation.Wait(
-            calls,
-            locks,
-            terms,
-            wiring.transactions().random(),
-            () -> calls.leftNanos() > deadline.toNanos() / 4);
-    return calls.admit(keyspace, Feature.LOCKING_READS).thenCompose(admitted -> wait.start());
+    return Grant.ofRow(
+            calls(deadline),
+            TransactionKey.of(keyspace, key),
+            new Grant.Terms(terms.age(), terms.lease(), terms.blocksWrites()),
+            wiring.transactions().random())
+        .thenApply(granted -> granted.map(Reservation::new));
   }
 
   static boolean isRunningOnThisThread() {
@@ -166,6 +162,11 @@ public final class Transactions {
       throw new IllegalStateException(
           "transactions cannot be nested; pass the outer transaction to the inner code");
     }
-    return new TransactionCalls(wiring.requests(), fresh, options, session, limit);
+    return calls(limit);
+  }
+
+  private TransactionCalls calls(Duration limit) {
+    return new TransactionCalls(
+        wiring.requests(), fresh, Operations.header("", options), deadline, session, limit);
   }
 }

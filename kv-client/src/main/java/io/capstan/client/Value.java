@@ -1,5 +1,6 @@
 package io.capstan.client;
 
+import io.capstan.client.util.Printed;
 import java.time.Instant;
 import java.util.Arrays;
 import java.util.Optional;

@@ -1,6 +1,7 @@
 package io.capstan.client;
 
 import io.capstan.client.routing.ClusterView;
+import io.capstan.client.routing.FreshViews;
 import io.capstan.client.routing.Locality;
 import io.capstan.client.session.HeldToken;
 import io.capstan.client.transport.AdminCalls;

@@ -1,6 +1,7 @@
 package io.capstan.client;
 
 import io.capstan.client.routing.ClusterView;
+import io.capstan.client.util.Stages;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.protocol.FeedOptions;
@@ -153,7 +154,7 @@ public final class Watches {
   private CompletionStage<WatchPosition> inHistory(
       ClusterView view, KeyRange keys, ToLongFunction<HistoryResult> firstRevision) {
     List<ShardHistory> shards = shards(view, keys);
-    return ShardedReads.allOf(
+    return Stages.allOf(
             shards.stream().map(shard -> shard.revisions().toCompletableFuture()).toList())
         .thenApply(
             latest -> {

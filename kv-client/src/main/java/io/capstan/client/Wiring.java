@@ -13,6 +13,7 @@ import io.capstan.client.routing.RegionProbes;
 import io.capstan.client.routing.Router;
 import io.capstan.client.session.HeldToken;
 import io.capstan.client.session.Stamps;
+import io.capstan.client.transaction.TransactionRun;
 import io.capstan.client.transport.AdminCalls;
 import io.capstan.client.transport.BackupCalls;
 import io.capstan.client.transport.Nodes;

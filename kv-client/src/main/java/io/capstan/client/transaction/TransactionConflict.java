@@ -1,6 +1,7 @@
-package io.capstan.client;
+package io.capstan.client.transaction;
 
 import com.google.protobuf.ByteString;
+import io.capstan.client.util.Printed;
 import io.capstan.v1.Transact;
 import io.capstan.v1.TransactResult;
 import java.util.List;
@@ -8,7 +9,7 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /** The step whose condition failed, because its row or range changed after it was read. */
-record TransactionConflict(Transact.Step step) {
+public record TransactionConflict(Transact.Step step) {
   static Optional<TransactionConflict> of(List<Transact.Step> steps, TransactResult result) {
     return result.getApplied()
         ? Optional.empty()
@@ -20,7 +21,7 @@ record TransactionConflict(Transact.Step step) {
     return step.hasCheckRange() ? null : TransactionKey.of(step);
   }
 
-  String describe() {
+  public String describe() {
     if (!step.hasCheckRange()) {
       return TransactionKey.of(step).describe();
     }

@@ -1,4 +1,4 @@
-package io.capstan.client;
+package io.capstan.client.transaction;
 
 import com.google.protobuf.ByteString;
 import io.capstan.error.CapstanException;
@@ -14,9 +14,17 @@ import org.jspecify.annotations.Nullable;
 /**
  * An increment in a transaction.
  *
+ * @param min the inclusive lower bound of the result
+ * @param max the inclusive upper bound of the result
  * @param ttlMillis the time to live if the increment creates the row, or 0 for none
  */
-record BufferedIncrement(long delta, Bounds bounds, long ttlMillis) {
+public record BufferedIncrement(
+    long delta, long min, long max, long ttlMillis, OutOfBounds outOfBounds) {
+  /** The factory of the exception for an increment of {@code value} that violates its bounds. */
+  public interface OutOfBounds {
+    CapstanException failure(TransactionKey key, long value, BufferedIncrement increment);
+  }
+
   /**
    * Returns the new value of a row, where null is an absent row, or throws as the shard would fail.
    */
@@ -36,8 +44,8 @@ record BufferedIncrement(long delta, Bounds bounds, long ttlMillis) {
           "%s is %d, and adding %d needs more than 64 bits; nothing was written"
               .formatted(key.describe(), before, delta));
     }
-    if (sum < bounds.min() || sum > bounds.max()) {
-      throw new OutOfBoundsException(key, before, delta, bounds);
+    if (sum < min || sum > max) {
+      throw outOfBounds.failure(key, before, this);
     }
     return DecimalNumber.format(sum);
   }
@@ -48,12 +56,12 @@ record BufferedIncrement(long delta, Bounds bounds, long ttlMillis) {
    */
   @Nullable BufferedIncrement then(BufferedIncrement next) {
     BigInteger total = next.plus(delta);
-    BigInteger min = next.plus(bounds.min()).max(BigInteger.valueOf(next.bounds.min()));
-    BigInteger max = next.plus(bounds.max()).min(BigInteger.valueOf(next.bounds.max()));
-    return total.bitLength() >= Long.SIZE || min.compareTo(max) > 0
+    BigInteger lowest = next.plus(min).max(BigInteger.valueOf(next.min));
+    BigInteger highest = next.plus(max).min(BigInteger.valueOf(next.max));
+    return total.bitLength() >= Long.SIZE || lowest.compareTo(highest) > 0
         ? null
         : new BufferedIncrement(
-            total.longValue(), new Bounds(min.longValue(), max.longValue()), ttlMillis);
+            total.longValue(), lowest.longValue(), highest.longValue(), ttlMillis, outOfBounds);
   }
 
   private BigInteger plus(long number) {
@@ -65,11 +73,11 @@ record BufferedIncrement(long delta, Bounds bounds, long ttlMillis) {
         BoundedIncrement.newBuilder()
             .setIncrement(
                 Increment.newBuilder().setKey(key.bytes()).setDelta(delta).setTtlMillis(ttlMillis));
-    if (bounds.min() != Long.MIN_VALUE) {
-      step.setMin(bounds.min());
+    if (min != Long.MIN_VALUE) {
+      step.setMin(min);
     }
-    if (bounds.max() != Long.MAX_VALUE) {
-      step.setMax(bounds.max());
+    if (max != Long.MAX_VALUE) {
+      step.setMax(max);
     }
     return key.newStep().setBoundedIncrement(step).build();
   }

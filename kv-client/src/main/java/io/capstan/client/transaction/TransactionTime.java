@@ -1,4 +1,4 @@
-package io.capstan.client;
+package io.capstan.client.transaction;
 
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;

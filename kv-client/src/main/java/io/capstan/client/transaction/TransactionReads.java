@@ -1,9 +1,10 @@
-package io.capstan.client;
+package io.capstan.client.transaction;
 
 import static java.util.concurrent.CompletableFuture.completedFuture;
 import static java.util.concurrent.CompletableFuture.failedFuture;
 
 import com.google.protobuf.ByteString;
+import io.capstan.client.util.Stages;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.protocol.Feature;
@@ -67,7 +68,7 @@ final class TransactionReads {
    */
   CompletableFuture<List<Read<Map<TransactionKey, GetResult>>>> prefetchEach(
       List<TransactionKey> keys) {
-    return ShardedReads.allOf(keys.stream().map(this::get).toList());
+    return Stages.allOf(keys.stream().map(this::get).toList());
   }
 
   /**

@@ -1,4 +1,4 @@
-package io.capstan.client;
+package io.capstan.client.transaction;
 
 import com.google.protobuf.ByteString;
 import io.capstan.error.CapstanException;
@@ -20,12 +20,12 @@ import org.jspecify.annotations.Nullable;
  * passes to the read set, so rows beyond its limit cause no conflict. Does no I/O. Not thread-safe.
  */
 final class TransactionScan {
-  private final ScanRange options;
-  private final @Nullable KeyFilter filter;
+  private final RangeQuery options;
+  private final RangeQuery.@Nullable Filter filter;
   private final ReadSet reads;
   private final NavigableMap<ByteString, BufferedWrite> writes = new TreeMap<>(KeyRanges.ORDER);
   private final long nowMillis;
-  private final List<Row> rows = new ArrayList<>();
+  private final List<ScanResult.Row> rows = new ArrayList<>();
   private TransactionRange rest;
   private boolean done;
 
@@ -33,18 +33,13 @@ final class TransactionScan {
   private boolean sparse;
 
   TransactionScan(
-      String keyspace,
-      ScanRange options,
-      @Nullable KeyFilter filter,
-      ReadSet reads,
-      Collection<BufferedWrite> own,
-      long nowMillis) {
+      RangeQuery options, ReadSet reads, Collection<BufferedWrite> own, long nowMillis) {
     this.options = options;
-    this.filter = filter;
-    this.sparse = filter != null && filter.isSparse();
+    this.filter = options.filter();
+    this.sparse = filter != null && filter.sparse();
     this.reads = reads;
     this.nowMillis = nowMillis;
-    this.rest = TransactionRange.of(keyspace, options);
+    this.rest = options.range();
     for (BufferedWrite write : own) {
       if (rest.contains(write.key())) {
         writes.put(write.key().bytes(), write);
@@ -72,7 +67,7 @@ final class TransactionScan {
     reads.addPage(rest, options.reverse(), page, snapshot);
   }
 
-  List<Row> rows() {
+  List<ScanResult.Row> rows() {
     return rows;
   }
 
@@ -105,24 +100,27 @@ final class TransactionScan {
 
   /** Adds the key's row to the result, and returns false if the scan omits it. */
   private boolean emit(ByteString key) {
-    if (filter != null && !filter.matches(key)) {
+    if (filter != null && !filter.matches().test(key)) {
       sparse = true;
       return false;
     }
     GetResult stored = reads.peek(new TransactionKey(rest.keyspace(), key));
     BufferedWrite write = writes.get(key);
     GetResult row = write == null ? stored : write.over(stored, nowMillis);
-    Results.value(options.keysOnly() ? row.toBuilder().clearValue().build() : row)
-        .ifPresent(
-            value ->
-                rows.add(
-                    new Row(key.toByteArray(), value.bytes(), value.version(), value.expiresAt())));
+    if (row.getFound()) {
+      rows.add(
+          ScanResult.Row.newBuilder()
+              .setKey(key)
+              .setValue(options.keysOnly() ? ByteString.EMPTY : row.getValue())
+              .setVersion(row.getVersion())
+              .setExpiresAtMillis(row.getExpiresAtMillis())
+              .build());
+    }
     return row.getFound();
   }
 
   private void skipTo(ByteString bound) {
-    ByteString next =
-        filter == null || bound.isEmpty() ? bound : filter.skip(bound, options.reverse());
+    ByteString next = filter == null || bound.isEmpty() ? bound : filter.skip().apply(bound);
     done |= next.isEmpty();
     rest = options.reverse() ? rest.to(next) : rest.from(next);
   }

@@ -1,8 +1,9 @@
-package io.capstan.client;
+package io.capstan.client.transaction;
 
 import com.google.protobuf.ByteString;
 import io.capstan.error.CapstanException;
 import io.capstan.v1.CompareAndSet;
+import io.capstan.v1.Delete;
 import io.capstan.v1.GetResult;
 import io.capstan.v1.Put;
 import io.capstan.v1.Transact;
@@ -19,7 +20,7 @@ import org.jspecify.annotations.Nullable;
  * @param replacement the put or delete that has the effect of all other writes, if there are any
  * @param failure the failure of an increment of the replacement, which no later write undoes
  */
-record BufferedWrite(
+public record BufferedWrite(
     TransactionKey key,
     List<BufferedIncrement> increments,
     Transact.@Nullable Step replacement,
@@ -30,7 +31,7 @@ record BufferedWrite(
     return new BufferedWrite(key, List.of(), null, null);
   }
 
-  BufferedWrite put(Put put) {
+  public BufferedWrite put(Put put) {
     return replace(key.newStep().setPut(put.getKeepExpiry() ? keepingExpiry(put) : put));
   }
 
@@ -45,15 +46,15 @@ record BufferedWrite(
         : put.toBuilder().clearKeepExpiry().build();
   }
 
-  BufferedWrite delete() {
-    return replace(key.newStep().setDelete(Operations.deleteOf(key.bytes())));
+  public BufferedWrite delete() {
+    return replace(key.newStep().setDelete(Delete.newBuilder().setKey(key.bytes())));
   }
 
   private BufferedWrite replace(Transact.Step.Builder step) {
     return new BufferedWrite(key, increments, step.build(), failure);
   }
 
-  BufferedWrite increment(BufferedIncrement increment) {
+  public BufferedWrite increment(BufferedIncrement increment) {
     if (replacement == null) {
       TransactionBuffer.checkAtMost(
           increments.size() + 1L, "increments of one key", INCREMENTS_MAX);

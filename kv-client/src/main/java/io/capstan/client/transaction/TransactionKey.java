@@ -1,18 +1,19 @@
-package io.capstan.client;
+package io.capstan.client.transaction;
 
 import com.google.protobuf.ByteString;
+import io.capstan.client.util.Printed;
 import io.capstan.limits.Limits;
 import io.capstan.protocol.TransactSteps;
 import io.capstan.v1.Get;
 import io.capstan.v1.Transact;
 
 /** A row that a transaction reads or writes. */
-record TransactionKey(String keyspace, ByteString bytes) {
-  TransactionKey {
+public record TransactionKey(String keyspace, ByteString bytes) {
+  public TransactionKey {
     Limits.checkKey(bytes.size());
   }
 
-  static TransactionKey of(String keyspace, byte[] key) {
+  public static TransactionKey of(String keyspace, byte[] key) {
     return new TransactionKey(keyspace, ByteString.copyFrom(key));
   }
 
@@ -21,7 +22,7 @@ record TransactionKey(String keyspace, ByteString bytes) {
     return new TransactionKey(step.getKeyspace(), TransactSteps.key(step));
   }
 
-  String describe() {
+  public String describe() {
     return "key %s of keyspace '%s'".formatted(Printed.bytes(bytes.toByteArray()), keyspace);
   }
 

@@ -1,11 +1,11 @@
-package io.capstan.client;
+package io.capstan.client.transaction;
 
 import static java.util.concurrent.CompletableFuture.failedFuture;
 
-import io.capstan.client.TransactionTurns.Turn;
 import io.capstan.client.contention.AttemptBudget;
 import io.capstan.client.contention.ConflictBackoff;
 import io.capstan.client.contention.HotKeys;
+import io.capstan.client.transaction.TransactionTurns.Turn;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.protocol.Feature;
@@ -29,14 +29,15 @@ import org.jspecify.annotations.Nullable;
  * result run on an executor, and the other steps wherever the previous one completes. Steps run one
  * at a time, and any thread may {@link #abort}.
  */
-final class TransactionRun<T> {
+public final class TransactionRun<T> {
   private static final int CAUSES_MAX = 16;
 
   /** The time after the deadline in which a body can still report why its last read failed. */
   private static final Duration BODY_GRACE = Duration.ofSeconds(1);
 
   /** The sources of time and randomness, and what a client has learned about contention. */
-  record Environment(Timers timers, InstantSource clock, RandomGenerator random, HotKeys hot) {}
+  public record Environment(
+      Timers timers, InstantSource clock, RandomGenerator random, HotKeys hot) {}
 
   private final TransactionCalls calls;
   private final Environment environment;
@@ -65,7 +66,7 @@ final class TransactionRun<T> {
    * Creates a loop. The result fails with the very exception that the body throws or completes
    * with.
    */
-  TransactionRun(
+  public TransactionRun(
       TransactionCalls calls,
       Environment environment,
       Executor executor,
@@ -78,14 +79,14 @@ final class TransactionRun<T> {
     this.attempt = newAttempt();
   }
 
-  CompletableFuture<T> start() {
+  public CompletableFuture<T> start() {
     Futures.onCompletion(result, (value, failure) -> release());
     runBodyAfter(CompletableFuture.allOf());
     return result;
   }
 
   /** Fails the transaction, but if a commit is in flight, only if that conflicts. */
-  void abort(RuntimeException cause) {
+  public void abort(RuntimeException cause) {
     if (calls.abort(cause)) {
       result.completeExceptionally(cause);
     }

@@ -1,4 +1,4 @@
-package io.capstan.client;
+package io.capstan.client.transaction;
 
 import static com.google.protobuf.ByteString.copyFromUtf8;
 import static java.nio.charset.StandardCharsets.UTF_8;
@@ -7,9 +7,16 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.protobuf.ByteString;
+import io.capstan.client.Bounds;
+import io.capstan.client.ScanRange;
 import io.capstan.error.CapstanException;
+import io.capstan.error.Failure;
+import io.capstan.ring.KeyRanges;
+import io.capstan.v1.Delete;
 import io.capstan.v1.GetResult;
+import io.capstan.v1.KeyRange;
 import io.capstan.v1.Put;
+import io.capstan.v1.ScanResult;
 import io.capstan.v1.Transact;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -52,7 +59,7 @@ final class TransactionBufferTest {
         Trial trial = new Trial(0);
         trial.store(reverse ? "a" : "c");
         TransactionKey own = new TransactionKey("k", copyFromUtf8("ab"));
-        trial.buffer.write(own, row -> row.increment(new BufferedIncrement(1, Bounds.NONE, 0)));
+        trial.buffer.write(own, row -> row.increment(bounded(1, Bounds.NONE, 0)));
         assertEquals(1, trial.scan(ScanRange.all().reverse(reverse).limit(1)).size());
         trial.store(changed);
         assertEquals(
@@ -67,11 +74,32 @@ final class TransactionBufferTest {
   void incrementsOfAnUnreadRowBecomeOneStep() {
     TransactionBuffer buffer = new TransactionBuffer(0);
     TransactionKey key = new TransactionKey("k", copyFromUtf8("a"));
-    buffer.write(key, row -> row.increment(new BufferedIncrement(-5, Bounds.atLeast(0), 7)));
-    buffer.write(key, row -> row.increment(new BufferedIncrement(3, Bounds.atMost(9), 8)));
-    assertEquals(
-        List.of(new BufferedIncrement(-2, Bounds.between(3, 9), 7).toStep(key)),
-        buffer.commitSteps());
+    buffer.write(key, row -> row.increment(bounded(-5, Bounds.atLeast(0), 7)));
+    buffer.write(key, row -> row.increment(bounded(3, Bounds.atMost(9), 8)));
+    assertEquals(List.of(bounded(-2, Bounds.between(3, 9), 7).toStep(key)), buffer.commitSteps());
+  }
+
+  private static BufferedIncrement bounded(long delta, Bounds bounds, long ttlMillis) {
+    return new BufferedIncrement(
+        delta,
+        bounds.min(),
+        bounds.max(),
+        ttlMillis,
+        (key, value, increment) -> CapstanException.of(Failure.OUT_OF_BOUNDS, key.describe()));
+  }
+
+  private static KeyRange keys(ScanRange range) {
+    return KeyRanges.of(range.prefix(), range.start(), range.end());
+  }
+
+  private static RangeQuery query(ScanRange range) {
+    return new RangeQuery(
+        TransactionRange.of("k", range.prefix(), keys(range)),
+        range.limit(),
+        range.pageRows(),
+        range.keysOnly(),
+        range.reverse(),
+        null);
   }
 
   private static final class Trial {
@@ -155,7 +183,8 @@ final class TransactionBufferTest {
           buffer.write(key, BufferedWrite::delete);
           calls.add(
               rows ->
-                  rows.apply(key.newStep().setDelete(Operations.deleteOf(key.bytes())).build()));
+                  rows.apply(
+                      key.newStep().setDelete(Delete.newBuilder().setKey(key.bytes())).build()));
         }
         default -> IntStream.range(0, random.nextInt(1, 4)).forEach(i -> increment(key));
       }
@@ -164,7 +193,7 @@ final class TransactionBufferTest {
     private void increment(TransactionKey key) {
       long min = random.nextInt(3) == 0 ? random.nextInt(-6, 1) : Long.MIN_VALUE;
       long max = random.nextInt(3) == 0 ? random.nextInt(0, 7) : Long.MAX_VALUE;
-      var add = new BufferedIncrement(anyNumber(), new Bounds(min, max), random.nextInt(3));
+      var add = bounded(anyNumber(), new Bounds(min, max), random.nextInt(3));
       buffer.write(key, row -> row.increment(add));
       calls.add(rows -> rows.increment(key.bytes(), add.delta(), min, max, add.ttlMillis()));
     }
@@ -186,23 +215,22 @@ final class TransactionBufferTest {
               .to(anyBound())
               .limit(random.nextInt(4))
               .reverse(random.nextBoolean());
-      List<Row> seen = scan(range);
-      for (Row row : seen) {
-        TransactionKey key = TransactionKey.of("k", row.key());
+      List<ScanResult.Row> seen = scan(range);
+      for (ScanResult.Row row : seen) {
+        TransactionKey key = new TransactionKey("k", row.getKey());
         assertEquals(List.of(), buffer.missing(List.of(buffer.writeOf(key)), true));
       }
-      assertNull(buffer.scan("k", range, null).advance(), "a repeated scan fetches nothing");
+      assertNull(buffer.scan(query(range)).advance(), "a repeated scan fetches nothing");
       expect(
           seen,
           rows ->
-              rows.scan(range.keys(), range.reverse()).stream()
+              rows.scan(keys(range), range.reverse()).stream()
                   .limit(range.limit() == 0 ? KEYS.size() : range.limit())
-                  .map(Results::row)
                   .toList());
     }
 
-    List<Row> scan(ScanRange range) {
-      TransactionScan scan = buffer.scan("k", range, null);
+    List<ScanResult.Row> scan(ScanRange range) {
+      TransactionScan scan = buffer.scan(query(range));
       for (Transact.Step step = scan.advance(); step != null; step = scan.advance()) {
         scan.add(stored.page(step.getScan(), random.nextInt(1, 5)), snapshots.size());
       }

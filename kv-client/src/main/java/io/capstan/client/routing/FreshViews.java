@@ -1,7 +1,5 @@
-package io.capstan.client;
+package io.capstan.client.routing;
 
-import io.capstan.client.routing.ClusterView;
-import io.capstan.client.routing.ClusterViews;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.error.GrpcErrors;
@@ -14,29 +12,29 @@ import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicReference;
 
 /** Fetches the current cluster view, retrying until a node responds. Thread-safe. */
-final class FreshViews {
+public final class FreshViews {
   private final ClusterViews views;
   private final Executor delayed;
   private final Ticker ticker;
   private final Timers timeouts;
 
-  FreshViews(ClusterViews views, Executor delayed, Ticker ticker, Timers timeouts) {
+  public FreshViews(ClusterViews views, Executor delayed, Ticker ticker, Timers timeouts) {
     this.views = views;
     this.delayed = delayed;
     this.ticker = ticker;
     this.timeouts = timeouts;
   }
 
-  Ticker ticker() {
+  public Ticker ticker() {
     return ticker;
   }
 
-  Timers timeouts() {
+  public Timers timeouts() {
     return timeouts;
   }
 
   /** Fetches a view. After {@code limit}, fails with the error of the last round. */
-  CompletableFuture<ClusterView> within(Duration limit) {
+  public CompletableFuture<ClusterView> within(Duration limit) {
     AtomicReference<CapstanException> last =
         new AtomicReference<>(
             CapstanException.of(

@@ -1,4 +1,4 @@
-package io.capstan.client;
+package io.capstan.client.transaction;
 
 import com.google.protobuf.ByteString;
 import io.capstan.limits.Limits;

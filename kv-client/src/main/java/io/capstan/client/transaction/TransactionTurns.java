@@ -1,10 +1,10 @@
-package io.capstan.client;
+package io.capstan.client.transaction;
 
 import static java.util.concurrent.CompletableFuture.completedFuture;
 import static java.util.concurrent.CompletableFuture.failedFuture;
 
-import io.capstan.client.LockSet.Name;
 import io.capstan.client.contention.HotKeys;
+import io.capstan.client.transaction.LockSet.Name;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.protocol.Feature;
@@ -75,7 +75,7 @@ final class TransactionTurns {
   private final TransactionCalls calls;
   private final HotKeys hot;
   private final RandomGenerator random;
-  private final AtomicReference<@Nullable Reservation> held = new AtomicReference<>();
+  private final AtomicReference<@Nullable Grant> held = new AtomicReference<>();
   private Scope scope = Scope.ALL_KEYSPACES;
 
   /** The rows and ranges that the attempt had touched when the latest reservation began. */
@@ -117,8 +117,8 @@ final class TransactionTurns {
 
   /** Waits for a turn. Returns empty if the cluster refuses one, or time runs out. */
   CompletableFuture<Optional<Turn>> await(LockSet locks, long bodyNanos, BooleanSupplier hasTime) {
-    var terms = new Reservation.Terms(Duration.ZERO, Duration.ofNanos(2 * bodyNanos), blocksWrites);
-    return new Reservation.Wait(calls, toReserve(locks), terms, random, hasTime)
+    var terms = new Grant.Terms(Duration.ZERO, Duration.ofNanos(2 * bodyNanos), blocksWrites);
+    return new Grant.Wait(calls, toReserve(locks), terms, random, hasTime)
         .start()
         .thenApply(granted -> granted.map(reservation -> begin(reservation, locks)))
         .exceptionallyCompose(
@@ -147,7 +147,7 @@ final class TransactionTurns {
     return blocksWrites ? allowed.withBlindWrites(calls.keyspaces()) : allowed;
   }
 
-  private Turn begin(Reservation reservation, LockSet locks) {
+  private Turn begin(Grant reservation, LockSet locks) {
     held.set(reservation);
     calls.useReservation(reservation.id());
     reserved = locks.names();
@@ -182,7 +182,7 @@ final class TransactionTurns {
   }
 
   void release() {
-    Reservation reservation = held.getAndSet(null);
+    Grant reservation = held.getAndSet(null);
     if (reservation != null) {
       calls.useReservation(0);
       reservation.cancel();

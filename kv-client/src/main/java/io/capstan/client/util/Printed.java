@@ -1,4 +1,4 @@
-package io.capstan.client;
+package io.capstan.client.util;
 
 import java.nio.ByteBuffer;
 import java.nio.charset.CharacterCodingException;
@@ -6,12 +6,12 @@ import java.nio.charset.StandardCharsets;
 import java.util.HexFormat;
 
 /** Formats bytes for {@code toString}: printable UTF-8 as text, anything else as hexadecimal. */
-final class Printed {
+public final class Printed {
   private static final int BYTES_MAX = 64;
 
   private Printed() {}
 
-  static String bytes(byte[] bytes) {
+  public static String bytes(byte[] bytes) {
     if (bytes.length > BYTES_MAX) {
       return bytes.length + " bytes";
     }
@@ -23,7 +23,7 @@ final class Printed {
     }
   }
 
-  static String hex(byte[] bytes) {
+  public static String hex(byte[] bytes) {
     return HexFormat.of().formatHex(bytes);
   }
 }

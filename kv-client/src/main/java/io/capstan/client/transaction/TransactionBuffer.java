@@ -1,4 +1,4 @@
-package io.capstan.client;
+package io.capstan.client.transaction;
 
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
@@ -12,7 +12,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.UnaryOperator;
-import org.jspecify.annotations.Nullable;
 
 /** The read set and write set of one attempt of a transaction. Does no I/O. Not thread-safe. */
 final class TransactionBuffer {
@@ -61,8 +60,8 @@ final class TransactionBuffer {
   }
 
   /** Starts a scan that sees the writes so far. */
-  TransactionScan scan(String keyspace, ScanRange range, @Nullable KeyFilter filter) {
-    return new TransactionScan(keyspace, range, filter, reads, writes.values(), startMillis);
+  TransactionScan scan(RangeQuery query) {
+    return new TransactionScan(query, reads, writes.values(), startMillis);
   }
 
   void write(TransactionKey key, UnaryOperator<BufferedWrite> change) {

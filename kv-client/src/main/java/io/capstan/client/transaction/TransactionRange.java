@@ -1,4 +1,4 @@
-package io.capstan.client;
+package io.capstan.client.transaction;
 
 import static io.capstan.ring.KeyRanges.ORDER;
 
@@ -21,15 +21,13 @@ import org.jspecify.annotations.Nullable;
  * @param start the inclusive lower bound
  * @param end the exclusive upper bound, or empty for none
  */
-record TransactionRange(String keyspace, ByteString prefix, ByteString start, ByteString end) {
-  static TransactionRange of(String keyspace, ScanRange range) {
-    KeyRange keys = range.keys();
+public record TransactionRange(
+    String keyspace, ByteString prefix, ByteString start, ByteString end) {
+  /** Returns the range of {@code keys}, all of which start with {@code prefix}. */
+  public static TransactionRange of(String keyspace, ByteString prefix, KeyRange keys) {
     ByteString shared = commonPrefix(keys.getStart(), keys.getEnd());
     return new TransactionRange(
-        keyspace,
-        shared.size() > range.prefix().size() ? shared : range.prefix(),
-        keys.getStart(),
-        keys.getEnd());
+        keyspace, shared.size() > prefix.size() ? shared : prefix, keys.getStart(), keys.getEnd());
   }
 
   private static ByteString commonPrefix(ByteString a, ByteString b) {

@@ -1,18 +1,16 @@
-package io.capstan.client;
+package io.capstan.client.transaction;
 
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
-import com.google.protobuf.ByteString;
-import io.capstan.client.TransactionReads.Read;
+import io.capstan.client.transaction.TransactionReads.Read;
 import io.capstan.error.CapstanException;
 import io.capstan.protocol.Feature;
 import io.capstan.v1.GetResult;
+import io.capstan.v1.ScanResult;
 import io.capstan.v1.Transact;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
@@ -25,7 +23,7 @@ import org.jspecify.annotations.Nullable;
  * thread. A read sees exactly the writes that were made before its call. Thread-safe; no request is
  * sent and no future is completed under its lock.
  */
-final class TransactionAttempt {
+public final class TransactionAttempt {
   private final TransactionCalls calls;
   private final TransactionReads reads;
   private final TransactionBuffer buffer;
@@ -40,6 +38,11 @@ final class TransactionAttempt {
     this.calls = calls;
     this.reads = reads;
     this.buffer = new TransactionBuffer(startMillis);
+  }
+
+  /** Returns an attempt that is never repeated, so its reads must not be stale. */
+  public static TransactionAttempt single(TransactionCalls calls, long startMillis) {
+    return new TransactionAttempt(calls, new TransactionReads(calls, false), startMillis);
   }
 
   /**
@@ -64,16 +67,8 @@ final class TransactionAttempt {
         .thenAccept(responses -> responses.forEach(this::cache));
   }
 
-  CompletableFuture<List<Optional<byte[]>>> getAll(String keyspace, List<byte[]> keys) {
-    return read(keyspace, keys, false)
-        .thenApply(rows -> rows.stream().map(row -> Results.value(row).map(Value::bytes)).toList());
-  }
-
-  CompletableFuture<Optional<Value>> entry(String keyspace, byte[] key) {
-    return read(keyspace, List.of(key), true).thenApply(rows -> Results.value(rows.get(0)));
-  }
-
-  private CompletableFuture<List<GetResult>> read(
+  /** Returns the rows as the writes so far leave them. Expiry times are exact only on request. */
+  public CompletableFuture<List<GetResult>> read(
       String keyspace, List<byte[]> keys, boolean withExpiry) {
     List<BufferedWrite> rows =
         whileOpen(
@@ -99,13 +94,15 @@ final class TransactionAttempt {
     read.result().forEach((key, row) -> buffer.reads().add(key, row, read.snapshot()));
   }
 
-  CompletableFuture<List<Row>> scan(String keyspace, ScanRange range, @Nullable KeyFilter filter) {
-    TransactionScan scan = whileOpen(() -> buffer.scan(keyspace, range, filter));
+  public CompletableFuture<List<ScanResult.Row>> scan(RangeQuery query) {
+    TransactionScan scan = whileOpen(() -> buffer.scan(query));
     calls.requireTimeLeft();
-    return calls.admit(keyspace, Feature.RANGE_LOCKS).thenCompose(admitted -> finish(scan));
+    return calls
+        .admit(query.range().keyspace(), Feature.RANGE_LOCKS)
+        .thenCompose(admitted -> finish(scan));
   }
 
-  private CompletableFuture<List<Row>> finish(TransactionScan scan) {
+  private CompletableFuture<List<ScanResult.Row>> finish(TransactionScan scan) {
     Optional<Transact.Step> next = whileOpen(() -> Optional.ofNullable(scan.advance()));
     if (next.isEmpty()) {
       return completedFuture(scan.rows());
@@ -121,42 +118,8 @@ final class TransactionAttempt {
             });
   }
 
-  CompletableFuture<?> put(String keyspace, byte[] key, byte[] value, Duration ttl) {
-    return write(
-        keyspace,
-        key,
-        null,
-        row -> row.put(Operations.putOf(row.key().bytes(), ByteString.copyFrom(value), ttl)));
-  }
-
-  CompletableFuture<?> putKeepingExpiry(String keyspace, byte[] key, byte[] value, Duration ttl) {
-    return write(
-        keyspace,
-        key,
-        Feature.KEEP_EXPIRY,
-        row ->
-            row.put(
-                Operations.putKeepingExpiry(row.key().bytes(), ByteString.copyFrom(value), ttl)));
-  }
-
-  CompletableFuture<?> delete(String keyspace, byte[] key) {
-    return write(keyspace, key, null, BufferedWrite::delete);
-  }
-
-  CompletableFuture<?> increment(
-      String keyspace, byte[] key, long delta, Bounds bounds, Duration ttl) {
-    return write(
-        keyspace,
-        key,
-        Feature.BOUNDED_INCREMENTS,
-        row ->
-            row.increment(
-                new BufferedIncrement(
-                    delta, Objects.requireNonNull(bounds), Operations.ttlMillis(ttl))));
-  }
-
   /** Buffers a write at once. If the cluster does not admit it, the future and the commit fail. */
-  private CompletableFuture<?> write(
+  public CompletableFuture<?> write(
       String keyspace, byte[] key, @Nullable Feature feature, UnaryOperator<BufferedWrite> change) {
     requireOpen();
     try {
@@ -176,12 +139,12 @@ final class TransactionAttempt {
     }
   }
 
-  synchronized void preventCommit(Throwable cause) {
+  public synchronized void preventCommit(Throwable cause) {
     failedCall = cause;
   }
 
   /** Throws if a commit could apply only some of the writes that the caller intended. */
-  synchronized void requireComplete() {
+  public synchronized void requireComplete() {
     if (failedCall != null) {
       throw new IllegalStateException(
           "the transaction wrote nothing, because one of its calls failed; do not ignore "
@@ -191,7 +154,8 @@ final class TransactionAttempt {
   }
 
   /** Commits an attempt that has ended and is complete. Returns empty unless it conflicted. */
-  CompletableFuture<Optional<TransactionConflict>> commit(@Nullable TransactionKey contended) {
+  public CompletableFuture<Optional<TransactionConflict>> commit(
+      @Nullable TransactionKey contended) {
     if (!hasWrites()) {
       return validate();
     }
@@ -223,7 +187,7 @@ final class TransactionAttempt {
             .thenCompose(failed -> failed ? recheck(increments) : outcome);
   }
 
-  static boolean isFailedIncrement(Throwable thrown) {
+  public static boolean isFailedIncrement(Throwable thrown) {
     return switch (CapstanException.from(thrown).failure()) {
       case OUT_OF_BOUNDS, NOT_A_NUMBER, NUMBER_OVERFLOW -> true;
       default -> false;
@@ -259,7 +223,7 @@ final class TransactionAttempt {
   /**
    * Returns a row or range that changed after it was read, or empty if the reads are consistent.
    */
-  CompletableFuture<Optional<TransactionConflict>> validate() {
+  public CompletableFuture<Optional<TransactionConflict>> validate() {
     return readsOneSnapshot()
         ? completedFuture(Optional.empty())
         : calls.execute(locked(buffer.reads()::checks), null);
@@ -277,7 +241,7 @@ final class TransactionAttempt {
     return buffer.lockSet();
   }
 
-  synchronized boolean hasWrites() {
+  public synchronized boolean hasWrites() {
     return buffer.hasWrites();
   }
 
@@ -286,17 +250,17 @@ final class TransactionAttempt {
   }
 
   /** Refuses further reads and writes. */
-  synchronized void end() {
+  public synchronized void end() {
     ended = true;
   }
 
   /** Ends the attempt, and releases what it holds in the cluster. */
-  void release() {
+  public void release() {
     end();
     reads.release();
   }
 
-  synchronized void requireOpen() {
+  public synchronized void requireOpen() {
     if (ended) {
       throw new IllegalStateException(
           "the transaction has ended; use it only inside its body, or before commit or close");

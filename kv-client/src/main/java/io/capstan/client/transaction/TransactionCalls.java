@@ -1,4 +1,4 @@
-package io.capstan.client;
+package io.capstan.client.transaction;
 
 import static java.util.concurrent.CompletableFuture.completedFuture;
 import static java.util.concurrent.CompletableFuture.failedFuture;
@@ -7,6 +7,7 @@ import com.google.protobuf.ByteString;
 import io.capstan.client.retry.Request;
 import io.capstan.client.retry.Requests;
 import io.capstan.client.routing.ClusterView;
+import io.capstan.client.routing.FreshViews;
 import io.capstan.client.session.HeldToken;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
@@ -14,6 +15,7 @@ import io.capstan.limits.Limits;
 import io.capstan.protocol.Feature;
 import io.capstan.protocol.TransactSteps;
 import io.capstan.runtime.Futures;
+import io.capstan.v1.Get;
 import io.capstan.v1.GetResult;
 import io.capstan.v1.Keyspace;
 import io.capstan.v1.Mode;
@@ -38,7 +40,7 @@ import org.jspecify.annotations.Nullable;
  * The requests of one transaction, whose attempts share a time limit. Requests never block or
  * throw; their futures fail instead. Thread-safe.
  */
-final class TransactionCalls {
+public final class TransactionCalls {
   /** Part of the message with which releases 1 and 2 reject a transaction. */
   private static final String UNKNOWN_OPERATION = "no operation that this node knows";
 
@@ -46,7 +48,8 @@ final class TransactionCalls {
 
   private final Requests requests;
   private final FreshViews fresh;
-  private final RequestOptions options;
+  private final OperationHeader template;
+  private final Duration requestLimit;
   private final Optional<HeldToken> session;
   private final Duration limit;
   private final long endNanos;
@@ -59,16 +62,18 @@ final class TransactionCalls {
   private boolean mayHaveWritten;
   private volatile long reservation;
 
-  /** Starts the time limit. The deadline in {@code options} also limits each request. */
-  TransactionCalls(
+  /** Starts the time limit. Each request has the header {@code template}, with its own keyspace. */
+  public TransactionCalls(
       Requests requests,
       FreshViews fresh,
-      RequestOptions options,
+      OperationHeader template,
+      Duration requestLimit,
       Optional<HeldToken> session,
       Duration limit) {
     this.requests = requests;
     this.fresh = fresh;
-    this.options = options;
+    this.template = template;
+    this.requestLimit = requestLimit;
     this.session = session;
     this.limit = limit;
     this.endNanos = requests.endAfter(limit.toNanos());
@@ -102,13 +107,13 @@ final class TransactionCalls {
   }
 
   private long requestNanos() {
-    return Math.min(leftNanos(), options.deadline().orElse(limit).toNanos());
+    return Math.min(leftNanos(), requestLimit.toNanos());
   }
 
   /**
    * Fails all later requests with {@code cause}. Returns false if a commit may still take effect.
    */
-  synchronized boolean abort(RuntimeException cause) {
+  public synchronized boolean abort(RuntimeException cause) {
     aborted = cause;
     return !mayHaveWritten;
   }
@@ -178,7 +183,7 @@ final class TransactionCalls {
   }
 
   /** Returns true if the cached view allows locking reads in the keyspace. */
-  static boolean canReserve(@Nullable ClusterView view, String keyspace) {
+  public static boolean canReserve(@Nullable ClusterView view, String keyspace) {
     return view != null && refusal(view, keyspace, Feature.LOCKING_READS) == null;
   }
 
@@ -210,8 +215,8 @@ final class TransactionCalls {
   CompletableFuture<GetResult> get(TransactionKey key, boolean unconfirmed) {
     try {
       beginRequest(false);
-      Request request =
-          request(key.keyspace(), key.bytes(), Operations.get(key.bytes()), requestNanos());
+      Operation get = Operation.newBuilder().setGet(Get.newBuilder().setKey(key.bytes())).build();
+      Request request = request(key.keyspace(), key.bytes(), get, requestNanos());
       return time.waitingFor(requests.submit(unconfirmed ? unconfirmed(request) : request))
           .thenApply(done -> done.outcome().getGet());
     } catch (RuntimeException e) {
@@ -307,7 +312,8 @@ final class TransactionCalls {
 
   private Request request(String keyspace, ByteString key, Operation operation, long nanos) {
     OperationHeader header =
-        Operations.header(keyspace, options).toBuilder()
+        template.toBuilder()
+            .setKeyspace(keyspace)
             .setKeyspaceIncarnation(incarnation(keyspace))
             .setReservation(reservation)
             .build();

@@ -1,0 +1,4 @@
+@NullMarked
+package io.capstan.client.transaction;
+
+import org.jspecify.annotations.NullMarked;
