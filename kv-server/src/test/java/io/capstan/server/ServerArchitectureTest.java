@@ -7,6 +7,9 @@ import static com.tngtech.archunit.core.domain.JavaClass.Predicates.type;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.classes;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
 import static com.tngtech.archunit.library.dependencies.SlicesRuleDefinition.slices;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.tngtech.archunit.base.DescribedPredicate;
@@ -21,15 +24,30 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.MessageDigest;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 /**
  * The allowed dependencies between the parts of the server. Package names are relative to {@code
- * io.capstan.server}, and include their subpackages.
+ * io.capstan.server}, and include their subpackages. The order of the top-level packages is read
+ * from the figure in docs/internals/architecture.md.
  */
 class ServerArchitectureTest extends ModuleRules {
   private static final String ROOT = "io.capstan.server";
+  private static final Path SOURCES = Path.of("src/main/java", ROOT.replace('.', '/'));
+  private static final Path PAGE = Path.of("../docs/internals/architecture.md");
+
+  /** A row of the page's figure, with the names of its packages between two vertical lines. */
+  private static final Pattern LAYER = Pattern.compile("│ +([a-z][a-z ]*)│");
+
+  private static final Pattern IMPORT =
+      Pattern.compile("(?m)^import (?:static )?" + Pattern.quote(ROOT) + "\\.([a-z]+)\\.");
 
   /** The operations on this node's replicas, without the routing to other nodes. */
   private static final DescribedPredicate<JavaClass> LOCAL_COORDINATOR =
@@ -47,31 +65,34 @@ class ServerArchitectureTest extends ModuleRules {
       in("strong", "eventual", "clock", "log", "scheduling").and(not(SHARDS_AND_SLICES));
 
   @Test
-  void everyClassBelongsToAKnownPart() {
+  void everyClassBelongsToAPartOnTheArchitecturePage() throws IOException {
     classes()
         .that()
         .resideOutsideOfPackage(ROOT)
-        .should(
-            ArchCondition.from(
-                in(
-                    "bulk",
-                    "clock",
-                    "cluster",
-                    "config",
-                    "log",
-                    "metadata",
-                    "scheduling",
-                    "coordinator",
-                    "core",
-                    "eventual",
-                    "frontend",
-                    "node",
-                    "observability",
-                    "security",
-                    "storage",
-                    "strong",
-                    "transport")))
+        .should(ArchCondition.from(in(partsBelow().keySet().toArray(String[]::new))))
         .check(module);
+  }
+
+  @Test
+  void eachPartDependsOnlyOnThoseDrawnBelowIt() throws IOException {
+    partsBelow().forEach((part, below) -> allowOnly(in(part), in(below.toArray(String[]::new))));
+  }
+
+  /** The compiler inlines constants, so the rules about classes do not see their use. */
+  @Test
+  void eachPartImportsOnlyThoseDrawnBelowIt() throws IOException {
+    List<String> violations = new ArrayList<>();
+    for (var part : partsBelow().entrySet()) {
+      for (Path source : sources(part.getKey())) {
+        IMPORT
+            .matcher(Files.readString(source))
+            .results()
+            .map(match -> match.group(1))
+            .filter(used -> !used.equals(part.getKey()) && !part.getValue().contains(used))
+            .forEach(used -> violations.add(source + " imports " + used));
+      }
+    }
+    assertEquals(List.of(), violations, "see the layers in " + PAGE);
   }
 
   @Test
@@ -159,7 +180,7 @@ class ServerArchitectureTest extends ModuleRules {
 
   @Test
   void noFrontEndAccessesReplicasOrStorage() {
-    forbid(in("frontend"), in("strong", "eventual", "storage"));
+    forbid(in("frontend"), in("strong", "eventual", "log", "storage"));
   }
 
   @Test
@@ -220,11 +241,30 @@ class ServerArchitectureTest extends ModuleRules {
         .check(module);
   }
 
+  /** Returns each top-level package in the page's figure, with the packages drawn below it. */
+  private static Map<String, List<String>> partsBelow() throws IOException {
+    Map<String, List<String>> below = new LinkedHashMap<>();
+    Matcher rows = LAYER.matcher(Files.readString(PAGE));
+    while (rows.find()) {
+      List<String> row = List.of(rows.group(1).strip().split(" +", -1));
+      below.values().forEach(parts -> parts.addAll(row));
+      row.forEach(part -> assertNull(below.put(part, new ArrayList<>()), part + " is drawn twice"));
+    }
+    assertFalse(below.isEmpty(), PAGE + " draws no layers");
+    return below;
+  }
+
+  private static List<Path> sources(String part) throws IOException {
+    try (Stream<Path> files = Files.walk(SOURCES.resolve(part))) {
+      return files.filter(file -> file.toString().endsWith(".java")).toList();
+    }
+  }
+
   /** Matches packages, which must exist: a rule about a renamed one would check nothing. */
   private static DescribedPredicate<JavaClass> in(String... packages) {
     for (String name : packages) {
       assertTrue(
-          Files.isDirectory(Path.of("src/main/java", (ROOT + "." + name).replace('.', '/'))),
+          Files.isDirectory(SOURCES.resolve(name.replace('.', '/'))),
           "there is no package " + name);
     }
     return resideInAnyPackage(

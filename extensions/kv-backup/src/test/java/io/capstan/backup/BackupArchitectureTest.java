@@ -3,6 +3,8 @@ package io.capstan.backup;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
 import static com.tngtech.archunit.library.dependencies.SlicesRuleDefinition.slices;
 
+import io.capstan.server.metadata.Placements;
+import io.capstan.server.strong.shard.ShardReplica;
 import io.capstan.testing.ModuleRules;
 import org.junit.jupiter.api.Test;
 
@@ -25,8 +27,14 @@ class BackupArchitectureTest extends ModuleRules {
         .dependOnClassesThat()
         .resideInAnyPackage(
             "io.capstan.server.node..",
+            "io.capstan.server.config..",
+            "io.capstan.server.scheduling..",
             "io.capstan.server.frontend..",
+            "io.capstan.server.cluster.admin..",
             "io.capstan.server.coordinator..")
+        .orShould()
+        .dependOnClassesThat()
+        .belongToAnyOf(Placements.class, ShardReplica.class)
         .check(module);
   }
 

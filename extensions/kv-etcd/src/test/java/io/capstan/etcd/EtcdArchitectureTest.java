@@ -25,6 +25,7 @@ class EtcdArchitectureTest extends ModuleRules {
         .dependOnClassesThat()
         .resideInAnyPackage(
             "io.capstan.server.strong..",
+            "io.capstan.server.log..",
             "io.capstan.server.eventual..",
             "io.capstan.server.storage..",
             "org.rocksdb..",

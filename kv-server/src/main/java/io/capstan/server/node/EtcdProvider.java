@@ -1,8 +1,8 @@
 package io.capstan.server.node;
 
+import io.capstan.server.cluster.admin.LocalNode;
 import io.capstan.server.coordinator.request.OperationResponse;
 import io.capstan.server.frontend.etcd.NodeHealth;
-import io.capstan.server.frontend.grpc.AdminService;
 import io.capstan.server.frontend.http.HttpServer;
 import io.capstan.server.metadata.MembershipView;
 import io.capstan.server.metadata.MetadataGroup;
@@ -71,7 +71,7 @@ public interface EtcdProvider {
       Access access,
       MembershipView view,
       MetadataGroup metadata,
-      AdminService.LocalNode node,
+      LocalNode node,
       Executor workers) {}
 
   /**

@@ -5,13 +5,7 @@
  * simulations and extensions replace or add components through {@code Seams}, {@code EventualNode}
  * and the provider interfaces.
  *
- * <p>No other part of the server depends on this package, but they use its subpackages:
- *
- * <ul>
- *   <li>{@code config} declares, parses and validates the settings.
- *   <li>{@code scheduling} shares threads fairly between keyspaces, and detects disk stalls and
- *       busy workers.
- * </ul>
+ * <p>No other part of the server depends on this package.
  */
 @NullMarked
 package io.capstan.server.node;

@@ -14,7 +14,8 @@
  * <p>The others support that path:
  *
  * <ul>
- *   <li>{@code log} has the interfaces and settings that connect the three.
+ *   <li>{@code log} has the settings and the runtime that the three share. The contract between
+ *       {@code raft} and {@code apply} is in {@code io.capstan.server.log}.
  *   <li>{@code scheduling} has the executors and timeouts that all shards share.
  *   <li>{@code shard} opens this node's replicas and maintains them: snapshots, log truncation and
  *       consistency checks.

@@ -25,6 +25,7 @@ class FaultsArchitectureTest extends ModuleRules {
             "io.capstan.server.core..",
             "io.capstan.server.eventual..",
             "io.capstan.server.strong..",
+            "io.capstan.server.log",
             "io.capstan.server.storage",
             "io.capstan.server.storage.cache",
             "io.capstan.server.storage.rocksdb",

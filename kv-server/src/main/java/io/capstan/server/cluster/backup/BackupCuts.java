@@ -4,8 +4,8 @@ import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.protocol.Feature;
 import io.capstan.runtime.Ticker;
+import io.capstan.server.cluster.admin.Cuts;
 import io.capstan.server.coordinator.snapshot.SnapshotCoordinator;
-import io.capstan.server.frontend.grpc.BackupService;
 import io.capstan.server.metadata.ClusterState;
 import io.capstan.server.storage.RowStore;
 import io.capstan.server.strong.apply.LogHolds;
@@ -34,7 +34,7 @@ import java.util.function.Supplier;
  * A node's part in a backup of one instant (protocols/transactions.md R24). It takes cuts, and
  * rolls earlier checkpoints forward to them by replaying the shards' logs. Thread-safe.
  */
-public final class BackupCuts implements BackupService.Cuts {
+public final class BackupCuts implements Cuts {
   /** The time to take a cut, and for a replica to reach one. */
   private static final Duration TIMEOUT = Duration.ofSeconds(20);
 

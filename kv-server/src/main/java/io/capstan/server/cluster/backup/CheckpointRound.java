@@ -5,7 +5,7 @@ import io.capstan.error.Failure;
 import io.capstan.peer.v1.ShareCheckpointRequest;
 import io.capstan.runtime.Futures;
 import io.capstan.runtime.Timers;
-import io.capstan.server.frontend.grpc.BackupService;
+import io.capstan.server.cluster.admin.Pauses;
 import io.capstan.v1.BeginCheckpointResponse;
 import io.capstan.v1.PauseTransactionsRequest;
 import io.capstan.v1.PauseTransactionsResponse;
@@ -42,17 +42,13 @@ final class CheckpointRound {
 
   private final Set<Integer> shards;
   private final Members members;
-  private final BackupService.Pauses pauses;
+  private final Pauses pauses;
   private final Timers timers;
   private final RandomGenerator random;
 
   /** Creates a round whose checkpoints must together contain all {@code shards}. */
   CheckpointRound(
-      Set<Integer> shards,
-      Members members,
-      BackupService.Pauses pauses,
-      Timers timers,
-      RandomGenerator random) {
+      Set<Integer> shards, Members members, Pauses pauses, Timers timers, RandomGenerator random) {
     this.shards = shards;
     this.members = members;
     this.pauses = pauses;

@@ -7,7 +7,7 @@ import io.capstan.log.v1.WriteOutcome;
 import io.capstan.protocol.Feature;
 import io.capstan.ring.ShardLayout;
 import io.capstan.runtime.Ticker;
-import io.capstan.server.frontend.grpc.BackupService;
+import io.capstan.server.cluster.admin.Pauses;
 import io.capstan.server.metadata.ClusterState;
 import io.capstan.server.strong.shard.ShardCalls;
 import io.capstan.v1.PauseTransactionsRequest;
@@ -24,7 +24,7 @@ import java.util.function.Supplier;
  * The delivery of a backup's pause to the leaders of all shards (protocols/transactions.md R24).
  * Thread-safe; never blocks.
  */
-public final class ClusterPauses implements BackupService.Pauses {
+public final class ClusterPauses implements Pauses {
   private static final int MILLIS_MAX = 5000;
 
   /** A shard's pause grows by this percentage for each shard that is paused after it. */

@@ -8,7 +8,8 @@ import io.capstan.protocol.Feature;
 import io.capstan.runtime.Futures;
 import io.capstan.runtime.Ticker;
 import io.capstan.runtime.Timers;
-import io.capstan.server.frontend.grpc.BackupService;
+import io.capstan.server.cluster.admin.Checkpoints;
+import io.capstan.server.cluster.admin.Pauses;
 import io.capstan.server.metadata.ClusterState;
 import io.capstan.server.metadata.MembershipView;
 import io.capstan.server.metadata.MetadataGroup;
@@ -43,7 +44,7 @@ import org.slf4j.LoggerFactory;
  * CheckpointRound}. A backup that starts later reads a later epoch, and so never gets outdated
  * checkpoints.
  */
-public final class Release2Backups implements BackupService.Checkpoints, AutoCloseable {
+public final class Release2Backups implements Checkpoints, AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(Release2Backups.class);
 
   private final String self;
@@ -53,7 +54,7 @@ public final class Release2Backups implements BackupService.Checkpoints, AutoClo
   private final MembershipView cluster;
   private final MetadataGroup metadata;
   private final PeerClient peers;
-  private final BackupService.Pauses pauses;
+  private final Pauses pauses;
   private final Executor blocking;
   private final Timers timers;
   private final RandomGenerator random;
@@ -70,7 +71,7 @@ public final class Release2Backups implements BackupService.Checkpoints, AutoClo
       MembershipView cluster,
       MetadataGroup metadata,
       PeerClient peers,
-      BackupService.Pauses pauses,
+      Pauses pauses,
       Executor blocking,
       Ticker ticker,
       Timers timers,

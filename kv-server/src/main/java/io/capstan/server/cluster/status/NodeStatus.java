@@ -3,8 +3,8 @@ package io.capstan.server.cluster.status;
 import io.capstan.protocol.Feature;
 import io.capstan.runtime.BuildInfo;
 import io.capstan.runtime.Ticker;
+import io.capstan.server.cluster.admin.LocalNode;
 import io.capstan.server.cluster.upgrade.Upgrade;
-import io.capstan.server.frontend.grpc.AdminService;
 import io.capstan.server.metadata.MembershipView;
 import io.capstan.server.observability.progress.LongOperations;
 import io.capstan.v1.GetNodeStatusRequest;
@@ -16,7 +16,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.Supplier;
 
 /** The status that a node reports to operators and clients. Thread-safe. */
-public final class NodeStatus implements AdminService.LocalNode {
+public final class NodeStatus implements LocalNode {
   private static final long NANOS_PER_MILLI = 1_000_000;
   private static final Duration AWAIT_READY_MAX = Duration.ofMillis(500);
 

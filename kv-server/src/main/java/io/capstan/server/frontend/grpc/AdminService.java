@@ -8,6 +8,7 @@ import io.capstan.protocol.EventualTags;
 import io.capstan.protocol.Feature;
 import io.capstan.ring.KeyRanges;
 import io.capstan.server.cluster.admin.LocalAdministration;
+import io.capstan.server.cluster.admin.LocalNode;
 import io.capstan.server.cluster.resharding.EarlierClientDetector;
 import io.capstan.server.cluster.resharding.ShardChanges;
 import io.capstan.server.coordinator.snapshot.PinTable;
@@ -55,7 +56,6 @@ import io.capstan.v1.ListUsersResponse;
 import io.capstan.v1.MarkRequest;
 import io.capstan.v1.MarkResponse;
 import io.capstan.v1.Mode;
-import io.capstan.v1.Node;
 import io.capstan.v1.RaiseVersionsRequest;
 import io.capstan.v1.ReadMergesRequest;
 import io.capstan.v1.ReadMergesResponse;
@@ -92,33 +92,6 @@ import java.util.function.Supplier;
 
 /** The gRPC service for cluster status and administration. Thread-safe; calls run on workers. */
 public final class AdminService extends AdminGrpc.AdminImplBase {
-  /** The status queries that the service delegates to the local node. */
-  public interface LocalNode {
-    /** Returns the shard's leader, or an empty string if unknown or the shard is not local. */
-    String leader(int shard);
-
-    GetNodeStatusResponse status(GetNodeStatusRequest request);
-
-    /** Returns a stage that completes when the node is ready, or after a short timeout. */
-    CompletionStage<Void> awaitReady();
-
-    /** Calls the other members, and returns those that do not answer in a short time. */
-    CompletionStage<List<String>> unreachablePeers();
-
-    /** Tests the links to the other members, and then reads the status on a worker. */
-    default CompletionStage<GetNodeStatusResponse> probe(
-        GetNodeStatusRequest request, Executor workers) {
-      return unreachablePeers()
-          .thenApplyAsync(
-              silent -> status(request).toBuilder().addAllUnreachable(silent).build(), workers);
-    }
-
-    /** Returns the member with the latest addresses known to this node. */
-    default Node located(Node member) {
-      return member;
-    }
-  }
-
   private final ClusterDiscovery discovery;
   private final DigestStreams digests;
   private final Supplier<ClusterState> cluster;

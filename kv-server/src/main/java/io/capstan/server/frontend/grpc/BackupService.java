@@ -1,5 +1,8 @@
 package io.capstan.server.frontend.grpc;
 
+import io.capstan.server.cluster.admin.Checkpoints;
+import io.capstan.server.cluster.admin.Cuts;
+import io.capstan.server.cluster.admin.Pauses;
 import io.capstan.server.security.Access;
 import io.capstan.server.security.Caller;
 import io.capstan.server.security.Need;
@@ -33,33 +36,6 @@ import java.util.function.Supplier;
  * calls run on {@code blocking}.
  */
 public final class BackupService extends BackupGrpc.BackupImplBase {
-  /** Checkpoints of this node's stores. Every method may block. */
-  public interface Checkpoints {
-    CompletionStage<BeginCheckpointResponse> begin(BeginCheckpointRequest request);
-
-    ReadCheckpointResponse read(ReadCheckpointRequest request);
-
-    /** Releases a checkpoint. Does nothing if it was already released. */
-    void end(long checkpoint);
-  }
-
-  /** Cuts of all STRONG shards, and the checkpoints that are advanced to them. */
-  public interface Cuts {
-    /** Creates a checkpoint that can be advanced. Blocks. */
-    BeginCheckpointResponse begin(BeginCheckpointRequest request);
-
-    CompletionStage<TakeCutResponse> take();
-
-    /** Replaces a checkpoint with one at a later cut. Blocks. */
-    BeginCheckpointResponse advance(AdvanceCheckpointRequest request);
-  }
-
-  /** The cluster-wide pauses of transactions. */
-  public interface Pauses {
-    /** Starts or ends a pause without blocking. A start that fails may have paused some shards. */
-    CompletionStage<PauseTransactionsResponse> apply(PauseTransactionsRequest request);
-  }
-
   private static final Need UNAUDITED_BACKUP = Need.of(Role.ROLE_BACKUP, "");
 
   private final Checkpoints checkpoints;

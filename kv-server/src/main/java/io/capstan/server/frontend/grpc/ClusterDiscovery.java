@@ -4,6 +4,7 @@ import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.protocol.EventualTags;
 import io.capstan.ring.Token;
+import io.capstan.server.cluster.admin.LocalNode;
 import io.capstan.server.cluster.resharding.EarlierClientDetector;
 import io.capstan.server.metadata.ClusterState;
 import io.capstan.server.metadata.MetadataGroup;
@@ -24,7 +25,7 @@ public record ClusterDiscovery(
     String self,
     Supplier<ClusterState> cluster,
     MetadataGroup metadata,
-    AdminService.LocalNode local,
+    LocalNode local,
     EarlierClientDetector earlierClients) {
   CompletionStage<GetClusterResponse> answer(GetClusterRequest request) {
     CompletionStage<ClusterState> state =

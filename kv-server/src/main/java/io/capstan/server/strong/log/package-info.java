@@ -1,4 +1,4 @@
-/** Interfaces and settings shared by replicated logs and their state machines. */
+/** The settings of Raft groups, and the clock, disk and events that a node gives its replicas. */
 @NullMarked
 package io.capstan.server.strong.log;
 

@@ -14,6 +14,7 @@ import io.capstan.runtime.RoundTrips;
 import io.capstan.runtime.Ticker;
 import io.capstan.runtime.Timers;
 import io.capstan.server.cluster.admin.LocalAdministration;
+import io.capstan.server.cluster.admin.LocalNode;
 import io.capstan.server.cluster.resharding.EarlierClientDetector;
 import io.capstan.server.cluster.resharding.ShardChanges;
 import io.capstan.server.coordinator.snapshot.PinTable;
@@ -114,7 +115,7 @@ class AdminServiceTest {
         work::add);
   }
 
-  private final class TwoShards implements AdminService.LocalNode, LocalAdministration {
+  private final class TwoShards implements LocalNode, LocalAdministration {
     @Override
     public long clockMillis() {
       return 0;

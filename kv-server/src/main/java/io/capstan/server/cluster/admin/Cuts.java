@@ -1,0 +1,18 @@
+package io.capstan.server.cluster.admin;
+
+import io.capstan.v1.AdvanceCheckpointRequest;
+import io.capstan.v1.BeginCheckpointRequest;
+import io.capstan.v1.BeginCheckpointResponse;
+import io.capstan.v1.TakeCutResponse;
+import java.util.concurrent.CompletionStage;
+
+/** Cuts of all STRONG shards, and the checkpoints that are advanced to them. */
+public interface Cuts {
+  /** Creates a checkpoint that can be advanced. Blocks. */
+  BeginCheckpointResponse begin(BeginCheckpointRequest request);
+
+  CompletionStage<TakeCutResponse> take();
+
+  /** Replaces a checkpoint with one at a later cut. Blocks. */
+  BeginCheckpointResponse advance(AdvanceCheckpointRequest request);
+}
