@@ -16,6 +16,7 @@ import io.capstan.server.node.Seams;
 import io.capstan.server.observability.logging.Logging;
 import io.capstan.server.storage.files.NodeDirectory;
 import io.capstan.server.storage.rocksdb.RocksLibrary;
+import io.capstan.server.strong.raft.RatisHook;
 import java.io.IOException;
 import java.io.PrintStream;
 import java.nio.file.NoSuchFileException;
@@ -149,6 +150,8 @@ public final class Main {
     printWarnings();
     log().info("The data directory is {}", directory.toAbsolutePath());
     config.node().faults().forEach(Main::warnOf);
+    RatisHook.switchedOff()
+        .ifPresent(hooks -> log().warn("Speed hooks switched off, for tests only: {}", hooks));
     RocksLibrary.keepIn(NodeDirectory.nativeLibraries(directory));
     return serve(new Node(config, seams));
   }

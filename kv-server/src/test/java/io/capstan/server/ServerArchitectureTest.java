@@ -4,6 +4,7 @@ import static com.tngtech.archunit.base.DescribedPredicate.describe;
 import static com.tngtech.archunit.base.DescribedPredicate.not;
 import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAnyPackage;
 import static com.tngtech.archunit.core.domain.JavaClass.Predicates.type;
+import static com.tngtech.archunit.core.domain.properties.HasName.Predicates.nameMatching;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.classes;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
 import static com.tngtech.archunit.library.dependencies.SlicesRuleDefinition.slices;
@@ -21,6 +22,7 @@ import io.capstan.server.core.transaction.RangeDigest;
 import io.capstan.testing.ModuleRules;
 import io.capstan.util.Sha256;
 import java.io.IOException;
+import java.lang.invoke.MethodHandles;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.MessageDigest;
@@ -114,6 +116,30 @@ class ServerArchitectureTest extends ModuleRules {
     forbid(
         not(in("observability.logging")),
         resideInAnyPackage("java.util.logging..", "org.apache.logging..", "org.apache.commons.."));
+  }
+
+  /** The table is resolved at startup, so no member can turn out to be missing later. */
+  @Test
+  void onlyTheTableOfRatisMembersUsesReflection() {
+    var others =
+        not(nameMatching(".*\\.strong\\.raft\\.RatisMember(\\$.*)?")).<JavaClass>forSubtype();
+    forbid(others, resideInAnyPackage("java.lang.reflect", "sun.misc"));
+    noClasses()
+        .that(others)
+        .should()
+        .accessTargetWhere(
+            describe(
+                "it looks up a class or a member by name",
+                access ->
+                    access.getTargetOwner().getPackageName().startsWith("java.lang")
+                        && access
+                            .getName()
+                            .matches(
+                                "forName|loadClass|privateLookupIn|get(Declared)?(Field|Method|Constructor)s?")))
+        .check(module);
+    forbid(
+        in("strong.raft"),
+        type(MethodHandles.class).or(type(StackWalker.class)).or(type(StackTraceElement.class)));
   }
 
   @Test

@@ -35,6 +35,9 @@ public record ServerJvm(
           "-Dslf4j.provider=ch.qos.logback.classic.spi.LogbackServiceProvider",
           "-Dslf4j.internal.verbosity=WARN");
 
+  /** The property that switches off speed hooks, which nodes inherit (docs/internals/ratis.md). */
+  private static final String HOOKS_OFF = "capstan.ratis.hooksOff";
+
   private static final int HEAP_MEBIBYTES = 320;
 
   public ServerJvm {
@@ -163,6 +166,9 @@ public record ServerJvm(
     command.addAll(sizing());
     command.addAll(ServerCommand.requiredOptions(feature));
     command.addAll(switches);
+    if (System.getProperty(HOOKS_OFF) != null) {
+      command.add("-D" + HOOKS_OFF + "=" + System.getProperty(HOOKS_OFF));
+    }
     command.addAll(List.of("-cp", path, main));
     command.addAll(arguments);
     return command;

@@ -4,6 +4,7 @@ import io.capstan.server.config.ConfigException;
 import io.capstan.server.config.ServerConfig;
 import io.capstan.server.storage.files.FileOps;
 import io.capstan.server.storage.files.NodeDirectory;
+import io.capstan.server.strong.raft.RatisInternals;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -26,11 +27,12 @@ public final class Preflight {
   private Preflight() {}
 
   /**
-   * Checks the directory, the address and the certificates.
+   * Checks Ratis, the directory, the address and the certificates.
    *
    * @return the certificate problems that do not prevent a start
    */
   public static List<String> check(ServerConfig config, FileOps files) throws IOException {
+    requireSupportedRatis();
     Path root = config.node().directory().toAbsolutePath();
     requireWritable(root);
     boolean hasData =
@@ -43,6 +45,14 @@ public final class Preflight {
     return config.security().tls().isPresent()
         ? Connections.of(config, List.of()).warnings()
         : List.of();
+  }
+
+  private static void requireSupportedRatis() {
+    try {
+      RatisInternals.requireSupported();
+    } catch (IOException e) {
+      throw new ConfigException(String.valueOf(e.getMessage()), e); // a restart would not help
+    }
   }
 
   private static void requireWritable(Path directory) throws IOException {

@@ -33,6 +33,10 @@ final class ApplierSignal extends AwaitForSignal {
 
   @Override
   public void signal() {
+    if (!RatisHook.APPLIER_SIGNAL.isOn()) {
+      super.signal();
+      return;
+    }
     long now = ticker.nanos();
     if (now - wokenNanos >= BATCH_NANOS || !deferrable.getAsBoolean()) {
       wokenNanos = now;
@@ -48,6 +52,9 @@ final class ApplierSignal extends AwaitForSignal {
 
   @Override
   public boolean await(long time, TimeUnit unit) throws InterruptedException {
+    if (!RatisHook.APPLIER_SIGNAL.isOn()) {
+      return super.await(time, unit);
+    }
     return signals.drainPermits() > 0 || signals.tryAcquire(time, unit);
   }
 }

@@ -1,5 +1,8 @@
 package io.capstan.server.strong.raft;
 
+import static io.capstan.server.strong.raft.RatisMember.EVICTOR;
+import static io.capstan.server.strong.raft.RatisMember.LOG_WRITER;
+
 import java.time.Duration;
 import java.util.stream.Stream;
 import org.apache.ratis.protocol.RaftGroupMemberId;
@@ -17,12 +20,20 @@ public final class DivisionThreads {
 
   /** Returns true if all of the replica's log writer threads have exited. */
   static boolean writersHaveEnded(RaftGroupMemberId replica) {
-    return named(replica + "-SegmentedRaftLogWorker").allMatch(each -> ends(each, EXIT_GRACE));
+    return writers(replica).allMatch(each -> ends(each, EXIT_GRACE));
   }
 
   /** Interrupts the cache evictor, which would otherwise retain a log that failed to open. */
   public static void endCacheEviction(RaftGroupMemberId replica) {
-    named(replica + "-cacheEviction").forEach(Thread::interrupt);
+    evictors(replica).forEach(Thread::interrupt);
+  }
+
+  static Stream<Thread> writers(RaftGroupMemberId replica) {
+    return named(replica + "-" + LOG_WRITER.typeName());
+  }
+
+  static Stream<Thread> evictors(RaftGroupMemberId replica) {
+    return named(replica + "-" + EVICTOR.memberName());
   }
 
   private static Stream<Thread> named(String prefix) {

@@ -1,10 +1,12 @@
 package io.capstan.server.strong.raft;
 
-import java.lang.reflect.InvocationHandler;
-import java.lang.reflect.InvocationTargetException;
-import java.lang.reflect.Method;
-import java.lang.reflect.Proxy;
-import java.util.Set;
+import static io.capstan.server.strong.raft.RatisMember.ELECTION_ADAPTER;
+import static io.capstan.server.strong.raft.RatisMember.ELECTION_BEGUN;
+import static io.capstan.server.strong.raft.RatisMember.ELECTION_LOST;
+import static io.capstan.server.strong.raft.RatisMember.ELECTION_WON;
+
+import java.util.List;
+import java.util.concurrent.Callable;
 import org.apache.ratis.server.RaftServer;
 import org.jspecify.annotations.Nullable;
 
@@ -15,58 +17,29 @@ import org.jspecify.annotations.Nullable;
  * <p>An election in Ratis 3.3.0 locks its own adapter of the division, which excludes no other
  * thread. The guard is a proxy of that adapter, whose interface is not public. Thread-safe.
  */
-public final class ElectionGuard implements InvocationHandler {
-  private static final Set<String> TRANSITIONS =
-      Set.of("initElection", "changeToLeader", "rejected");
+public final class ElectionGuard {
+  private static final List<RatisMember> TRANSITIONS =
+      List.of(ELECTION_BEGUN, ELECTION_WON, ELECTION_LOST);
 
-  private final RaftServer.Division replica;
-  private final Object election;
-  private final Object adapter;
-
-  private ElectionGuard(RaftServer.Division replica, Object election, Object adapter) {
-    this.replica = replica;
-    this.election = election;
-    this.adapter = adapter;
-  }
+  private ElectionGuard() {}
 
   /** Guards the replica's current election, if any. Must be called before it receives a reply. */
   public static void install(RaftServer.Division replica) {
     Object election = RatisInternals.election(replica);
-    if (election == null) {
-      return;
-    }
-    Object adapter = RatisInternals.get(election, "server");
-    Class<?> type = adapter.getClass();
-    if (!Proxy.isProxyClass(type)) {
-      var guard = new ElectionGuard(replica, election, adapter);
-      RatisInternals.set(
-          election,
-          "server",
-          Proxy.newProxyInstance(type.getClassLoader(), type.getInterfaces(), guard));
+    if (election != null) {
+      ELECTION_ADAPTER.intercept(election, TRANSITIONS, call -> guard(replica, election, call));
     }
   }
 
-  @Override
-  public @Nullable Object invoke(Object proxy, Method method, Object @Nullable [] arguments)
-      throws Throwable {
-    if (!TRANSITIONS.contains(method.getName())) {
-      return forward(method, arguments);
-    }
+  private static @Nullable Object guard(
+      RaftServer.Division replica, Object election, Callable<@Nullable Object> transition)
+      throws Exception {
     synchronized (replica) {
       if (!election.equals(RatisInternals.election(replica))) {
         // Ratis ignores the failure of an election that it has shut down.
         throw new IllegalStateException("the election has ended");
       }
-      return forward(method, arguments);
-    }
-  }
-
-  private @Nullable Object forward(Method method, Object @Nullable [] arguments) throws Throwable {
-    try {
-      method.setAccessible(true);
-      return method.invoke(adapter, arguments);
-    } catch (InvocationTargetException e) {
-      throw e.getTargetException();
+      return transition.call();
     }
   }
 }

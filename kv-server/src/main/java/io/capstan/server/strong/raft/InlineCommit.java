@@ -3,6 +3,7 @@ package io.capstan.server.strong.raft;
 import java.util.Arrays;
 import java.util.Collection;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.ConcurrentHashMap;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto.LogEntryBodyCase;
 import org.apache.ratis.protocol.RaftPeer;
@@ -32,7 +33,7 @@ final class InlineCommit {
   private InlineCommit(RaftServer.Division division) {
     this.division = division;
     this.log = division.getRaftLog();
-    this.lock = RoundTuning.logLock(log);
+    this.lock = Objects.requireNonNull(RoundTuning.logLock(log));
     this.term = division.getInfo().getCurrentTerm();
     this.applier = RoundTuning.applierSignal(division);
   }
@@ -40,7 +41,8 @@ final class InlineCommit {
   /** Takes over the commits of the current leader. The caller holds the division's lock. */
   static InlineCommit install(RaftServer.Division division, LeaderState leader) {
     InlineCommit commit = new InlineCommit(division);
-    RoundTuning.interceptCommits(leader, commit::tryAdvance);
+    RoundTuning.interceptCommits(
+        leader, () -> RatisHook.INLINE_COMMIT.isOn() && commit.tryAdvance());
     return commit;
   }
 

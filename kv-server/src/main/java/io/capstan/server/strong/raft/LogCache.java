@@ -1,10 +1,26 @@
 package io.capstan.server.strong.raft;
 
+import static io.capstan.server.strong.raft.RatisMember.CACHE;
+import static io.capstan.server.strong.raft.RatisMember.CLOSED_SEGMENTS;
+import static io.capstan.server.strong.raft.RatisMember.EVICTABLE_INDEX;
+import static io.capstan.server.strong.raft.RatisMember.EVICT_SEGMENT;
+import static io.capstan.server.strong.raft.RatisMember.LOG_SEGMENT_SIZE;
+import static io.capstan.server.strong.raft.RatisMember.LOG_WRITER;
+import static io.capstan.server.strong.raft.RatisMember.OPEN_SEGMENT;
+import static io.capstan.server.strong.raft.RatisMember.SEGMENT_CACHED_BYTES;
+import static io.capstan.server.strong.raft.RatisMember.SEGMENT_END;
+import static io.capstan.server.strong.raft.RatisMember.SEGMENT_ENTRIES;
+import static io.capstan.server.strong.raft.RatisMember.SEGMENT_FILE_BYTES;
+import static io.capstan.server.strong.raft.RatisMember.SEGMENT_LIST;
+import static io.capstan.server.strong.raft.RatisMember.SEGMENT_START;
+import static io.capstan.server.strong.raft.RatisMember.WRITER_SEGMENT_SIZE;
+
 import java.util.Arrays;
 import java.util.List;
 import java.util.Objects;
 import java.util.stream.Stream;
 import org.apache.ratis.server.raftlog.RaftLogBase;
+import org.apache.ratis.server.raftlog.RaftLogIndex;
 import org.apache.ratis.util.AutoCloseableLock;
 import org.jspecify.annotations.Nullable;
 
@@ -29,16 +45,16 @@ public final class LogCache {
   public LogCache(RaftGroup group) {
     this.group = group;
     this.log = (RaftLogBase) group.division().getRaftLog();
-    this.cache = RatisInternals.get(log, "cache");
-    this.worker = RatisInternals.get(log, "fileLogWorker");
+    this.cache = CACHE.get(log);
+    this.worker = LOG_WRITER.get(log);
   }
 
   /** Divides a budget between the open segment and the one that a lagging follower reads. */
   public void trim(long heapBytes, long segmentBytesMax) {
     try (AutoCloseableLock unused = log.writeLock()) {
       long size = Math.min(segmentBytesMax, Math.max(SEGMENT_BYTES_MIN, fileBytes(heapBytes / 2)));
-      RatisInternals.set(log, "segmentMaxSize", size);
-      RatisInternals.set(worker, "segmentMaxSize", size); // limits only the preallocation
+      LOG_SEGMENT_SIZE.set(log, size);
+      WRITER_SEGMENT_SIZE.set(worker, size); // limits only the preallocation
       evict();
     }
   }
@@ -49,8 +65,8 @@ public final class LogCache {
     if (open == null) {
       return heapBytes;
     }
-    long bytes = number(open, "getTotalFileSize");
-    return heapBytes * bytes / (bytes + ENTRY_OVERHEAD_BYTES * number(open, "numOfEntries"));
+    long bytes = number(open, SEGMENT_FILE_BYTES);
+    return heapBytes * bytes / (bytes + ENTRY_OVERHEAD_BYTES * number(open, SEGMENT_ENTRIES));
   }
 
   /**
@@ -59,20 +75,21 @@ public final class LogCache {
    * segments that it has not begun to apply.
    */
   private void evict() {
-    long onDisk = Math.min(number(worker, "getSafeCacheEvictIndex"), group.durableIndex() - 1);
+    long evictable = ((RaftLogIndex) EVICTABLE_INDEX.get(worker)).get();
+    long onDisk = Math.min(evictable, group.durableIndex() - 1);
     long last = Math.min(onDisk, previouslyApplied);
     previouslyApplied = group.applied().index();
     long[] wanted =
         Objects.requireNonNullElse(
             group.division().getInfo().getFollowerNextIndices(), new long[0]);
     for (Object segment : closedSegments()) {
-      if (number(segment, "getTotalCacheSize") > 0) {
-        long start = number(segment, "getStartIndex");
-        long end = number(segment, "getEndIndex");
+      if (number(segment, SEGMENT_CACHED_BYTES) > 0) {
+        long start = number(segment, SEGMENT_START);
+        long end = number(segment, SEGMENT_END);
         boolean isBacklog = wanted.length == 0 && start > previouslyApplied + 1 && end <= onDisk;
         if ((end <= last || isBacklog)
             && Arrays.stream(wanted).noneMatch(next -> start <= next && next <= end)) {
-          RatisInternals.call(segment, "evictCache", List.of());
+          EVICT_SEGMENT.call(segment);
         }
       }
     }
@@ -81,20 +98,19 @@ public final class LogCache {
   /** Returns the serialized size of the cached entries. */
   long bytes() {
     return Stream.concat(closedSegments().stream(), Stream.ofNullable(openSegment()))
-        .mapToLong(segment -> number(segment, "getTotalCacheSize"))
+        .mapToLong(segment -> number(segment, SEGMENT_CACHED_BYTES))
         .sum();
   }
 
   private @Nullable Object openSegment() {
-    return RatisInternals.call(cache, "getOpenSegment", List.of());
+    return OPEN_SEGMENT.call(cache);
   }
 
   private List<?> closedSegments() {
-    return (List<?>) RatisInternals.get(RatisInternals.get(cache, "closedSegments"), "segments");
+    return (List<?>) SEGMENT_LIST.get(CLOSED_SEGMENTS.get(cache));
   }
 
-  private static long number(Object target, String getter) {
-    return ((Number) Objects.requireNonNull(RatisInternals.call(target, getter, List.of())))
-        .longValue();
+  private static long number(Object target, RatisMember getter) {
+    return ((Number) Objects.requireNonNull(getter.call(target))).longValue();
   }
 }

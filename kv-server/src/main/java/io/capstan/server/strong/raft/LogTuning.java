@@ -1,6 +1,17 @@
 package io.capstan.server.strong.raft;
 
-import io.capstan.runtime.Ticker;
+import static io.capstan.server.strong.raft.RatisMember.BUFFER_FILE;
+import static io.capstan.server.strong.raft.RatisMember.CONTEXTS;
+import static io.capstan.server.strong.raft.RatisMember.EVICTABLE_INDEX;
+import static io.capstan.server.strong.raft.RatisMember.LOG_WRITER;
+import static io.capstan.server.strong.raft.RatisMember.RETRY_CACHE;
+import static io.capstan.server.strong.raft.RatisMember.STREAM_BUFFER;
+import static io.capstan.server.strong.raft.RatisMember.STREAM_CHECKSUM;
+import static io.capstan.server.strong.raft.RatisMember.TRANSACTIONS;
+import static io.capstan.server.strong.raft.RatisMember.WRITER_STREAM;
+import static io.capstan.server.strong.raft.RatisMember.WRITE_INDEXES;
+import static io.capstan.server.strong.raft.RatisMember.WRITE_INDEX_CACHE;
+
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.util.concurrent.Callable;
@@ -8,13 +19,11 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Function;
-import java.util.function.LongConsumer;
-import java.util.function.Supplier;
 import java.util.zip.CRC32C;
-import org.apache.ratis.metrics.Timekeeper;
 import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.raftlog.RaftLogIndex;
 import org.apache.ratis.thirdparty.com.google.common.cache.AbstractCache;
+import org.apache.ratis.thirdparty.com.google.common.cache.Cache;
 import org.apache.ratis.util.PureJavaCrc32C;
 import org.jspecify.annotations.Nullable;
 
@@ -29,34 +38,24 @@ public final class LogTuning {
    */
   public static void allowEviction(RaftServer.Division division, long lastClosedIndex) {
     // Until it next closes a segment, Ratis would evict none that follows the restored rows.
-    ((RaftLogIndex) RatisInternals.get(worker(division), "safeCacheEvictIndex"))
+    ((RaftLogIndex) EVICTABLE_INDEX.get(worker(division)))
         .updateToMax(lastClosedIndex, change -> {});
     // A follower would keep each entry's context, and with it the entry, until it is applied.
     // Ratis creates a missing context from the log, as it does after a restart.
-    RatisInternals.set(
-        RatisInternals.get(division, "transactionManager"), "contexts", new NonRetainingMap());
-  }
-
-  /** Reports the nanoseconds that each sync of the log takes. */
-  public static void timeSyncs(RaftServer.Division division, LongConsumer listener) {
-    Ticker ticker = Ticker.system();
-    Timekeeper timer =
-        () -> {
-          long startNanos = ticker.nanos();
-          return () -> {
-            long nanos = ticker.nanos() - startNanos;
-            listener.accept(nanos);
-            return nanos;
-          };
-        };
-    RatisInternals.set(RatisInternals.get(worker(division), "raftLogMetrics"), "syncTimer", timer);
+    CONTEXTS.set(TRANSACTIONS.get(division), new NonRetainingMap());
   }
 
   /** Disables two caches that serve only Ratis's clients, but to which every entry is added. */
   public static void disableClientCaches(RaftServer.Division division) {
-    RatisInternals.set(division.getRetryCache(), "cache", new NonRetainingCache());
-    RatisInternals.set(
-        RatisInternals.get(division, "writeIndexCache"), "cache", new NonRetainingCache());
+    if (RatisHook.CLIENT_CACHES.isOn()) {
+      disable(RETRY_CACHE, division.getRetryCache());
+      disable(WRITE_INDEX_CACHE, WRITE_INDEXES.get(division));
+    }
+  }
+
+  @SuppressWarnings("unchecked") // the types of the entries are not public
+  private static void disable(RatisMember cache, Object owner) {
+    cache.set(owner, new NonRetainingCache((Cache<Object, Object>) cache.get(owner)));
   }
 
   /**
@@ -64,35 +63,39 @@ public final class LogTuning {
    * checksum.
    */
   public static void tuneSegments(RaftServer.Division division) {
-    Supplier<Object> openSegment = RatisInternals.getter(worker(division), "out");
+    Object worker = worker(division);
+    boolean hasChecksum = RatisHook.CHECKSUM.isOn();
     var tuned = new AtomicReference<@Nullable Object>();
     var machine = (RatisStateMachine) division.getStateMachine();
     machine.beforeEachSync(
         () -> {
-          Object segment = openSegment.get();
+          Object segment = WRITER_STREAM.get(worker);
           if (!segment.equals(tuned.getAndSet(segment))) {
             machine.syncs().segmentOpened();
-            Object buffered = RatisInternals.get(segment, "out");
-            var file = (FileChannel) RatisInternals.get(buffered, "fileChannel");
-            RatisInternals.set(
-                buffered,
-                "fileChannel",
-                new SegmentChannel(file, machine.logDisk(), machine::afterSync));
-            RatisInternals.set(segment, "checksum", new IntrinsicChecksum());
+            Object buffered = STREAM_BUFFER.get(segment);
+            var file = (FileChannel) BUFFER_FILE.get(buffered);
+            BUFFER_FILE.set(
+                buffered, new SegmentChannel(file, machine.logDisk(), machine::afterSync));
+            if (hasChecksum) {
+              STREAM_CHECKSUM.set(segment, new IntrinsicChecksum());
+            }
           }
         });
   }
 
   private static Object worker(RaftServer.Division division) {
-    return RatisInternals.get(division.getRaftLog(), "fileLogWorker");
+    return LOG_WRITER.get(division.getRaftLog());
   }
 
   /** The same CRC-32C as Ratis's, computed by the CPU's instructions. */
   private static final class IntrinsicChecksum extends PureJavaCrc32C {
     private final CRC32C crc = new CRC32C();
+    private boolean on;
 
     @Override
     public void reset() {
+      super.reset();
+      on = RatisHook.CHECKSUM.isOn();
       if (crc != null) { // the superclass's constructor calls this method
         crc.reset();
       }
@@ -100,16 +103,26 @@ public final class LogTuning {
 
     @Override
     public void update(ByteBuffer bytes) {
-      crc.update(bytes);
+      if (on) {
+        crc.update(bytes);
+      } else {
+        super.update(bytes);
+      }
     }
 
     @Override
     public long getValue() {
-      return crc.getValue();
+      return on ? crc.getValue() : super.getValue();
     }
   }
 
   private static final class NonRetainingCache extends AbstractCache<Object, Object> {
+    private final Cache<Object, Object> original;
+
+    NonRetainingCache(Cache<Object, Object> original) {
+      this.original = original;
+    }
+
     @Override
     public @Nullable Object getIfPresent(Object key) {
       return null;
@@ -117,6 +130,9 @@ public final class LogTuning {
 
     @Override
     public Object get(Object key, Callable<?> create) throws ExecutionException {
+      if (!RatisHook.CLIENT_CACHES.isOn()) {
+        return original.get(key, create);
+      }
       try {
         return create.call();
       } catch (Exception e) {

@@ -1,5 +1,11 @@
 package io.capstan.server.strong.raft;
 
+import static io.capstan.server.strong.raft.RatisMember.LOG_WRITER;
+import static io.capstan.server.strong.raft.RatisMember.QUEUE_LOCK;
+import static io.capstan.server.strong.raft.RatisMember.QUEUE_NOT_EMPTY;
+import static io.capstan.server.strong.raft.RatisMember.WRITER_EXECUTOR;
+import static io.capstan.server.strong.raft.RatisMember.WRITER_QUEUE;
+
 import com.google.common.util.concurrent.ForwardingExecutorService;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.locks.Condition;
@@ -15,24 +21,24 @@ import org.apache.ratis.util.DataBlockingQueue;
  * <p>A busy writer is left alone, because an interrupt would close its file. Thread-safe.
  */
 public final class LogWriterExecutor extends ForwardingExecutorService {
-  private static final String FIELD = "workerThreadExecutor";
-
   private final ExecutorService writer;
   private final ReentrantLock queueLock;
   private final Condition queueNotEmpty;
 
   LogWriterExecutor(ExecutorService writer, DataBlockingQueue<?> queue) {
     this.writer = writer;
-    this.queueLock = (ReentrantLock) RatisInternals.get(queue, "lock");
-    this.queueNotEmpty = (Condition) RatisInternals.get(queue, "notEmpty");
+    this.queueLock = (ReentrantLock) QUEUE_LOCK.get(queue);
+    this.queueNotEmpty = (Condition) QUEUE_NOT_EMPTY.get(queue);
   }
 
   /** Wraps the executor of an open log. */
   public static void install(RaftLog log) {
-    Object worker = RatisInternals.get(log, "fileLogWorker");
-    var writer = (ExecutorService) RatisInternals.get(worker, FIELD);
-    var queue = (DataBlockingQueue<?>) RatisInternals.get(worker, "queue");
-    RatisInternals.set(worker, FIELD, new LogWriterExecutor(writer, queue));
+    if (RatisHook.WRITER_WAKE_UP.isOn()) {
+      Object worker = LOG_WRITER.get(log);
+      var writer = (ExecutorService) WRITER_EXECUTOR.get(worker);
+      var queue = (DataBlockingQueue<?>) WRITER_QUEUE.get(worker);
+      WRITER_EXECUTOR.set(worker, new LogWriterExecutor(writer, queue));
+    }
   }
 
   @Override

@@ -15,6 +15,7 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -54,7 +55,7 @@ public final class RaftGroup implements GroupReplica {
   private final LostEntries lostEntries;
   private final int entryBytesMax;
   private final EntrySubmitter submitter;
-  private final LogLock logLock;
+  private final @Nullable LogLock logLock;
   private volatile String reopenFailure = "";
   private volatile boolean rowsReopened;
 
@@ -128,7 +129,7 @@ public final class RaftGroup implements GroupReplica {
   }
 
   public LogLock logLock() {
-    return logLock;
+    return Objects.requireNonNull(logLock);
   }
 
   public CampaignPolicy campaigns() {

@@ -1,11 +1,32 @@
 package io.capstan.server.strong.raft;
 
-import java.lang.reflect.Field;
-import java.lang.reflect.InvocationTargetException;
-import java.lang.reflect.Method;
+import static io.capstan.server.strong.raft.RatisMember.CHANGE_TO_CANDIDATE;
+import static io.capstan.server.strong.raft.RatisMember.CHANGE_TO_FOLLOWER;
+import static io.capstan.server.strong.raft.RatisMember.CHECK_LEADERSHIP;
+import static io.capstan.server.strong.raft.RatisMember.ELECTION;
+import static io.capstan.server.strong.raft.RatisMember.FIRST_ELECTION;
+import static io.capstan.server.strong.raft.RatisMember.FOLLOWER;
+import static io.capstan.server.strong.raft.RatisMember.GRANT_VOTE;
+import static io.capstan.server.strong.raft.RatisMember.LAST_CONTACT;
+import static io.capstan.server.strong.raft.RatisMember.LOG_STORAGE;
+import static io.capstan.server.strong.raft.RatisMember.LOG_SUPPLIER;
+import static io.capstan.server.strong.raft.RatisMember.PENDING_TRANSFER;
+import static io.capstan.server.strong.raft.RatisMember.PERSIST_VOTE;
+import static io.capstan.server.strong.raft.RatisMember.ROLE;
+import static io.capstan.server.strong.raft.RatisMember.STATE;
+import static io.capstan.server.strong.raft.RatisMember.TRANSFER;
+import static io.capstan.server.strong.raft.RatisMember.VOTED_FOR;
+
+import java.io.IOException;
+import java.io.InputStream;
+import java.net.URL;
+import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
-import java.util.Objects;
 import java.util.Optional;
+import java.util.Properties;
+import java.util.Set;
+import java.util.TreeSet;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.BooleanSupplier;
@@ -18,47 +39,90 @@ import org.apache.ratis.util.Timestamp;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The private members of Ratis 3.3.0 that Capstan needs, reached by reflection. Ratis has no public
- * API for them. To change a role or a vote, the caller holds the division's monitor, as Ratis does.
- *
- * <p>Every method throws {@link IllegalStateException} if this version of Ratis lacks the method or
- * the call fails.
+ * The check that Ratis is the version that Capstan knows, and the steps for which Ratis has no
+ * public API (docs/internals/ratis.md). To change a role or a vote, the caller holds the division's
+ * monitor, as Ratis does. A step throws {@link IllegalStateException} if Ratis fails in it.
  */
 public final class RatisInternals {
+  /** The only version against whose source the hooks have been checked. */
+  static final String VERSION = "3.3.0";
+
+  /** A resource in each of Ratis's jars. Unlike a manifest, it survives the merging of jars. */
+  static final String VERSION_FILE = "ratis-version.properties";
+
+  private static final String ADVICE =
+      "Use the libraries that came with this release of Capstan, and no other Ratis on the class"
+          + " path. To upgrade Ratis, follow docs/internals/ratis.md.";
+
   private RatisInternals() {}
+
+  /**
+   * Checks Ratis's version, every {@link RatisMember} and the switches of the hooks. Nodes and
+   * tools call this before they touch a data directory.
+   *
+   * @throws IOException with a message for the operator, if Ratis must not be used
+   */
+  public static void requireSupported() throws IOException {
+    Optional<String> error = RatisHook.propertyError();
+    if (error.isPresent()) {
+      throw new IOException(error.get());
+    }
+    List<String> problems = new ArrayList<>();
+    Set<String> versions = versions();
+    if (!versions.equals(Set.of(VERSION))) {
+      String found = versions.isEmpty() ? "unknown" : String.join(" and ", versions);
+      problems.add("its version is %s instead of %s".formatted(found, VERSION));
+    }
+    for (RatisMember member : RatisMember.values()) {
+      if (member.isMissing()) {
+        problems.add("it lacks " + member.describe());
+      }
+    }
+    if (!problems.isEmpty()) {
+      throw new IOException(
+          "Cannot use this Apache Ratis: %s. %s".formatted(String.join("; ", problems), ADVICE));
+    }
+  }
+
+  private static Set<String> versions() throws IOException {
+    Set<String> versions = new TreeSet<>();
+    for (URL file :
+        Collections.list(RaftServer.class.getClassLoader().getResources(VERSION_FILE))) {
+      try (InputStream text = file.openStream()) {
+        Properties properties = new Properties();
+        properties.load(text);
+        versions.add(properties.getProperty("version", "unknown"));
+      }
+    }
+    return versions;
+  }
 
   /**
    * Opens a starting replica's log, which is Ratis's next step after initializing the state
    * machine. The log then keeps the term and vote in the given storage.
    */
   static void openLog(RaftServer.Division replica, RaftStorage storage) {
-    set(((Supplier<?>) get(state(replica), "log")).get(), "storage", storage);
+    LOG_STORAGE.set(((Supplier<?>) LOG_SUPPLIER.get(STATE.get(replica))).get(), storage);
   }
 
   /** Starts an election, beginning with the pre-vote phase. */
   static void changeToCandidate(RaftServer.Division replica) {
     boolean skipPreVote = false;
-    call(replica, "changeToCandidate", List.of(boolean.class), skipPreVote);
+    CHANGE_TO_CANDIDATE.call(replica, skipPreVote);
   }
 
   /** Returns the peer that the replica has voted for in its current term, or null. */
   public static @Nullable RaftPeerId votedFor(RaftServer.Division replica) {
-    return (RaftPeerId) call(state(replica), "getVotedFor", List.of());
+    return (RaftPeerId) VOTED_FOR.call(STATE.get(replica));
   }
 
   /** Enters a term as a follower, and persists a vote in that term. */
   public static void grantVote(RaftServer.Division replica, long term, RaftPeerId candidate) {
     boolean allowListener = false;
-    call(
-        replica,
-        "changeToFollowerAndPersistMetadata",
-        List.of(long.class, boolean.class, Object.class),
-        term,
-        allowListener,
-        "candidate:" + candidate);
-    Object state = state(replica);
-    call(state, "grantVote", List.of(RaftPeerId.class), candidate);
-    call(state, "persistMetadata", List.of());
+    CHANGE_TO_FOLLOWER.call(replica, term, allowListener, "candidate:" + candidate);
+    Object state = STATE.get(replica);
+    GRANT_VOTE.call(state, candidate);
+    PERSIST_VOTE.call(state);
   }
 
   /**
@@ -66,86 +130,28 @@ public final class RatisInternals {
    * its first-election timeout, which is configured to be long, until the candidacy is over.
    */
   public static void awaitAllVotes(RaftServer.Division replica) {
-    ((AtomicBoolean) get(replica, "firstElectionSinceStartup")).set(true);
+    ((AtomicBoolean) FIRST_ELECTION.get(replica)).set(true);
   }
 
   /** Ends a leadership if no majority has replied within the maximum election timeout. */
   public static void checkLeadership(LeaderState leader) {
-    call(leader, "checkLeadership", List.of());
+    CHECK_LEADERSHIP.call(leader);
   }
 
   /** Returns a test for a leadership transfer in progress, during which the log must not grow. */
   static BooleanSupplier transferring(RaftServer.Division replica) {
-    var pending = (AtomicReference<?>) get(get(replica, "transferLeadership"), "pending");
+    var pending = (AtomicReference<?>) PENDING_TRANSFER.get(TRANSFER.get(replica));
     return () -> pending.get() != null;
   }
 
   /** Returns a follower's last contact, which Ratis publishes only while a leader is known. */
   static Optional<Timestamp> lastContact(RaftServer.Division replica) {
-    Object follower = ((AtomicReference<?>) get(get(replica, "role"), "followerState")).get();
-    return Optional.ofNullable(follower).map(state -> (Timestamp) get(state, "lastRpcTime"));
+    Object follower = ((AtomicReference<?>) FOLLOWER.get(ROLE.get(replica))).get();
+    return Optional.ofNullable(follower).map(state -> (Timestamp) LAST_CONTACT.get(state));
   }
 
   /** Returns a candidate's election, or null. Every change of role ends the election. */
   static @Nullable Object election(RaftServer.Division replica) {
-    return ((AtomicReference<?>) get(get(replica, "role"), "leaderElection")).get();
-  }
-
-  static Object get(Object target, String name) {
-    return getter(target, name).get();
-  }
-
-  /** Looks up a field once, for frequent reads. */
-  static Supplier<Object> getter(Object target, String name) {
-    Field field = field(target.getClass(), name);
-    return () -> {
-      try {
-        return field.get(target);
-      } catch (IllegalAccessException e) {
-        throw unusable(name, e);
-      }
-    };
-  }
-
-  static void set(Object target, String name, Object value) {
-    try {
-      field(target.getClass(), name).set(target, value);
-    } catch (ReflectiveOperationException e) {
-      throw unusable(name, e);
-    }
-  }
-
-  private static Field field(Class<?> type, String name) {
-    try {
-      Field field = type.getDeclaredField(name);
-      field.setAccessible(true);
-      return field;
-    } catch (NoSuchFieldException e) {
-      if (type.getSuperclass() == null) {
-        throw unusable(name, e);
-      }
-      return field(type.getSuperclass(), name);
-    }
-  }
-
-  private static Object state(RaftServer.Division replica) {
-    return Objects.requireNonNull(call(replica, "getState", List.of()));
-  }
-
-  static @Nullable Object call(
-      Object target, String name, List<Class<?>> types, Object... arguments) {
-    try {
-      Method method = target.getClass().getDeclaredMethod(name, types.toArray(Class<?>[]::new));
-      method.setAccessible(true);
-      return method.invoke(target, arguments);
-    } catch (InvocationTargetException e) {
-      throw new IllegalStateException("Ratis failed in " + name, e.getCause());
-    } catch (ReflectiveOperationException | RuntimeException e) {
-      throw unusable(name, e);
-    }
-  }
-
-  private static IllegalStateException unusable(String name, Exception cause) {
-    return new IllegalStateException("this version of Ratis has no usable " + name, cause);
+    return ((AtomicReference<?>) ELECTION.get(ROLE.get(replica))).get();
   }
 }

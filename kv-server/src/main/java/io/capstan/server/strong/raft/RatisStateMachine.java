@@ -93,6 +93,8 @@ public final class RatisStateMachine extends BaseStateMachine {
   private volatile @Nullable LogSyncs syncs;
   private volatile BooleanSupplier closing = () -> false;
   private long syncingIndex; // confined to the log's writer
+  private long syncStartNanos; // confined to the log's writer
+  private boolean timingSync; // confined to the log's writer
   private volatile LogDisk syncHook = LogDisk.SYSTEM;
 
   /** A pending request for a snapshot from the given node. */
@@ -165,6 +167,9 @@ public final class RatisStateMachine extends BaseStateMachine {
   /** Adds a follower to this term's {@link InlineCommit}. The caller holds the division's lock. */
   public void countForCommits(
       RaftServer.Division division, LeaderState leader, FollowerInfo follower) {
+    if (!RatisHook.INLINE_COMMIT.isOn()) {
+      return;
+    }
     InlineCommit current = commit;
     if (current == null || !current.isCurrent()) {
       current = InlineCommit.install(division, leader);
@@ -305,6 +310,8 @@ public final class RatisStateMachine extends BaseStateMachine {
     try {
       syncHook.beforeSync();
       logDisk.beforeSync();
+      syncStartNanos = Ticker.system().nanos();
+      timingSync = true;
       return CompletableFuture.completedFuture(null);
     } catch (IOException e) {
       return CompletableFuture.failedFuture(e);
@@ -321,6 +328,10 @@ public final class RatisStateMachine extends BaseStateMachine {
     if (onLogWriter() && failure == null) {
       syncs().synced(syncingIndex);
       truncations.afterSync(syncingIndex);
+      if (timingSync) { // Ratis also syncs when it closes a segment, without calling flush
+        timingSync = false;
+        events.logSynced(Ticker.system().nanos() - syncStartNanos);
+      }
     }
   }
 

@@ -28,7 +28,7 @@ final class ReplyExecutor extends ForwardingExecutorService {
   @Override
   public void execute(Runnable task) {
     boolean isReply = onLogWriter.getAsBoolean() || lock.isHeldByCurrentThread();
-    if (!isReply || !lock.tryRun(() -> run(task))) {
+    if (!isReply || !RatisHook.INLINE_REPLY.isOn() || !lock.tryRun(() -> run(task))) {
       pool.execute(task);
     }
   }

@@ -1,5 +1,16 @@
 package io.capstan.server.strong.raft;
 
+import static io.capstan.server.strong.raft.RatisMember.COMMIT_EVENT;
+import static io.capstan.server.strong.raft.RatisMember.EVENT_QUEUE;
+import static io.capstan.server.strong.raft.RatisMember.LEADER_EVENTS;
+import static io.capstan.server.strong.raft.RatisMember.LOG_LOCK;
+import static io.capstan.server.strong.raft.RatisMember.LOG_WRITER;
+import static io.capstan.server.strong.raft.RatisMember.SERVER_EXECUTOR;
+import static io.capstan.server.strong.raft.RatisMember.STATE;
+import static io.capstan.server.strong.raft.RatisMember.UPDATER_SIGNAL;
+import static io.capstan.server.strong.raft.RatisMember.UPDATER_SUPPLIER;
+import static io.capstan.server.strong.raft.RatisMember.WRITER_QUEUE;
+
 import com.google.common.util.concurrent.ForwardingBlockingQueue;
 import io.capstan.runtime.Ticker;
 import java.util.concurrent.BlockingQueue;
@@ -21,27 +32,39 @@ public final class RoundTuning {
 
   private RoundTuning() {}
 
-  static LogLock logLock(RaftLog log) {
+  /** Returns the log's lock, or null if all hooks that use it are switched off. */
+  static @Nullable LogLock logLock(RaftLog log) {
+    if (LOG_LOCK.hooks().stream().noneMatch(RatisHook::isOn)) {
+      return null;
+    }
     return new LogLock(
-        (ReentrantReadWriteLock) RatisInternals.get(log, "lock"),
-        (DataBlockingQueue<?>)
-            RatisInternals.get(RatisInternals.get(log, "fileLogWorker"), "queue"));
+        (ReentrantReadWriteLock) LOG_LOCK.get(log),
+        (DataBlockingQueue<?>) WRITER_QUEUE.get(LOG_WRITER.get(log)));
   }
 
   /** Installs a {@link ReplyExecutor} and an {@link ApplierSignal} in a newly opened replica. */
   public static void install(RaftGroup group) {
     RaftServer.Division division = group.division();
     var machine = (RatisStateMachine) division.getStateMachine();
-    var pool = (ExecutorService) RatisInternals.get(division, "serverExecutor");
-    RatisInternals.set(
-        division, "serverExecutor", new ReplyExecutor(pool, group.logLock(), machine::onLogWriter));
+    if (RatisHook.INLINE_REPLY.isOn()) {
+      var pool = (ExecutorService) SERVER_EXECUTOR.get(division);
+      SERVER_EXECUTOR.set(division, new ReplyExecutor(pool, group.logLock(), machine::onLogWriter));
+    }
+    if (RatisHook.APPLIER_SIGNAL.isOn()) {
+      // A commit that arrives with entries is always followed by another, or by a commit notice.
+      var signal =
+          new ApplierSignal(Ticker.system(), () -> machine.onLogWriter() && mayApplyLater(group));
+      AwaitForSignal replaced = applierSignal(division);
+      UPDATER_SIGNAL.set(updater(division), signal);
+      replaced.signal();
+    }
+  }
 
-    // A commit that arrives with entries is always followed by another, or by a commit notice.
-    var signal =
-        new ApplierSignal(Ticker.system(), () -> machine.onLogWriter() && mayApplyLater(group));
-    AwaitForSignal replaced = applierSignal(division);
-    RatisInternals.set(updater(division), "awaitForSignal", signal);
-    replaced.signal();
+  /** Makes a follower apply the entries that its {@link ApplierSignal} has deferred. */
+  public static void applyDeferred(RaftServer.Division division) {
+    if (RatisHook.APPLIER_SIGNAL.isOn()) {
+      applierSignal(division).signal();
+    }
   }
 
   private static boolean mayApplyLater(RaftGroup group) {
@@ -52,13 +75,12 @@ public final class RoundTuning {
   }
 
   /** Returns the signal for which the replica's apply thread waits. */
-  public static AwaitForSignal applierSignal(RaftServer.Division division) {
-    return (AwaitForSignal) RatisInternals.get(updater(division), "awaitForSignal");
+  static AwaitForSignal applierSignal(RaftServer.Division division) {
+    return (AwaitForSignal) UPDATER_SIGNAL.get(updater(division));
   }
 
   private static Object updater(RaftServer.Division division) {
-    Object state = RatisInternals.get(division, "state");
-    return ((Supplier<?>) RatisInternals.get(state, "stateMachineUpdater")).get();
+    return ((Supplier<?>) UPDATER_SUPPLIER.get(STATE.get(division))).get();
   }
 
   /**
@@ -66,13 +88,12 @@ public final class RoundTuning {
    * acknowledgment or synced the log. Ratis's event thread wakes only if the handler returns false.
    */
   static void interceptCommits(LeaderState leader, BooleanSupplier handler) {
-    Object commitEvent = RatisInternals.get(leader, "updateCommitEvent");
-    Object events = RatisInternals.get(leader, "eventQueue");
+    Object commitEvent = COMMIT_EVENT.get(leader);
+    Object events = LEADER_EVENTS.get(leader);
     @SuppressWarnings("unchecked") // the type of the events is not public
-    var queue = (BlockingQueue<Object>) RatisInternals.get(events, "queue");
-    RatisInternals.set(
+    var queue = (BlockingQueue<Object>) EVENT_QUEUE.get(events);
+    EVENT_QUEUE.set(
         events,
-        "queue",
         new ForwardingBlockingQueue<Object>() {
           @Override
           protected BlockingQueue<Object> delegate() {

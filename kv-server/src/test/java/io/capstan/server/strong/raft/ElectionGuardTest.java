@@ -71,7 +71,7 @@ class ElectionGuardTest {
       election = campaignUntilBlocked(/* skipPreVote= */ true);
       voteForAnotherNode();
       // Keeps the next election from failing before the earlier one resumes.
-      RatisInternals.call(role(), "setLeaderElectionPause", List.of(boolean.class), true);
+      PrivateMembers.call(role(), "setLeaderElectionPause", true);
       RatisInternals.changeToCandidate(group.division());
     }
     election.join();
@@ -88,9 +88,9 @@ class ElectionGuardTest {
   private Thread campaignUntilBlocked(boolean skipPreVote) {
     RaftServer.Division replica = group.division();
     network.restore(all);
-    RatisInternals.call(replica, "changeToCandidate", List.of(boolean.class), skipPreVote);
+    RatisMember.CHANGE_TO_CANDIDATE.call(replica, skipPreVote);
     Object election = RatisInternals.election(replica);
-    Thread thread = (Thread) RatisInternals.get(Objects.requireNonNull(election), "daemon");
+    Thread thread = (Thread) PrivateMembers.get(Objects.requireNonNull(election), "daemon");
     Await.until(
         "the election waits for the lock",
         () ->
@@ -103,6 +103,6 @@ class ElectionGuardTest {
   }
 
   private Object role() {
-    return RatisInternals.get(group.division(), "role");
+    return RatisMember.ROLE.get(group.division());
   }
 }

@@ -40,9 +40,8 @@ class ElectionTimerTest {
   }
 
   private static void stopRatisTimer(RaftCluster.Node node) {
-    Object role = RatisInternals.get(node.group().division(), "role");
-    if (((AtomicReference<?>) RatisInternals.get(role, "followerState")).get()
-        instanceof Thread timer) {
+    Object role = RatisMember.ROLE.get(node.group().division());
+    if (((AtomicReference<?>) RatisMember.FOLLOWER.get(role)).get() instanceof Thread timer) {
       timer.interrupt();
     }
   }

@@ -71,8 +71,8 @@ class LogCacheTest {
         Await.until(
             "the log arrives",
             () -> follower.group().lastEntry().equals(leader.group().lastEntry()));
-        Object contexts = RatisInternals.get(follower.group().division(), "transactionManager");
-        assertEquals(0, ((Map<?, ?>) RatisInternals.get(contexts, "contexts")).size());
+        Object contexts = RatisMember.TRANSACTIONS.get(follower.group().division());
+        assertEquals(0, ((Map<?, ?>) RatisMember.CONTEXTS.get(contexts)).size());
         awaitSmallCache(follower);
       } finally {
         follower.disk.release();

@@ -66,13 +66,7 @@ class ReopeningTest {
   }
 
   private static void stepDown(RaftGroup leader) {
-    RatisInternals.call(
-        BrokenLog.division(leader),
-        "changeToFollowerAndPersistMetadata",
-        List.of(long.class, boolean.class, Object.class),
-        leader.term(),
-        false,
-        "test");
+    RatisMember.CHANGE_TO_FOLLOWER.call(BrokenLog.division(leader), leader.term(), false, "test");
   }
 
   private static void awaitClosed(RaftCluster.Node node) {

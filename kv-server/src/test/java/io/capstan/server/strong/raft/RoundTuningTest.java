@@ -89,6 +89,12 @@ class RoundTuningTest implements RaftTransport.Interceptor {
   }
 
   @Test
+  void theThreadsThatRatisMayLeakAreFoundByName() {
+    assertEquals(1, DivisionThreads.writers(leader.division().getMemberId()).count());
+    assertEquals(1, DivisionThreads.evictors(leader.division().getMemberId()).count());
+  }
+
+  @Test
   void aLeaderCommitsWithoutItsEventThread() {
     synchronized (leader.division()) { // the event thread needs this lock
       long before = leader.lastEntry().index();

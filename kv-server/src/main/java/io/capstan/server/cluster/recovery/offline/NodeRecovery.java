@@ -23,6 +23,7 @@ import io.capstan.server.storage.rocksdb.RocksOptions;
 import io.capstan.server.storage.rocksdb.RocksRowStore;
 import io.capstan.server.strong.apply.ShardApplier;
 import io.capstan.server.strong.apply.SideloadedFiles;
+import io.capstan.server.strong.raft.RatisInternals;
 import io.capstan.server.strong.raft.storage.LogEnd;
 import io.capstan.server.strong.raft.storage.LoneVoter;
 import io.capstan.server.strong.raft.storage.RaftDirectory;
@@ -67,6 +68,7 @@ public final class NodeRecovery implements AutoCloseable {
    * @throws io.capstan.server.storage.StoreException if the row store cannot be opened
    */
   public NodeRecovery(FileOps files, Path root, long pid) throws IOException {
+    RatisInternals.requireSupported();
     this.files = files;
     this.identity = NodeDirectory.identity(files, root);
     this.directory =

@@ -15,6 +15,7 @@ import io.capstan.server.strong.raft.DivisionThreads;
 import io.capstan.server.strong.raft.LogTuning;
 import io.capstan.server.strong.raft.LogWriterExecutor;
 import io.capstan.server.strong.raft.RaftGroup;
+import io.capstan.server.strong.raft.RatisInternals;
 import io.capstan.server.strong.raft.RatisStateMachine;
 import io.capstan.server.strong.raft.Readers;
 import io.capstan.server.strong.raft.RoundTuning;
@@ -106,6 +107,7 @@ final class GroupServer {
     if (server != null) {
       throw new IllegalStateException("already started");
     }
+    RatisInternals.requireSupported();
     directory.check();
     for (long lineage : directory.left()) {
       deleteData(lineage);
@@ -381,7 +383,6 @@ final class GroupServer {
     LogTuning.allowEviction(division, LogPurge.lastClosedIndex(directory.log(lineage)));
     LogTuning.disableClientCaches(division);
     LogTuning.tuneSegments(division);
-    LogTuning.timeSyncs(division, runtime.events()::logSynced);
     RatisRpc peers = (RatisRpc) from.getServerRpc();
     Readers readers =
         new Readers(runtime.ticker(), machine::isWatched, () -> peers.announceReaders(division));

@@ -118,7 +118,8 @@ final class RatisProperties {
   }
 
   private static void bounds(RaftProperties properties) {
-
+    // Ratis adds every applied entry to a cache that only its own clients read.
+    RaftServerConfigKeys.RetryCache.setExpiryTime(properties, TimeDuration.ZERO);
     // Per-group pools. A bounded cached pool would use only one thread, because it grows only when
     // its queue is full and the queue is unbounded.
     RaftServerConfigKeys.ThreadPool.setClientCached(properties, false);

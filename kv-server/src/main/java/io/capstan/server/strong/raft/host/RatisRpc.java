@@ -111,7 +111,7 @@ final class RatisRpc implements RaftServerRpc, ServerFactory {
 
   /** Notifies a follower's leader that it has readers. If that fails, the next reply does. */
   void announceReaders(RaftServer.Division replica) {
-    RoundTuning.applierSignal(replica).signal(); // it may have deferred some entries
+    RoundTuning.applyDeferred(replica);
     RaftPeerId leader = replica.getInfo().getLeaderId();
     if (leader != null && !leader.equals(replica.getId())) {
       RaftRpcRequestProto header = VoterConnections.header(replica.getMemberId(), leader);

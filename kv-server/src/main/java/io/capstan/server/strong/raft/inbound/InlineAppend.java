@@ -2,6 +2,7 @@ package io.capstan.server.strong.raft.inbound;
 
 import io.capstan.server.core.EntryCodec;
 import io.capstan.server.strong.raft.RaftGroup;
+import io.capstan.server.strong.raft.RatisHook;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.apache.ratis.server.DivisionInfo;
@@ -17,7 +18,8 @@ final class InlineAppend {
   /** Runs the delivery and returns true, unless it could block. */
   static boolean tryDeliver(
       RaftGroup group, GroupInbox inbox, AppendEntriesRequestProto append, Runnable delivery) {
-    return hasOnlyPlainCommands(append)
+    return RatisHook.INLINE_APPEND.isOn()
+        && hasOnlyPlainCommands(append)
         && group
             .termGate()
             .tryRun(
