@@ -1,10 +1,10 @@
 package io.capstan.client;
 
+import static java.util.Objects.requireNonNull;
+
 import io.capstan.client.retry.Request;
+import io.capstan.protocol.OperationTraits;
 import io.capstan.protocol.TransactSteps;
-import io.capstan.ring.BatchKeys;
-import io.capstan.ring.KeyRanges;
-import io.capstan.v1.DeleteRange;
 import io.capstan.v1.Operation;
 import io.capstan.v1.Transact;
 import java.util.Map;
@@ -31,19 +31,12 @@ record OwnWrites(Map<String, NearCache> caches) {
   }
 
   private static void invalidate(CachedRows rows, Operation write) {
-    switch (write.getKindCase()) {
-      case PUT -> rows.invalidate(write.getPut().getKey());
-      case DELETE -> rows.invalidate(write.getDelete().getKey());
-      case COMPARE_AND_SET -> rows.invalidate(write.getCompareAndSet().getKey());
-      case INCREMENT -> rows.invalidate(write.getIncrement().getKey());
-      case TOUCH -> rows.invalidate(write.getTouch().getKey());
-      case GET_AND_SET -> rows.invalidate(write.getGetAndSet().getKey());
-      case BATCH_WRITE -> BatchKeys.of(write.getBatchWrite()).forEach(rows::invalidate);
-      case DELETE_RANGE -> {
-        DeleteRange range = write.getDeleteRange();
-        rows.deleted(KeyRanges.of(range.getPrefix(), range.getStart(), range.getEnd()));
-      }
-      default -> {}
+    switch (OperationTraits.of(write).rows()) {
+      case ONE -> rows.invalidate(requireNonNull(OperationTraits.onlyKey(write)));
+      case BATCH -> OperationTraits.keys(write).forEach(rows::invalidate);
+      case RANGE -> rows.deleted(OperationTraits.range(write));
+      // Steps name their own keyspaces, and a keyspace with history has no near cache.
+      case STEPS, IN_SHARD, NONE -> {}
     }
   }
 

@@ -79,11 +79,10 @@ final class Results {
 
   /** Returns the page of a scan in either direction, or of a transaction with one scan. */
   static ScanResult page(Outcome outcome) {
-    return switch (outcome.getKindCase()) {
-      case TRANSACT -> SnapshotRequests.page(outcome);
-      case REVERSE_SCAN -> outcome.getReverseScan();
-      default -> outcome.getScan();
-    };
+    if (outcome.hasTransact()) {
+      return SnapshotRequests.page(outcome);
+    }
+    return outcome.hasReverseScan() ? outcome.getReverseScan() : outcome.getScan();
   }
 
   static Row row(ScanResult.Row row) {
@@ -106,7 +105,17 @@ final class Results {
       case BATCH_WRITE -> new WriteResult.Batch(batch(outcome.getBatchWrite()));
       case TRANSACT -> new WriteResult.Commit(outcome.getTransact().getApplied());
       case HISTORY_WRITE -> new WriteResult.History(outcome.getHistoryWrite());
-      default -> throw new AssertionError("not the outcome of a write: " + outcome.getKindCase());
+      case GET,
+          BATCH_GET,
+          SCAN,
+          REVERSE_SCAN,
+          HISTORY_READ,
+          READ_CHANGES,
+          OPEN_SESSION,
+          FIND_OUTCOME,
+          ERROR,
+          KIND_NOT_SET ->
+          throw new AssertionError("not the outcome of a write: " + outcome.getKindCase());
     };
   }
 

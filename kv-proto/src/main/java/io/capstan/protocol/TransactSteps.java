@@ -39,6 +39,24 @@ public final class TransactSteps {
     };
   }
 
+  /** Returns true if the step can add data. */
+  static boolean grows(Transact.Step step) {
+    return switch (step.getKindCase()) {
+      case PUT, INCREMENT, BOUNDED_INCREMENT -> true;
+      case COMPARE_AND_SET -> step.getCompareAndSet().hasValue();
+      case DELETE, CHECK, GET, SCAN, CHECK_RANGE, KIND_NOT_SET -> false;
+    };
+  }
+
+  static boolean keepsExpiry(Transact.Step step) {
+    return switch (step.getKindCase()) {
+      case PUT -> step.getPut().getKeepExpiry();
+      case COMPARE_AND_SET -> step.getCompareAndSet().getKeepExpiry();
+      case DELETE, INCREMENT, BOUNDED_INCREMENT, CHECK, GET, SCAN, CHECK_RANGE, KIND_NOT_SET ->
+          false;
+    };
+  }
+
   public static boolean isRange(Transact.Step step) {
     return step.hasScan() || step.hasCheckRange();
   }

@@ -1,5 +1,7 @@
 package io.capstan.client.retry;
 
+import static java.util.Objects.requireNonNull;
+
 import com.google.protobuf.ByteString;
 import io.capstan.client.routing.Affinity;
 import io.capstan.client.routing.ClusterView;
@@ -10,7 +12,8 @@ import io.capstan.client.session.InDoubtRows;
 import io.capstan.client.session.Stamps;
 import io.capstan.client.transport.AttemptHeader;
 import io.capstan.protocol.Feature;
-import io.capstan.protocol.FollowerReads;
+import io.capstan.protocol.OperationTraits;
+import io.capstan.protocol.OperationTraits.Effect;
 import io.capstan.runtime.Ticker;
 import io.capstan.v1.Keyspace;
 import io.capstan.v1.Level;
@@ -126,15 +129,14 @@ final class Envelope {
           ? Affinity.OWN_REGION
           : Affinity.ANY;
     }
-    return switch (request.operation().getKindCase()) {
-      case GET, BATCH_GET, SCAN, REVERSE_SCAN, HISTORY_READ, READ_CHANGES ->
-          switch (level(view, request)) {
-            case LEVEL_STRONG ->
-                mayReadAtFollower(view, request) ? Affinity.LOCAL_VOTER : Affinity.LEADER;
-            case LEVEL_BOUNDED, LEVEL_EVENTUAL -> Affinity.ANY;
-            default -> sessionAffinity(view.holderOf(target), request);
-          };
-      default -> Affinity.LEADER;
+    if (OperationTraits.of(request.operation()).effect() != Effect.READS) {
+      return Affinity.LEADER; // also for a transaction without writes, which ignores the level
+    }
+    return switch (level(view, request)) {
+      case LEVEL_STRONG ->
+          mayReadAtFollower(view, request) ? Affinity.LOCAL_VOTER : Affinity.LEADER;
+      case LEVEL_BOUNDED, LEVEL_EVENTUAL -> Affinity.ANY;
+      default -> sessionAffinity(view.holderOf(target), request);
     };
   }
 
@@ -157,7 +159,7 @@ final class Envelope {
     return !region.isEmpty()
         && view.regions().size() > 1
         && Feature.FOLLOWER_READS.isIn(view.toProto())
-        && FollowerReads.allows(request.operation());
+        && OperationTraits.allowsFollowerRead(request.operation());
   }
 
   /** Returns whether the request can be served without the leader. */
@@ -263,10 +265,10 @@ final class Envelope {
   }
 
   private static ByteString floorOfRows(HeldToken token, int incarnation, Operation read) {
-    return switch (read.getKindCase()) {
-      case GET -> token.floorOfKey(incarnation, read.getGet().getKey());
-      case BATCH_GET -> token.floorOfKeys(incarnation, read.getBatchGet().getKeysList());
-      default -> token.floorOfKeyspace(incarnation);
+    return switch (OperationTraits.of(read).rows()) {
+      case ONE -> token.floorOfKey(incarnation, requireNonNull(OperationTraits.onlyKey(read)));
+      case BATCH -> token.floorOfKeys(incarnation, OperationTraits.keys(read));
+      case RANGE, STEPS, IN_SHARD, NONE -> token.floorOfKeyspace(incarnation);
     };
   }
 

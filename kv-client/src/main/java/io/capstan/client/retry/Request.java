@@ -3,7 +3,7 @@ package io.capstan.client.retry;
 import io.capstan.client.routing.ClusterView;
 import io.capstan.client.routing.Target;
 import io.capstan.client.session.HeldToken;
-import io.capstan.protocol.TransactSteps;
+import io.capstan.protocol.OperationTraits;
 import io.capstan.v1.Keyspace;
 import io.capstan.v1.KeyspaceOptions;
 import io.capstan.v1.Operation;
@@ -88,29 +88,7 @@ public record Request(
 
   /** Returns whether the operation modifies rows, and so needs an identity for safe retries. */
   public boolean isWrite() {
-    return switch (operation.getKindCase()) {
-      case TRANSACT -> TransactSteps.anyWrites(operation.getTransact());
-      case GET,
-          BATCH_GET,
-          SCAN,
-          REVERSE_SCAN,
-          HISTORY_READ,
-          READ_CHANGES,
-          OPEN_SESSION,
-          FIND_OUTCOME,
-          KIND_NOT_SET ->
-          false;
-      case PUT,
-          DELETE,
-          COMPARE_AND_SET,
-          INCREMENT,
-          TOUCH,
-          GET_AND_SET,
-          BATCH_WRITE,
-          DELETE_RANGE,
-          HISTORY_WRITE ->
-          true;
-    };
+    return OperationTraits.isWrite(operation);
   }
 
   /** Returns whether the operation is a long poll for changes. */

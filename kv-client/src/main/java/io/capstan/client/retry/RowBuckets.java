@@ -2,6 +2,7 @@ package io.capstan.client.retry;
 
 import com.google.protobuf.ByteString;
 import io.capstan.client.session.InDoubtRows.Bucket;
+import io.capstan.protocol.OperationTraits;
 import io.capstan.protocol.TransactSteps;
 import io.capstan.ring.BatchKeys;
 import io.capstan.v1.Operation;
@@ -17,12 +18,14 @@ final class RowBuckets {
   static Stream<Bucket> readBy(Request request) {
     String keyspace = request.header().getKeyspace();
     Operation read = request.operation();
-    return switch (read.getKindCase()) {
-      case GET -> Stream.of(Bucket.of(keyspace, read.getGet().getKey()));
-      case BATCH_GET ->
-          read.getBatchGet().getKeysList().stream().map(key -> Bucket.of(keyspace, key));
-      case SCAN, REVERSE_SCAN -> Stream.of(Bucket.anyOf(keyspace));
-      default -> Stream.empty();
+    if (!OperationTraits.isRead(read)) {
+      return Stream.empty();
+    }
+    return switch (OperationTraits.of(read).rows()) {
+      case ONE, BATCH -> OperationTraits.keys(read).stream().map(key -> Bucket.of(keyspace, key));
+      case RANGE -> Stream.of(Bucket.anyOf(keyspace));
+      // A transaction is always served by leaders, and a history has no writes across shards.
+      case STEPS, IN_SHARD, NONE -> Stream.empty();
     };
   }
 

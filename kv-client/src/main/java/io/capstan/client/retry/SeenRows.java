@@ -3,6 +3,7 @@ package io.capstan.client.retry;
 import com.google.protobuf.ByteString;
 import io.capstan.client.routing.ClusterView;
 import io.capstan.client.session.HeldToken;
+import io.capstan.protocol.OperationTraits;
 import io.capstan.ring.KeySlices;
 import io.capstan.session.SessionToken;
 import io.capstan.v1.Keyspace;
@@ -78,14 +79,11 @@ final class SeenRows {
 
   /** Returns the keys that an operation reads or writes, or none for a scan. */
   static List<ByteString> keys(Operation operation) {
-    return switch (operation.getKindCase()) {
+    return switch (OperationTraits.of(operation).rows()) {
       // A stamp-only read does not count as seeing the row.
-      case GET ->
-          operation.getGet().getStampOnly() ? List.of() : List.of(operation.getGet().getKey());
-      case PUT -> List.of(operation.getPut().getKey());
-      case DELETE -> List.of(operation.getDelete().getKey());
-      case BATCH_GET -> operation.getBatchGet().getKeysList();
-      default -> List.of();
+      case ONE, BATCH ->
+          operation.getGet().getStampOnly() ? List.of() : OperationTraits.keys(operation);
+      case RANGE, STEPS, IN_SHARD, NONE -> List.of();
     };
   }
 

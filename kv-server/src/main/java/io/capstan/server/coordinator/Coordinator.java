@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.protocol.Feature;
+import io.capstan.protocol.OperationTraits;
 import io.capstan.protocol.TransactSteps;
 import io.capstan.runtime.Futures;
 import io.capstan.runtime.Ticker;
@@ -24,7 +25,6 @@ import io.capstan.server.coordinator.request.Routing;
 import io.capstan.server.coordinator.strong.HistoryWrites;
 import io.capstan.server.coordinator.strong.ShardAddress;
 import io.capstan.server.coordinator.strong.StrongOperations;
-import io.capstan.server.coordinator.strong.StrongWrites;
 import io.capstan.server.coordinator.strong.TransactionRequests;
 import io.capstan.server.metadata.ClusterState;
 import io.capstan.server.metadata.Placements;
@@ -100,11 +100,6 @@ public final class Coordinator {
   /** Throws EPOCH_STALE if the client's metadata is more recent than this node's. */
   public void checkKnows(RequestContext context) {
     Routing.checkKnown(cluster.get(), context);
-  }
-
-  /** Returns true if the operation may modify rows or sessions. */
-  public static boolean isWrite(Operation operation) {
-    return StrongWrites.isWrite(operation);
   }
 
   /** Returns true if the request was routed before a migration, and needs the gateway. */
@@ -257,10 +252,10 @@ public final class Coordinator {
   private CompletionStage<OperationResponse> route(ClusterState state, OperationRequest request) {
     Routing.checkEpoch(state, request);
     Operation operation = request.operation();
-    if (Routing.isOnSession(operation)) {
+    if (OperationTraits.isOnSession(operation)) {
       return strong.execute(state, Keyspace.getDefaultInstance(), request);
     }
-    boolean isWrite = StrongWrites.isWrite(operation);
+    boolean isWrite = OperationTraits.mutates(operation);
     if (isWrite && IdempotencyKeys.isKeyed(request)) {
       // Precedes every redirect, because a node of release 2 would ignore the key.
       state.require(Feature.IDEMPOTENCY_KEYS);
@@ -306,7 +301,7 @@ public final class Coordinator {
   private void checkWrite(Keyspace keyspace, Operation operation) {
     // In EVENTUAL keyspaces, each replica checks its own disk.
     boolean ownDisk = keyspace.getMode() != Mode.MODE_EVENTUAL;
-    if (ownDisk && StrongWrites.grows(operation) && !disk.admitsWrite()) {
+    if (ownDisk && OperationTraits.grows(operation) && !disk.admitsWrite()) {
       throw CapstanException.of(
           Failure.DISK_FULL, disk.refusal() + " (reads and deletes are still served)");
     }
@@ -315,7 +310,7 @@ public final class Coordinator {
 
   private static void checkValues(Keyspace keyspace, Operation operation) {
     int longest = keyspace.getOptions().getMaxValueBytes();
-    int seen = longest == 0 ? 0 : StrongWrites.longestValue(operation);
+    int seen = longest == 0 ? 0 : OperationTraits.longestValue(operation);
     if (seen > longest) {
       throw CapstanException.of(
           Failure.LIMIT_EXCEEDED,

@@ -3,12 +3,12 @@ package io.capstan.server.coordinator;
 import com.google.protobuf.ByteString;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
+import io.capstan.protocol.OperationTraits;
 import io.capstan.ring.KeySlices;
 import io.capstan.server.coordinator.request.OperationRequest;
 import io.capstan.server.coordinator.request.Routing;
 import io.capstan.server.coordinator.request.Scans;
 import io.capstan.server.coordinator.strong.ShardAddress;
-import io.capstan.server.coordinator.strong.StrongWrites;
 import io.capstan.server.metadata.ClusterState;
 import io.capstan.v1.Keyspace;
 import io.capstan.v1.Level;
@@ -41,7 +41,7 @@ public record Destination(
   public static Destination of(ClusterState state, OperationRequest request) {
     OperationHeader header = request.header();
     Keyspace keyspace = Routing.keyspace(state, request);
-    boolean isWrite = StrongWrites.isWrite(request.operation());
+    boolean isWrite = OperationTraits.mutates(request.operation());
     if (isWrite) {
       Routing.checkMode(header, keyspace);
     }
@@ -75,7 +75,7 @@ public record Destination(
       header.getRequestIdBuilder().setShard(address.named());
     }
     boolean needsFloor =
-        !StrongWrites.isWrite(request.operation())
+        !OperationTraits.mutates(request.operation())
             && Routing.level(request.header(), keyspace) == Level.LEVEL_SESSION;
     return (needsFloor && request.isRouted() ? header.setLevel(Level.LEVEL_STRONG) : header)
         .build();
@@ -83,7 +83,9 @@ public record Destination(
 
   private static int firstSlice(Keyspace keyspace, Operation operation) {
     ByteString key =
-        operation.hasBatchGet() ? operation.getBatchGet().getKeys(0) : Routing.onlyKey(operation);
+        operation.hasBatchGet()
+            ? operation.getBatchGet().getKeys(0)
+            : OperationTraits.onlyKey(operation);
     if (key != null) {
       return KeySlices.of(keyspace, key);
     }

@@ -1,8 +1,8 @@
 package io.capstan.server.coordinator;
 
-import io.capstan.error.CapstanException;
-import io.capstan.error.Failure;
 import io.capstan.limits.Limits;
+import io.capstan.protocol.OperationTraits;
+import io.capstan.protocol.OperationTraits.Keyspaces;
 import io.capstan.runtime.RoundTrips;
 import io.capstan.runtime.Ticker;
 import io.capstan.server.coordinator.crdt.ReadResources;
@@ -102,6 +102,9 @@ public final class EventualOperations implements EventualPath {
   @Override
   public CompletionStage<OperationResponse> execute(
       ClusterState state, Keyspace keyspace, OperationRequest request) {
+    if (OperationTraits.of(request.operation()).keyspaces() != Keyspaces.ANY) {
+      throw StrongOnly.refusal(keyspace, request.operation());
+    }
     return UnstampedWrite.matches(request)
         ? new UnstampedWrite(state, keyspace, request, stamps, step -> run(state, keyspace, step))
             .execute()
@@ -136,20 +139,36 @@ public final class EventualOperations implements EventualPath {
 
   private CompletionStage<OperationResponse> dispatchWithinBudget(EventualContext context) {
     Operation operation = context.request().operation();
+    boolean hasSiblings = context.keyspace().getSiblings();
     return switch (operation.getKindCase()) {
       // Gets of a CRDT wait for memory together, in SharedReads.
       case GET ->
-          context.keyspace().getSiblings()
-              ? readBudget.run(context.incarnation(), memory -> dispatch(context.charging(memory)))
-              : read(context, 0, this::dispatch);
+          hasSiblings
+              ? readBudget.run(
+                  context.incarnation(), memory -> siblings.get(context.charging(memory)))
+              : read(context, 0, reads::get);
       case BATCH_GET ->
           read(
               context,
               (long) operation.getBatchGet().getKeysCount() * Footprints.REQUEST_BYTES,
-              this::dispatch);
+              hasSiblings ? siblings::batchGet : reads::batchGet);
       case SCAN, REVERSE_SCAN -> scans.scan(context, page -> read(context, SCAN_BYTES, page));
-      default ->
-          writeBudget.admitWrite(context, operation.getSerializedSize(), () -> dispatch(context));
+      case PUT, DELETE ->
+          writeBudget.admitWrite(context, operation.getSerializedSize(), () -> write(context));
+      case COMPARE_AND_SET,
+          INCREMENT,
+          TOUCH,
+          GET_AND_SET,
+          BATCH_WRITE,
+          DELETE_RANGE,
+          TRANSACT,
+          HISTORY_READ,
+          HISTORY_WRITE,
+          READ_CHANGES,
+          OPEN_SESSION,
+          FIND_OUTCOME,
+          KIND_NOT_SET ->
+          throw new AssertionError(operation.getKindCase());
     };
   }
 
@@ -164,51 +183,7 @@ public final class EventualOperations implements EventualPath {
         memory -> read.apply(context.charging(memory)));
   }
 
-  private CompletionStage<OperationResponse> dispatch(EventualContext context) {
-    Operation.KindCase kind = context.request().operation().getKindCase();
-    boolean hasSiblings = context.keyspace().getSiblings();
-    return switch (kind) {
-      case GET -> hasSiblings ? siblings.get(context) : reads.get(context);
-      case BATCH_GET -> hasSiblings ? siblings.batchGet(context) : reads.batchGet(context);
-      case PUT, DELETE -> hasSiblings ? siblings.write(context) : writes.write(context);
-      default ->
-          throw CapstanException.of(
-              Failure.OPERATION_UNSUPPORTED,
-              "keyspace '%s' is EVENTUAL: %s"
-                  .formatted(
-                      context.keyspace().getName(),
-                      hasSiblings ? alternativeWithSiblings(kind) : alternative(kind)));
-    };
-  }
-
-  private static String alternativeWithSiblings(Operation.KindCase kind) {
-    return switch (kind) {
-      case COMPARE_AND_SET ->
-          "a compare-and-set needs a STRONG keyspace; update the siblings instead: a put replaces"
-              + " only those that its writer has seen";
-      case INCREMENT -> "an increment needs a STRONG keyspace; use a CRDT counter instead";
-      default -> alternative(kind);
-    };
-  }
-
-  /** Returns the error text for an operation that needs a total order of writes. */
-  private static String alternative(Operation.KindCase kind) {
-    return switch (kind) {
-      case COMPARE_AND_SET ->
-          "a compare-and-set needs a STRONG keyspace; use a put instead (the last write wins)";
-      case INCREMENT ->
-          "an increment needs a STRONG keyspace; put one row per writer and sum them instead";
-      case TOUCH ->
-          "touch needs a STRONG keyspace; put the value again with the new time to live instead";
-      case GET_AND_SET ->
-          "a get-and-set needs a STRONG keyspace; get the row and then write it instead (this is"
-              + " not atomic)";
-      case BATCH_WRITE ->
-          "an atomic batch needs a STRONG keyspace; write the rows one by one instead";
-      case DELETE_RANGE ->
-          "a range delete needs a STRONG keyspace; scan the range and delete the rows one by one"
-              + " instead";
-      default -> "the operation needs a STRONG keyspace";
-    };
+  private CompletionStage<OperationResponse> write(EventualContext context) {
+    return context.keyspace().getSiblings() ? siblings.write(context) : writes.write(context);
   }
 }

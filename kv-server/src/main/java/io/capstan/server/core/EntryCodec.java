@@ -87,7 +87,8 @@ public final class EntryCodec {
               || command.hasSummary()
               || needsFormat3(command.getTransaction());
       case LOAD, CONFIGURE_FEED, PUTS -> true;
-      default -> false;
+      case DELETE_RANGE, OPEN_SESSION, ADOPT_SESSION, FIND_OUTCOME, DROP_KEYSPACE -> false;
+      case MARK, RESET_TIME, RAISE_VERSIONS, KIND_NOT_SET -> false;
     };
   }
 

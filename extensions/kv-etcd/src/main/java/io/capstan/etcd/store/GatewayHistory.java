@@ -8,7 +8,7 @@ import io.capstan.history.ChangeSource;
 import io.capstan.history.HistoryRequests;
 import io.capstan.history.PendingPage;
 import io.capstan.protocol.Feature;
-import io.capstan.protocol.FollowerReads;
+import io.capstan.protocol.OperationTraits;
 import io.capstan.runtime.Futures;
 import io.capstan.runtime.Randoms;
 import io.capstan.server.coordinator.request.OperationResponse;
@@ -169,7 +169,7 @@ public final class GatewayHistory implements HistoryOperations {
   private CompletionStage<HistoryResult> read(Operation operation) {
     if (header.getLevel() == Level.LEVEL_STRONG) {
       // Locks and leases read right after they write, when a follower is still behind.
-      boolean anyReplica = !coordinates && FollowerReads.allows(operation);
+      boolean anyReplica = !coordinates && OperationTraits.allowsFollowerRead(operation);
       return submit(
           anyReplica ? store.binding.linearizable() : header, operation, Outcome::getHistoryRead);
     }

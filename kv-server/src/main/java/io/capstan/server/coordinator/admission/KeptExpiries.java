@@ -3,6 +3,7 @@ package io.capstan.server.coordinator.admission;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.protocol.Feature;
+import io.capstan.protocol.OperationTraits;
 import io.capstan.server.metadata.ClusterState;
 import io.capstan.v1.Keyspace;
 import io.capstan.v1.Mode;
@@ -14,12 +15,12 @@ public final class KeptExpiries {
 
   /** Returns true if the operation must be refused without reaching another node. */
   public static boolean awaitsUpgrade(ClusterState state, Operation operation) {
-    return !state.supports(Feature.KEEP_EXPIRY) && isRequested(operation);
+    return !state.supports(Feature.KEEP_EXPIRY) && OperationTraits.keepsExpiry(operation);
   }
 
   /** Throws if the operation asks to keep an expiry, and the cluster or keyspace cannot. */
   public static void check(ClusterState state, Keyspace keyspace, Operation operation) {
-    if (keyspace.getMode() == Mode.MODE_EVENTUAL && isRequested(operation)) {
+    if (keyspace.getMode() == Mode.MODE_EVENTUAL && OperationTraits.keepsExpiry(operation)) {
       throw CapstanException.of(
           Failure.OPERATION_UNSUPPORTED,
           "keyspace '%s' is EVENTUAL: keeping the expiry needs a STRONG keyspace; put the value with a time to live instead"
@@ -28,22 +29,5 @@ public final class KeptExpiries {
     if (awaitsUpgrade(state, operation)) {
       throw Feature.KEEP_EXPIRY.refusal();
     }
-  }
-
-  private static boolean isRequested(Operation operation) {
-    return switch (operation.getKindCase()) {
-      case PUT -> operation.getPut().getKeepExpiry();
-      case COMPARE_AND_SET -> operation.getCompareAndSet().getKeepExpiry();
-      case BATCH_WRITE ->
-          operation.getBatchWrite().getWritesList().stream()
-              .anyMatch(
-                  write ->
-                      write.getPut().getKeepExpiry() || write.getCompareAndSet().getKeepExpiry());
-      case TRANSACT ->
-          operation.getTransact().getStepsList().stream()
-              .anyMatch(
-                  step -> step.getPut().getKeepExpiry() || step.getCompareAndSet().getKeepExpiry());
-      default -> false;
-    };
   }
 }

@@ -3,9 +3,9 @@ package io.capstan.server.coordinator.admission;
 import com.google.protobuf.ByteString;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
-import io.capstan.ring.BatchKeys;
+import io.capstan.protocol.OperationTraits;
+import io.capstan.protocol.OperationTraits.Rows;
 import io.capstan.runtime.Ticker;
-import io.capstan.server.coordinator.request.Routing;
 import io.capstan.v1.HotKey;
 import io.capstan.v1.Operation;
 import java.util.HashMap;
@@ -55,12 +55,11 @@ public final class RequestRates {
 
   /** Counts a request, and throws OVERLOADED if its key or keyspace is over the limit. */
   public void admit(String keyspace, Operation operation) {
-    ByteString key = Routing.onlyKey(operation);
+    ByteString key = OperationTraits.onlyKey(operation);
     if (key != null) {
       count(keyspace, key);
-    } else if (hotKeys.samplesNext()) {
-      operation.getBatchGet().getKeysList().forEach(each -> sampled.accept(keyspace, each));
-      BatchKeys.of(operation.getBatchWrite()).forEach(each -> sampled.accept(keyspace, each));
+    } else if (hotKeys.samplesNext() && OperationTraits.of(operation).rows() == Rows.BATCH) {
+      OperationTraits.keys(operation).forEach(each -> sampled.accept(keyspace, each));
     }
     // Check the key first, so that its rejected requests do not consume the keyspace's quota.
     if (key != null && keyRate > 0) {

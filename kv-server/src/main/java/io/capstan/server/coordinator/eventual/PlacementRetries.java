@@ -1,7 +1,10 @@
 package io.capstan.server.coordinator.eventual;
 
+import static java.util.Objects.requireNonNull;
+
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
+import io.capstan.protocol.OperationTraits;
 import io.capstan.ring.KeySlices;
 import io.capstan.runtime.Ticker;
 import io.capstan.server.coordinator.request.OperationRequest;
@@ -67,7 +70,7 @@ public final class PlacementRetries {
               boolean refused = failure != null && placements.refusals() != refusals;
               boolean mayBeWritten =
                   written
-                      || (isWrite(request.operation())
+                      || (OperationTraits.isWrite(request.operation())
                           && (failure == null || !failure.failure().definite()));
               if (!placementChanged && !refused) {
                 return failure == null
@@ -107,10 +110,6 @@ public final class PlacementRetries {
         "the slice moved to other nodes, and the deadline passed before a retry; try again");
   }
 
-  private static boolean isWrite(Operation operation) {
-    return operation.hasPut() || operation.hasDelete();
-  }
-
   /** Returns true if the attempt's quorums may not overlap those of the current placement. */
   private boolean isPlacementStale(
       ClusterState state,
@@ -123,7 +122,9 @@ public final class PlacementRetries {
             .anyMatch(
                 slice ->
                     hasChanged(state, now, slice)
-                        && !(failure == null && isWrite(operation) && covers(state, now, slice)));
+                        && !(failure == null
+                            && OperationTraits.isWrite(operation)
+                            && covers(state, now, slice)));
   }
 
   static boolean hasChanged(ClusterState state, ClusterState now, int slice) {
@@ -144,16 +145,13 @@ public final class PlacementRetries {
   }
 
   private static List<Integer> slices(Keyspace keyspace, Operation operation) {
-    return switch (operation.getKindCase()) {
-      case GET -> List.of(KeySlices.of(keyspace, operation.getGet().getKey()));
-      case PUT -> List.of(KeySlices.of(keyspace, operation.getPut().getKey()));
-      case DELETE -> List.of(KeySlices.of(keyspace, operation.getDelete().getKey()));
-      case BATCH_GET ->
-          operation.getBatchGet().getKeysList().stream()
-              .map(key -> KeySlices.of(keyspace, key))
-              .toList();
-      case SCAN, REVERSE_SCAN -> Scans.of(operation).getSlicesList();
-      default -> List.of();
+    return switch (OperationTraits.of(operation).rows()) {
+      case ONE ->
+          List.of(KeySlices.of(keyspace, requireNonNull(OperationTraits.onlyKey(operation))));
+      case BATCH ->
+          OperationTraits.keys(operation).stream().map(key -> KeySlices.of(keyspace, key)).toList();
+      case RANGE -> Scans.of(operation).getSlicesList();
+      case STEPS, IN_SHARD, NONE -> throw new AssertionError(operation.getKindCase());
     };
   }
 }

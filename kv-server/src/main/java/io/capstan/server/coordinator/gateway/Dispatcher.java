@@ -1,7 +1,7 @@
 package io.capstan.server.coordinator.gateway;
 
 import io.capstan.protocol.Feature;
-import io.capstan.protocol.FollowerReads;
+import io.capstan.protocol.OperationTraits;
 import io.capstan.runtime.Futures;
 import io.capstan.server.coordinator.Destination;
 import io.capstan.server.coordinator.admission.InboundQueue;
@@ -117,7 +117,7 @@ public final class Dispatcher {
     }
     Long failed = followerFailedNanos.get(shard.getId());
     return (failed == null || nowNanos - failed >= FOLLOWER_PAUSE_NANOS)
-        && FollowerReads.allows(operation)
+        && OperationTraits.allowsFollowerRead(operation)
         && state.supports(Feature.FOLLOWER_READS)
         && destination.replicas().contains(self);
   }
@@ -161,7 +161,7 @@ public final class Dispatcher {
 
   private boolean prefersFollower(
       ClusterState state, Destination destination, Operation operation) {
-    return FollowerReads.allows(operation)
+    return OperationTraits.allowsFollowerRead(operation)
         && state.supports(Feature.FOLLOWER_READS)
         && !isNeighbor(state, leader(destination))
         && destination.replicas().stream()

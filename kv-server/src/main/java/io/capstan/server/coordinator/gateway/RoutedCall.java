@@ -3,9 +3,9 @@ package io.capstan.server.coordinator.gateway;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.protocol.Feature;
+import io.capstan.protocol.OperationTraits;
 import io.capstan.runtime.Futures;
 import io.capstan.runtime.Ticker;
-import io.capstan.server.coordinator.Coordinator;
 import io.capstan.server.coordinator.Destination;
 import io.capstan.server.coordinator.admission.KeptExpiries;
 import io.capstan.server.coordinator.request.OperationRequest;
@@ -104,7 +104,7 @@ final class RoutedCall {
     this.environment = environment;
     this.caller = caller;
     this.request = request;
-    this.attempts = Attempts.of(Coordinator.isWrite(request.operation()), isRepeatable());
+    this.attempts = Attempts.of(OperationTraits.mutates(request.operation()), isRepeatable());
     long now = environment.ticker().nanos();
     // A refusal must reach the caller before its deadline, or the caller could not rely on it.
     this.retryLimitNanos = now + (request.deadlineNanos() - now) / 4 * 3;
@@ -244,14 +244,14 @@ final class RoutedCall {
     Operation operation = request.operation();
     return caller.proof() == Caller.Proof.NOT_NEEDED
         && !operation.hasTransact()
-        && (!Coordinator.isWrite(operation)
+        && (!OperationTraits.mutates(operation)
             || operation.hasOpenSession()
             || (operation.hasHistoryWrite() && !hasKey()));
   }
 
   /** Returns true if a second attempt is harmless. A session that is opened twice just expires. */
   private boolean isRepeatable() {
-    return !Coordinator.isWrite(request.operation())
+    return !OperationTraits.mutates(request.operation())
         || hasKey()
         || request.header().getRequestId().getSession() != 0
         || request.operation().hasOpenSession();

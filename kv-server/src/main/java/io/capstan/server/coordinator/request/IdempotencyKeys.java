@@ -7,6 +7,8 @@ import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.log.v1.Idempotency;
 import io.capstan.log.v1.TransactionStep;
+import io.capstan.protocol.HistorySteps;
+import io.capstan.protocol.OperationTraits;
 import io.capstan.ring.ShardLayout;
 import io.capstan.server.core.IdempotencyTable;
 import io.capstan.server.core.transaction.Steps;
@@ -98,10 +100,11 @@ public final class IdempotencyKeys {
   }
 
   private static Optional<ByteString> firstKey(Operation write) {
-    return switch (write.getKindCase()) {
-      case BATCH_WRITE, TRANSACT -> Routing.keys(write).stream().findFirst();
-      case HISTORY_WRITE -> HistoryRequests.keys(write).stream().findFirst();
-      default -> Optional.ofNullable(Routing.onlyKey(write));
+    return switch (OperationTraits.of(write).rows()) {
+      case ONE -> Optional.ofNullable(OperationTraits.onlyKey(write));
+      case BATCH, STEPS -> OperationTraits.keys(write).stream().findFirst();
+      case IN_SHARD -> HistorySteps.keys(write).stream().findFirst();
+      case RANGE, NONE -> Optional.empty();
     };
   }
 

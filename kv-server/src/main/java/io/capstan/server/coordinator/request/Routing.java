@@ -4,8 +4,7 @@ import com.google.protobuf.ByteString;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.protocol.EventualTags;
-import io.capstan.protocol.TransactSteps;
-import io.capstan.ring.BatchKeys;
+import io.capstan.protocol.OperationTraits;
 import io.capstan.ring.ShardLayout;
 import io.capstan.ring.SliceRanges;
 import io.capstan.server.metadata.ClusterState;
@@ -18,7 +17,6 @@ import io.capstan.v1.OperationHeader;
 import io.capstan.v1.Quorum;
 import io.capstan.v1.RequestContext;
 import java.util.List;
-import org.jspecify.annotations.Nullable;
 
 /** Request routing, and checks of the client's view of the cluster against this node's. */
 public final class Routing {
@@ -39,16 +37,11 @@ public final class Routing {
     }
   }
 
-  /** Returns true for operations on a session, which belongs to a shard and not to a keyspace. */
-  public static boolean isOnSession(Operation operation) {
-    return operation.hasOpenSession() || operation.hasFindOutcome();
-  }
-
   /** Resolves a request's keyspace, or throws unless this node knows all that the sender knows. */
   public static Keyspace keyspace(ClusterState state, OperationRequest request) {
     checkCluster(state, request.context());
     checkKnown(state, request.context());
-    return isOnSession(request.operation())
+    return OperationTraits.isOnSession(request.operation())
         ? Keyspace.getDefaultInstance()
         : namedKeyspace(state, request);
   }
@@ -122,24 +115,6 @@ public final class Routing {
     }
   }
 
-  /**
-   * Returns the keys of a single-row operation or a batch, or the key that routes a transaction.
-   */
-  public static List<ByteString> keys(Operation operation) {
-    ByteString key = onlyKey(operation);
-    if (key != null) {
-      return List.of(key);
-    }
-    return switch (operation.getKindCase()) {
-      case TRANSACT -> List.of(TransactSteps.key(operation.getTransact().getSteps(0)));
-      case BATCH_GET -> operation.getBatchGet().getKeysList();
-      case BATCH_WRITE -> BatchKeys.of(operation.getBatchWrite());
-      default ->
-          throw CapstanException.of(
-              Failure.OPERATION_UNSUPPORTED, "this node does not support the operation");
-    };
-  }
-
   /** Returns true if the header names a shard, and all keys belong to it. */
   public static boolean areInNamedShard(
       ClusterState state, Keyspace keyspace, OperationHeader header, List<ByteString> keys) {
@@ -167,20 +142,6 @@ public final class Routing {
     return ShardLayout.isPinned(keyspace)
         ? header
         : header.toBuilder().setSlices(SliceRanges.between(slice, slice + 1)).build();
-  }
-
-  /** Returns the key of a single-row operation, or null for any other operation. */
-  public static @Nullable ByteString onlyKey(Operation operation) {
-    return switch (operation.getKindCase()) {
-      case GET -> operation.getGet().getKey();
-      case PUT -> operation.getPut().getKey();
-      case DELETE -> operation.getDelete().getKey();
-      case COMPARE_AND_SET -> operation.getCompareAndSet().getKey();
-      case INCREMENT -> operation.getIncrement().getKey();
-      case TOUCH -> operation.getTouch().getKey();
-      case GET_AND_SET -> operation.getGetAndSet().getKey();
-      default -> null;
-    };
   }
 
   /** Returns a read's level: the one requested, or the keyspace's default, or SESSION. */

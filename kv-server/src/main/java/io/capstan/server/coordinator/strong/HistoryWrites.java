@@ -8,6 +8,8 @@ import io.capstan.log.v1.HistoryOutcome;
 import io.capstan.log.v1.Write;
 import io.capstan.protocol.Feature;
 import io.capstan.protocol.FeedOptions;
+import io.capstan.protocol.OperationTraits;
+import io.capstan.protocol.OperationTraits.Keyspaces;
 import io.capstan.server.core.history.TransactionResults;
 import io.capstan.server.metadata.ClusterState;
 import io.capstan.v1.HistoryResult;
@@ -34,8 +36,7 @@ public final class HistoryWrites {
       FeedPoll.check(keyspace, operation.getReadChanges().getFeed());
       return;
     }
-    boolean needed =
-        operation.hasHistoryWrite() || operation.hasHistoryRead() || operation.hasReadChanges();
+    boolean needed = OperationTraits.of(operation).keyspaces() == Keyspaces.WITH_HISTORY;
     if (needed && !keyspace.hasHistory()) {
       throw CapstanException.of(
           Failure.OPERATION_UNSUPPORTED,

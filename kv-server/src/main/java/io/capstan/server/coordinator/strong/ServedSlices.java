@@ -5,10 +5,10 @@ import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.log.v1.AppliedRecord;
 import io.capstan.log.v1.OwnershipRecord;
+import io.capstan.protocol.OperationTraits;
 import io.capstan.ring.ShardLayout;
 import io.capstan.ring.ShardLayout.Part;
 import io.capstan.ring.SliceRanges;
-import io.capstan.server.coordinator.request.Routing;
 import io.capstan.server.coordinator.request.Scans;
 import io.capstan.server.strong.apply.RowReader;
 import io.capstan.v1.Keyspace;
@@ -84,7 +84,7 @@ record ServedSlices(ShardLayout layout, Keyspace keyspace, Part routed, RowReade
   private boolean serves(@Nullable OwnershipRecord state, Operation operation) {
     return servesAll(state)
         || (!Scans.isScan(operation)
-            && Routing.keys(operation).stream()
+            && OperationTraits.keys(operation).stream()
                 .allMatch(SliceRanges.keyFilter(served(state), keyspace.getHashTags())));
   }
 

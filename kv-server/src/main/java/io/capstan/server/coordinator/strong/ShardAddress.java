@@ -4,11 +4,12 @@ import com.google.protobuf.ByteString;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.protocol.Feature;
+import io.capstan.protocol.HistorySteps;
+import io.capstan.protocol.OperationTraits;
 import io.capstan.ring.KeyRanges;
 import io.capstan.ring.ShardLayout;
 import io.capstan.ring.ShardLayout.Part;
 import io.capstan.ring.SliceRanges;
-import io.capstan.server.coordinator.request.HistoryRequests;
 import io.capstan.server.coordinator.request.OperationRequest;
 import io.capstan.server.coordinator.request.Routing;
 import io.capstan.server.coordinator.request.Scans;
@@ -58,7 +59,9 @@ public record ShardAddress(int named, List<Part> parts) {
           operation.getReadChanges().hasFeed()
               ? ofFeed(state, keyspace, header, operation.getReadChanges().getFeed())
               : ofHistory(state, keyspace, request, operation.getReadChanges().getShard());
-      default -> ofKeys(state, keyspace, request);
+      case GET, PUT, DELETE, COMPARE_AND_SET, INCREMENT, TOUCH, GET_AND_SET ->
+          ofKeys(state, keyspace, request);
+      case BATCH_GET, BATCH_WRITE, TRANSACT, KIND_NOT_SET -> ofKeys(state, keyspace, request);
     };
   }
 
@@ -198,7 +201,7 @@ public record ShardAddress(int named, List<Part> parts) {
               .formatted(id));
     }
     if (layout.initialCount() > 1
-        && HistoryRequests.keys(request.operation()).stream()
+        && HistorySteps.keys(request.operation()).stream()
             .anyMatch(key -> layout.shardOf(keyspace, key.toByteArray()).getId() != id)) {
       throw CapstanException.of(
           Failure.CROSS_SHARD,
@@ -213,7 +216,7 @@ public record ShardAddress(int named, List<Part> parts) {
       ClusterState state, Keyspace keyspace, OperationRequest request) {
     ShardLayout layout = state.layout();
     OperationHeader header = request.header();
-    List<ByteString> keys = Routing.keys(request.operation());
+    List<ByteString> keys = OperationTraits.keys(request.operation());
     int slice = ShardLayout.sliceOf(keyspace.getHashTags(), keys.get(0).toByteArray());
     Shard owner = layout.shardOf(keyspace, slice);
     checkBatch(state, keyspace, request);

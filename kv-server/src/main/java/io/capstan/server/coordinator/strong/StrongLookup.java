@@ -8,7 +8,7 @@ import io.capstan.history.RecentChanges;
 import io.capstan.limits.Limits;
 import io.capstan.log.v1.OwnershipRecord;
 import io.capstan.protocol.Feature;
-import io.capstan.protocol.FollowerReads;
+import io.capstan.protocol.OperationTraits;
 import io.capstan.ring.ShardLayout.Part;
 import io.capstan.runtime.Threads;
 import io.capstan.runtime.Ticker;
@@ -148,7 +148,7 @@ final class StrongLookup {
   private CompletionStage<ReadPoint> readPoint() {
     if (given == Level.LEVEL_STRONG
         && request.header().getFollowerRead()
-        && FollowerReads.allows(request.operation())
+        && OperationTraits.allowsFollowerRead(request.operation())
         && state.supports(Feature.FOLLOWER_READS)) {
       return replica.log().followerReadPoint(request.deadlineNanos());
     }
@@ -312,7 +312,7 @@ final class StrongLookup {
     Scan scan = range();
     return Scans.isScan(read)
         ? Claim.range(incarnation, scan.getPrefix(), scan.getStart(), scan.getEnd(), false)
-        : Claim.reading(incarnation, Routing.keys(read));
+        : Claim.reading(incarnation, OperationTraits.keys(read));
   }
 
   CompletionStage<OperationResponse> changes(ReadPoint point, Ticker ticker) {
@@ -367,7 +367,21 @@ final class StrongLookup {
           outcome.setHistoryRead(
               node.history(replica, incarnation)
                   .read(request.operation().getHistoryRead(), node.clock().millis()));
-      default -> throw new AssertionError(request.operation().getKindCase());
+      case PUT,
+          DELETE,
+          COMPARE_AND_SET,
+          INCREMENT,
+          TOUCH,
+          GET_AND_SET,
+          BATCH_WRITE,
+          DELETE_RANGE,
+          HISTORY_WRITE,
+          OPEN_SESSION,
+          FIND_OUTCOME,
+          TRANSACT,
+          READ_CHANGES,
+          KIND_NOT_SET ->
+          throw new AssertionError(request.operation().getKindCase());
     }
     return response(point, version, outcome);
   }

@@ -5,6 +5,7 @@ import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.log.v1.Command;
 import io.capstan.protocol.Feature;
+import io.capstan.protocol.OperationTraits;
 import io.capstan.protocol.SnapshotRequests;
 import io.capstan.protocol.TransactSteps;
 import io.capstan.ring.ShardLayout.Part;
@@ -78,7 +79,7 @@ public final class StrongOperations {
     if (operation.hasTransact() || TransactionRequests.spansShards(state, keyspace, operation)) {
       return transact(state, part, keyspace, request);
     }
-    return StrongWrites.isWrite(operation)
+    return OperationTraits.mutates(operation)
         ? write(state, part, keyspace, request)
         : reads.read(state, replica(part.shard()), part, keyspace, request, snapshots, ticker);
   }
@@ -140,7 +141,7 @@ public final class StrongOperations {
     ShardReplica primary = replica(part.shard());
     Receipts receipts = new Receipts(state, self, request, primary);
     long deadline = request.deadlineNanos();
-    if (StrongWrites.isWrite(request.operation())) {
+    if (OperationTraits.mutates(request.operation())) {
       Plan plan = TransactionRequests.plan(state, keyspace, part, request);
       return request
           .span()

@@ -7,6 +7,7 @@ import io.capstan.error.Failure;
 import io.capstan.history.RecentChanges;
 import io.capstan.log.v1.OwnershipRecord;
 import io.capstan.protocol.Feature;
+import io.capstan.protocol.OperationTraits;
 import io.capstan.protocol.SnapshotRequests;
 import io.capstan.ring.KeyRanges;
 import io.capstan.ring.ShardLayout.Part;
@@ -145,9 +146,11 @@ public final class StrongReads {
 
   /** Returns true if a read can copy megabytes, and so takes turns with other keyspaces. */
   private static boolean isBulk(Operation read) {
-    return Scans.isScan(read)
-        || read.hasBatchGet()
-        || (read.getHistoryRead().hasRange() && !isSingleRow(read));
+    return switch (OperationTraits.of(read).rows()) {
+      case BATCH, RANGE -> true;
+      case IN_SHARD -> read.getHistoryRead().hasRange() && !isSingleRow(read);
+      case ONE, STEPS, NONE -> false;
+    };
   }
 
   static boolean isSingleRow(Operation read) {

@@ -1,20 +1,18 @@
 package io.capstan.server.coordinator.strong;
 
 import com.google.protobuf.ByteString;
-import io.capstan.error.CapstanException;
-import io.capstan.error.Failure;
 import io.capstan.limits.Limits;
 import io.capstan.log.v1.Batch;
 import io.capstan.log.v1.Command;
+import io.capstan.log.v1.HistoryCommand;
 import io.capstan.log.v1.Puts;
 import io.capstan.log.v1.Write;
 import io.capstan.log.v1.WriteOutcome;
-import io.capstan.protocol.TransactSteps;
 import io.capstan.ring.ShardLayout.Part;
-import io.capstan.server.coordinator.request.HistoryRequests;
 import io.capstan.server.coordinator.request.IdempotencyKeys;
 import io.capstan.server.coordinator.request.OperationRequest;
 import io.capstan.server.core.SessionTable;
+import io.capstan.v1.BatchGetResult;
 import io.capstan.v1.BatchWrite;
 import io.capstan.v1.BatchWriteResult;
 import io.capstan.v1.CompareAndSet;
@@ -97,7 +95,7 @@ public final class StrongWrites {
   }
 
   private static Command.Builder withOperation(Command.Builder command, Operation operation) {
-    switch (operation.getKindCase()) {
+    return switch (operation.getKindCase()) {
       case PUT -> command.setWrite(put(operation.getPut()));
       case DELETE -> command.setWrite(delete(operation.getDelete().getKey()));
       case COMPARE_AND_SET -> command.setWrite(compareAndSet(operation.getCompareAndSet()));
@@ -106,15 +104,16 @@ public final class StrongWrites {
       case GET_AND_SET -> command.setWrite(getAndSet(operation.getGetAndSet()));
       case BATCH_WRITE -> command.setBatch(batch(operation.getBatchWrite()));
       case DELETE_RANGE -> command.setDeleteRange(deleteRange(operation.getDeleteRange()));
-      case TRANSACT -> {} // the commit protocol adds the steps
-      case HISTORY_WRITE -> command.getHistoryBuilder().setRequest(operation.getHistoryWrite());
+      case TRANSACT -> command; // the commit protocol adds the steps
+      case HISTORY_WRITE ->
+          command.setHistory(HistoryCommand.newBuilder().setRequest(operation.getHistoryWrite()));
       case OPEN_SESSION ->
           command.setOpenSession(io.capstan.log.v1.OpenSession.getDefaultInstance());
       case FIND_OUTCOME ->
           command.setFindOutcome(io.capstan.log.v1.FindOutcome.getDefaultInstance());
-      default -> throw new AssertionError(operation.getKindCase());
-    }
-    return command;
+      case GET, BATCH_GET, SCAN, REVERSE_SCAN, HISTORY_READ, READ_CHANGES, KIND_NOT_SET ->
+          throw new AssertionError(operation.getKindCase());
+    };
   }
 
   private static Write put(Put put) {
@@ -213,7 +212,12 @@ public final class StrongWrites {
     if (done.getErrorValue() != 0) {
       return outcome.setError(error(done)).build();
     }
-    switch (operation.getKindCase()) {
+    return withResult(outcome, operation, done).build();
+  }
+
+  private static Outcome.Builder withResult(
+      Outcome.Builder outcome, Operation operation, WriteOutcome done) {
+    return switch (operation.getKindCase()) {
       case PUT -> outcome.setPut(PutResult.newBuilder().setVersion(done.getVersion()));
       case DELETE -> outcome.setDelete(deleted(done));
       case COMPARE_AND_SET -> outcome.setCompareAndSet(compared(done));
@@ -232,16 +236,20 @@ public final class StrongWrites {
           outcome.setDeleteRange(
               DeleteRangeResult.newBuilder().setDeleted(done.getNumber()).setNext(done.getNext()));
       case TRANSACT -> outcome.setTransact(TransactionRequests.result(done));
-      case BATCH_GET ->
-          done.getPartsList()
-              .forEach(part -> outcome.getBatchGetBuilder().addResults(part.getRow()));
+      case BATCH_GET -> outcome.setBatchGet(rows(done));
       case BATCH_WRITE -> outcome.setBatchWrite(batched(operation.getBatchWrite(), done));
       case HISTORY_WRITE ->
           outcome.setHistoryWrite(
               HistoryWrites.result(operation.getHistoryWrite(), done.getHistory()));
-      default -> throw new AssertionError(operation.getKindCase());
-    }
-    return outcome.build();
+      case GET, SCAN, REVERSE_SCAN, HISTORY_READ, READ_CHANGES, FIND_OUTCOME, KIND_NOT_SET ->
+          throw new AssertionError(operation.getKindCase());
+    };
+  }
+
+  private static BatchGetResult.Builder rows(WriteOutcome done) {
+    BatchGetResult.Builder rows = BatchGetResult.newBuilder();
+    done.getPartsList().forEach(part -> rows.addResults(part.getRow()));
+    return rows;
   }
 
   static Error error(WriteOutcome refusal) {
@@ -293,77 +301,5 @@ public final class StrongWrites {
       result.addResults(written);
     }
     return result.build();
-  }
-
-  /** Returns true if the write can add data. Deletes and changes of an expiry cannot. */
-  public static boolean grows(Operation operation) {
-    return switch (operation.getKindCase()) {
-      case DELETE, DELETE_RANGE, TOUCH -> false;
-      case COMPARE_AND_SET -> !operation.getCompareAndSet().hasDelete();
-      case GET_AND_SET -> !operation.getGetAndSet().hasDelete();
-      case BATCH_WRITE ->
-          !operation.getBatchWrite().getWritesList().stream()
-              .allMatch(write -> write.hasDelete() || write.getCompareAndSet().hasDelete());
-      case HISTORY_WRITE ->
-          operation.getHistoryWrite().hasGrant()
-              || !HistoryRequests.puts(operation.getHistoryWrite()).isEmpty();
-      case TRANSACT ->
-          operation.getTransact().getStepsList().stream()
-              .anyMatch(
-                  step ->
-                      step.hasPut()
-                          || step.hasIncrement()
-                          || step.hasBoundedIncrement()
-                          || step.getCompareAndSet().hasValue());
-      case OPEN_SESSION, FIND_OUTCOME -> false;
-      default -> true;
-    };
-  }
-
-  /** Returns the size in bytes of the largest value in a write. */
-  public static int longestValue(Operation operation) {
-    return switch (operation.getKindCase()) {
-      case PUT -> operation.getPut().getValue().size();
-      case COMPARE_AND_SET -> operation.getCompareAndSet().getValue().size();
-      case GET_AND_SET -> operation.getGetAndSet().getValue().size();
-      case BATCH_WRITE ->
-          operation.getBatchWrite().getWritesList().stream()
-              .mapToInt(
-                  write ->
-                      Math.max(
-                          write.getPut().getValue().size(),
-                          write.getCompareAndSet().getValue().size()))
-              .max()
-              .orElse(0);
-      case HISTORY_WRITE ->
-          HistoryRequests.puts(operation.getHistoryWrite()).stream()
-              .mapToInt(put -> put.getValue().size())
-              .max()
-              .orElse(0);
-      default -> 0;
-    };
-  }
-
-  /** Returns true if the operation modifies rows or sessions. */
-  public static boolean isWrite(Operation operation) {
-    return switch (operation.getKindCase()) {
-      case PUT,
-          DELETE,
-          COMPARE_AND_SET,
-          INCREMENT,
-          TOUCH,
-          GET_AND_SET,
-          BATCH_WRITE,
-          DELETE_RANGE,
-          HISTORY_WRITE,
-          OPEN_SESSION,
-          FIND_OUTCOME ->
-          true;
-      case TRANSACT -> TransactSteps.anyWrites(operation.getTransact());
-      case GET, BATCH_GET, SCAN, REVERSE_SCAN, HISTORY_READ, READ_CHANGES -> false;
-      case KIND_NOT_SET ->
-          throw CapstanException.of(
-              Failure.OPERATION_UNSUPPORTED, "this node does not support the operation");
-    };
   }
 }

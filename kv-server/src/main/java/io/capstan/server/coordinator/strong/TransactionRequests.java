@@ -11,12 +11,13 @@ import io.capstan.log.v1.Write;
 import io.capstan.log.v1.WriteOutcome;
 import io.capstan.protocol.Feature;
 import io.capstan.protocol.FeedOptions;
+import io.capstan.protocol.OperationTraits;
+import io.capstan.protocol.OperationTraits.Rows;
 import io.capstan.protocol.TransactSteps;
 import io.capstan.ring.ShardLayout;
 import io.capstan.ring.ShardLayout.Part;
 import io.capstan.server.coordinator.request.IdempotencyKeys;
 import io.capstan.server.coordinator.request.OperationRequest;
-import io.capstan.server.coordinator.request.Routing;
 import io.capstan.server.core.transaction.Plan;
 import io.capstan.server.core.transaction.Steps;
 import io.capstan.server.metadata.ClusterState;
@@ -84,9 +85,9 @@ public final class TransactionRequests {
 
   /** Returns true for a batch in a STRONG keyspace whose keys are in several shards. */
   static boolean spansShards(ClusterState state, Keyspace keyspace, Operation operation) {
-    return (operation.hasBatchGet() || operation.hasBatchWrite())
+    return OperationTraits.of(operation).rows() == Rows.BATCH
         && state.shards().size() > 1
-        && Routing.keys(operation).stream()
+        && OperationTraits.keys(operation).stream()
                 .mapToInt(key -> state.shardOf(keyspace, key.toByteArray()).getId())
                 .distinct()
                 .limit(2)
@@ -131,7 +132,7 @@ public final class TransactionRequests {
       }
     }
     Command.Builder identity =
-        StrongWrites.isWrite(operation)
+        OperationTraits.mutates(operation)
             ? StrongWrites.command(first, primary, request).toBuilder().clearKind()
             : Command.newBuilder().setKeyspaceIncarnation(first.getIncarnation());
     if (identity.hasIdempotency() && state.supports(Feature.IDEMPOTENCY_COPIES)) {

@@ -1,6 +1,7 @@
 package io.capstan.server.frontend.grpc;
 
 import io.capstan.error.CapstanException;
+import io.capstan.protocol.OperationTraits;
 import io.capstan.protocol.TransactSteps;
 import io.capstan.server.coordinator.Coordinator;
 import io.capstan.server.coordinator.gateway.LocalOperations;
@@ -66,7 +67,7 @@ public final class CheckedOperations implements LocalOperations {
   }
 
   private Need need(Caller caller, OperationHeader header, Operation operation) {
-    if (operation.hasOpenSession() || operation.hasFindOutcome()) {
+    if (OperationTraits.isOnSession(operation)) {
       // Sessions belong to a shard, not to a keyspace.
       return access.onlyBacksUp(caller)
           ? Need.of(Role.ROLE_WRITE, header.getKeyspace())
@@ -76,6 +77,7 @@ public final class CheckedOperations implements LocalOperations {
       return Need.of(Role.ROLE_BACKUP, ""); // kv backup follow
     }
     return Need.of(
-        Coordinator.isWrite(operation) ? Role.ROLE_WRITE : Role.ROLE_READ, header.getKeyspace());
+        OperationTraits.mutates(operation) ? Role.ROLE_WRITE : Role.ROLE_READ,
+        header.getKeyspace());
   }
 }

@@ -2,6 +2,7 @@ package io.capstan.server.frontend.grpc;
 
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
+import io.capstan.protocol.OperationTraits;
 import io.capstan.runtime.Futures;
 import io.capstan.server.config.Timeouts;
 import io.capstan.server.coordinator.Coordinator;
@@ -102,7 +103,7 @@ final class PipelineItems {
     Validation.check(item.getHeader(), item.getOperation());
     operations.check(
         ForwardedCallers.of(sender, item), frame.context(), item.getHeader(), item.getOperation());
-    if (frame.isClosed() && !Coordinator.isWrite(item.getOperation())) {
+    if (frame.isClosed() && !OperationTraits.mutates(item.getOperation())) {
       throw CapstanException.of(Failure.DEADLINE_EXCEEDED, "the client has closed the pipeline");
     }
     frame.backlog().admit(item.getOperation());

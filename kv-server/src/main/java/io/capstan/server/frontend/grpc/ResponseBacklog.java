@@ -3,9 +3,8 @@ package io.capstan.server.frontend.grpc;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.limits.Limits;
-import io.capstan.server.coordinator.Coordinator;
+import io.capstan.protocol.OperationTraits;
 import io.capstan.server.coordinator.request.OperationResponse;
-import io.capstan.server.coordinator.request.Scans;
 import io.capstan.server.transport.budget.StreamMemory;
 import io.capstan.v1.Operation;
 import io.capstan.v1.Outcome;
@@ -55,7 +54,8 @@ final class ResponseBacklog {
         admit(operation);
       }
       if (overflows(item)) {
-        if (isRead(operation) || item.getOutcome().getCompareAndSet().hasPresent()) {
+        if (OperationTraits.isRead(operation)
+            || item.getOutcome().getCompareAndSet().hasPresent()) {
           // Only a compare-and-set that was not applied returns a row.
           return item.toBuilder()
               .clearHeader()
@@ -75,7 +75,8 @@ final class ResponseBacklog {
       return item;
     } catch (CapstanException refusal) {
       OperationResponse error = OperationResponse.refused(refusal.error());
-      Outcome outcome = (isRead(operation) ? error : error.afterEarlierAttempt()).outcome();
+      Outcome outcome =
+          (OperationTraits.isRead(operation) ? error : error.afterEarlierAttempt()).outcome();
       return item.toBuilder().clearHeader().setOutcome(outcome).build();
     }
   }
@@ -96,7 +97,7 @@ final class ResponseBacklog {
     boolean full =
         queued > ANSWER_BYTES_MAX
             || (queued > SMALL_BACKLOG_BYTES && !memory.canQueue(Limits.VALUE_BYTES_MAX));
-    if (full && isRead(operation)) {
+    if (full && OperationTraits.isRead(operation)) {
       throw refusal();
     }
   }
@@ -110,14 +111,5 @@ final class ResponseBacklog {
             "unread response bytes on this pipeline: %d, at most %d"
                 .formatted(answerBytes.get(), ANSWER_BYTES_MAX))
         .withRetryAfterMillis(RETRY_AFTER_MILLIS);
-  }
-
-  private static boolean isRead(Operation operation) {
-    return operation.hasGet()
-        || operation.hasBatchGet()
-        || (operation.hasTransact() && !Coordinator.isWrite(operation))
-        || Scans.isScan(operation)
-        || operation.hasHistoryRead()
-        || operation.hasReadChanges();
   }
 }

@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.limits.Limits;
+import io.capstan.protocol.OperationTraits;
 import io.capstan.protocol.TransactSteps;
 import io.capstan.ring.KeyRanges;
 import io.capstan.ring.SliceRanges;
@@ -288,28 +289,20 @@ final class Validation {
     if (id.getSession() == 0 || id.getSequence() == 0) {
       throw invalid("cannot look up the outcome of a write that had no session");
     }
-    Operation write = lookup.getWrite();
-    boolean isWrite =
-        switch (write.getKindCase()) {
-          case GET,
-              BATCH_GET,
-              SCAN,
-              REVERSE_SCAN,
-              HISTORY_READ,
-              READ_CHANGES,
-              OPEN_SESSION,
-              FIND_OUTCOME,
-              KIND_NOT_SET ->
-              false;
-          case HISTORY_WRITE -> !write.getHistoryWrite().hasTransaction();
-          case BATCH_WRITE ->
-              write.getBatchWrite().getWritesList().stream()
-                  .noneMatch(part -> part.getKindCase() == BatchWrite.Write.KindCase.KIND_NOT_SET);
-          default -> true;
-        };
-    if (!isWrite) {
+    if (!hasRecordedOutcome(lookup.getWrite())) {
       throw invalid("to find the outcome of a write, name the kind of the write");
     }
+  }
+
+  /** Returns true if a shard records the outcome of such a write. The write may lack its fields. */
+  private static boolean hasRecordedOutcome(Operation write) {
+    return switch (OperationTraits.of(write).effect()) {
+      case WRITES, DEPENDS_ON_STEPS ->
+          !write.getHistoryWrite().hasTransaction()
+              && write.getBatchWrite().getWritesList().stream()
+                  .noneMatch(part -> part.getKindCase() == BatchWrite.Write.KindCase.KIND_NOT_SET);
+      case READS, CHANGES_SESSION, UNKNOWN -> false;
+    };
   }
 
   private static void deleteRange(DeleteRange request) {

@@ -19,6 +19,7 @@ import com.google.protobuf.ByteString;
 import io.capstan.limits.Limits;
 import io.capstan.log.v1.Command;
 import io.capstan.log.v1.WriteOutcome;
+import io.capstan.protocol.OperationTraits;
 import io.capstan.server.coordinator.Operations;
 import io.capstan.server.core.Commands;
 import io.capstan.v1.CompareAndSet;
@@ -82,7 +83,7 @@ class StrongWritesTest {
     WriteOutcome done = WriteOutcome.newBuilder().setNumber(7).setNext(text("p4")).build();
     assertEquals(7, outcome(operation, done).getDeleteRange().getDeleted());
     assertEquals(text("p4"), outcome(operation, done).getDeleteRange().getNext());
-    assertFalse(StrongWrites.grows(operation));
+    assertFalse(OperationTraits.grows(operation));
   }
 
   @Test
@@ -172,33 +173,33 @@ class StrongWritesTest {
 
   @Test
   void onlyWritesThatCanAddDataCountAsGrowing() {
-    assertTrue(StrongWrites.grows(put("k", "")));
-    assertTrue(StrongWrites.grows(increment("k", 1)));
-    assertTrue(StrongWrites.grows(compareAndSet(CompareAndSet.newBuilder())));
-    assertTrue(StrongWrites.grows(batch(delete("a"), put("b", ""))));
-    assertFalse(StrongWrites.grows(batch(delete("a"), delete("b"))));
+    assertTrue(OperationTraits.grows(put("k", "")));
+    assertTrue(OperationTraits.grows(increment("k", 1)));
+    assertTrue(OperationTraits.grows(compareAndSet(CompareAndSet.newBuilder())));
+    assertTrue(OperationTraits.grows(batch(delete("a"), put("b", ""))));
+    assertFalse(OperationTraits.grows(batch(delete("a"), delete("b"))));
     var bounded = Operation.newBuilder();
     bounded.getTransactBuilder().addStepsBuilder().getBoundedIncrementBuilder().setMin(0);
-    assertTrue(StrongWrites.grows(bounded.build()));
-    assertFalse(StrongWrites.grows(delete("k")));
-    assertFalse(StrongWrites.grows(getAndDelete("k")));
-    assertFalse(StrongWrites.grows(openSession(0)));
+    assertTrue(OperationTraits.grows(bounded.build()));
+    assertFalse(OperationTraits.grows(delete("k")));
+    assertFalse(OperationTraits.grows(getAndDelete("k")));
+    assertFalse(OperationTraits.grows(openSession(0)));
   }
 
   @Test
   void isWriteDistinguishesWritesFromReads() {
-    assertFalse(StrongWrites.isWrite(get("k")));
-    assertFalse(StrongWrites.isWrite(Operations.batchGet(List.of("a"))));
-    assertTrue(StrongWrites.isWrite(put("k", "v")));
-    assertTrue(StrongWrites.isWrite(openSession(0)));
+    assertFalse(OperationTraits.mutates(get("k")));
+    assertFalse(OperationTraits.mutates(Operations.batchGet(List.of("a"))));
+    assertTrue(OperationTraits.mutates(put("k", "v")));
+    assertTrue(OperationTraits.mutates(openSession(0)));
   }
 
   @Test
   void longestValueIsTheMaximumOverAllWrites() {
     var swap = CompareAndSet.newBuilder().setAbsent(true).setValue(text("12345"));
-    assertEquals(5, StrongWrites.longestValue(batch(put("a", "1"), compareAndSet(swap))));
-    assertEquals(3, StrongWrites.longestValue(put("a", "123")));
-    assertEquals(3, StrongWrites.longestValue(getAndSet("a", "123")));
-    assertEquals(0, StrongWrites.longestValue(delete("a")));
+    assertEquals(5, OperationTraits.longestValue(batch(put("a", "1"), compareAndSet(swap))));
+    assertEquals(3, OperationTraits.longestValue(put("a", "123")));
+    assertEquals(3, OperationTraits.longestValue(getAndSet("a", "123")));
+    assertEquals(0, OperationTraits.longestValue(delete("a")));
   }
 }

@@ -1,4 +1,4 @@
-package io.capstan.server.coordinator.request;
+package io.capstan.protocol;
 
 import com.google.protobuf.ByteString;
 import io.capstan.ring.KeyRanges;
@@ -11,8 +11,8 @@ import java.util.List;
 import java.util.function.Consumer;
 
 /** The keys and puts of requests to keyspaces with history, including nested transactions. */
-public final class HistoryRequests {
-  private HistoryRequests() {}
+public final class HistorySteps {
+  private HistorySteps() {}
 
   /** Returns the puts in all branches of the transaction. */
   public static List<Transaction.Put> puts(HistoryWrite write) {
