@@ -339,6 +339,20 @@ class CoordinatorTest {
   }
 
   @Test
+  void aCrdtWriteIsRefusedInABatchAsItIsAlone() {
+    Operation.Builder put = put("k", "v").toBuilder();
+    put.getPutBuilder().getCrdtBuilder();
+    Operation.Builder delete = Operations.delete("k").toBuilder();
+    delete.getDeleteBuilder().getCrdtBuilder();
+    for (Operation write : List.of(put.build(), delete.build())) {
+      assertRefused(Failure.INVALID_ARGUMENT, "a CRDT operation", node.outcome(write));
+      assertRefused(
+          Failure.INVALID_ARGUMENT, "a CRDT operation", node.outcome(Operations.batch(write)));
+    }
+    assertEquals(List.of(), node.shard.written);
+  }
+
+  @Test
   void anUnknownOperationIsRefused() {
     assertRefused(
         Failure.OPERATION_UNSUPPORTED,

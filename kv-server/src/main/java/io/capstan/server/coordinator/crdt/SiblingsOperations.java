@@ -12,6 +12,7 @@ import io.capstan.server.coordinator.eventual.EventualScans;
 import io.capstan.server.coordinator.eventual.EventualWrites;
 import io.capstan.server.coordinator.request.OperationResponse;
 import io.capstan.server.eventual.quorum.SliceQuorums;
+import io.capstan.v1.BatchWrite;
 import io.capstan.v1.Keyspace;
 import io.capstan.v1.Operation;
 import java.util.Optional;
@@ -79,11 +80,22 @@ public final class SiblingsOperations {
       if (!keyspace.getSiblings()
           || CrdtKey.containing(key).isEmpty()
           || PartKey.parse(key).isPresent()) {
-        throw CapstanException.of(
-            Failure.INVALID_ARGUMENT,
-            "a CRDT operation needs the key of a state row in a keyspace with siblings");
+        throw notAStateRow();
+      }
+    } else if (operation.hasBatchWrite() && !keyspace.getSiblings()) {
+      // A keyspace with siblings refuses every batch.
+      for (BatchWrite.Write write : operation.getBatchWrite().getWritesList()) {
+        if (write.getPut().hasCrdt() || write.getDelete().hasCrdt()) {
+          throw notAStateRow();
+        }
       }
     }
+  }
+
+  private static CapstanException notAStateRow() {
+    return CapstanException.of(
+        Failure.INVALID_ARGUMENT,
+        "a CRDT operation needs the key of a state row in a keyspace with siblings");
   }
 
   /**
