@@ -39,7 +39,7 @@ import org.jspecify.annotations.Nullable;
 /** Bugs that the simulation must find, injected as substitutes for node components. */
 enum PlantedBug {
   /** A node that has lost rows rejoins quorums after merging with only one peer. */
-  REBUILT_FROM_ONE {
+  REBUILT_FROM_ONE(4) {
     @Override
     Substitutes plant() {
       return new Substitutes() {
@@ -54,7 +54,7 @@ enum PlantedBug {
   },
 
   /** Writes made during the copy of a slice are applied before its files are ingested. */
-  INGESTED_OVER_WRITES {
+  INGESTED_OVER_WRITES(1) {
     @Override
     Substitutes plant() {
       return new Substitutes() {
@@ -66,8 +66,9 @@ enum PlantedBug {
       };
     }
   },
+
   /** A retried write gets a new stamp from the coordinator. */
-  RETRY_WITH_NEW_STAMP {
+  RETRY_WITH_NEW_STAMP(1) {
     @Override
     Substitutes plant() {
       return new Substitutes() {
@@ -82,7 +83,7 @@ enum PlantedBug {
   },
 
   /** A hint counts as a replica that has stored the write. */
-  HINT_COUNTED {
+  HINT_COUNTED(4) {
     @Override
     Substitutes plant() {
       return new Substitutes() {
@@ -95,7 +96,7 @@ enum PlantedBug {
   },
 
   /** Reads skip read repair, but report their result as settled. */
-  REPAIR_SKIPPED {
+  REPAIR_SKIPPED(24) {
     @Override
     Substitutes plant() {
       return new Substitutes() {
@@ -108,7 +109,7 @@ enum PlantedBug {
   },
 
   /** Replicas serve coordinators that have a stale placement epoch. */
-  EPOCH_IGNORED {
+  EPOCH_IGNORED(3) {
     @Override
     Substitutes plant() {
       return new Substitutes() {
@@ -121,7 +122,7 @@ enum PlantedBug {
   },
 
   /** A key that was evicted from a token counts as one that the session has never seen. */
-  EVICTION_IGNORED {
+  EVICTION_IGNORED(423) {
     @Override
     Substitutes plant() {
       return new Substitutes() {
@@ -134,7 +135,7 @@ enum PlantedBug {
   },
 
   /** A node treats a session's floor as met once it has seen a later stamp for any key. */
-  SCALAR_FLOOR {
+  SCALAR_FLOOR(4) {
     @Override
     Substitutes plant() {
       return new Substitutes() {
@@ -147,7 +148,7 @@ enum PlantedBug {
   },
 
   /** A row and its Merkle tree leaf are updated from an old row read outside the lock. */
-  LEAF_WITHOUT_LOCK {
+  LEAF_WITHOUT_LOCK(1) {
     @Override
     Substitutes plant() {
       return new Substitutes() {
@@ -161,7 +162,7 @@ enum PlantedBug {
   },
 
   /** A sync also acknowledges the batches that were written after it began. */
-  WRITTEN_DURING_SYNC {
+  WRITTEN_DURING_SYNC(1) {
     @Override
     Substitutes plant() {
       return new Substitutes() {
@@ -175,7 +176,7 @@ enum PlantedBug {
   },
 
   /** A node removes tombstones without proof that all replicas have them. */
-  PURGE_WITHOUT_PROOF {
+  PURGE_WITHOUT_PROOF(1) {
     @Override
     Substitutes plant() {
       return new Substitutes() {
@@ -189,7 +190,7 @@ enum PlantedBug {
   },
 
   /** A node restores its saved Merkle trees even if it has written rows and crashed since. */
-  STALE_TREES_RESTORED {
+  STALE_TREES_RESTORED(78) {
     @Override
     Substitutes plant() {
       return new Substitutes() {
@@ -200,8 +201,9 @@ enum PlantedBug {
       };
     }
   },
+
   /** A replica confirms a read whenever it has no leaf that contradicts the coordinator's. */
-  MISSING_LEAF_CONFIRMS {
+  MISSING_LEAF_CONFIRMS(1) {
     @Override
     Substitutes plant() {
       return new Substitutes() {
@@ -221,8 +223,9 @@ enum PlantedBug {
       };
     }
   },
+
   /** Anti-entropy never runs. */
-  COMPARISON_SKIPPED {
+  COMPARISON_SKIPPED(7) {
     @Override
     Substitutes plant() {
       return new Substitutes() {
@@ -235,7 +238,7 @@ enum PlantedBug {
   },
 
   /** A new replica of a slice counts in quorums before it has the rows. */
-  NEWCOMER_COUNTED {
+  NEWCOMER_COUNTED(108) {
     @Override
     Substitutes plant() {
       return new Substitutes() {
@@ -246,6 +249,13 @@ enum PlantedBug {
       };
     }
   };
+
+  /** A seed that finds the bug. */
+  final long seed;
+
+  PlantedBug(long seed) {
+    this.seed = seed;
+  }
 
   /** Creates the substitutes for one run. */
   abstract Substitutes plant();

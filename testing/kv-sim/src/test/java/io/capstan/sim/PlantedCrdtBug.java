@@ -23,7 +23,7 @@ import java.util.concurrent.CompletionStage;
 /** Bugs of release 2 in CRDTs, stamps and sessions, each with the violation that reveals it. */
 enum PlantedCrdtBug {
   /** An update is a put followed by a separate delete. */
-  UPDATE_IN_TWO_STEPS("never deleted") {
+  UPDATE_IN_TWO_STEPS(160, "never deleted") {
     @Override
     List<CrdtState> updates(CrdtState own, Set<Long> deletedWriters) {
       return own.getEntriesCount() == 1 && own.getRemovedCount() > 0
@@ -33,7 +33,7 @@ enum PlantedCrdtBug {
   },
 
   /** Every replaced value leaves a tombstone of its own. */
-  TOMBSTONE_PER_UPDATE("grows with every update") {
+  TOMBSTONE_PER_UPDATE(30, "grows with every update") {
     @Override
     List<CrdtState> updates(CrdtState own, Set<Long> deletedWriters) {
       CrdtState.Builder changed = own.toBuilder();
@@ -43,7 +43,7 @@ enum PlantedCrdtBug {
   },
 
   /** A writer's total stays forever. */
-  TOTALS_NEVER_FOLDED("not folded") {
+  TOTALS_NEVER_FOLDED(4, "not folded") {
     @Override
     List<CrdtState> updates(CrdtState own, Set<Long> deletedWriters) {
       CrdtState.Builder changed = own.toBuilder();
@@ -59,7 +59,7 @@ enum PlantedCrdtBug {
   },
 
   /** A writer's whole total counts again when it adds to a deleted counter. */
-  DELETED_COUNTER_RETURNS("back after its removal") {
+  DELETED_COUNTER_RETURNS(5, "back after its removal") {
     @Override
     List<CrdtState> updates(CrdtState own, Set<Long> deletedWriters) {
       own.getCounter()
@@ -77,7 +77,7 @@ enum PlantedCrdtBug {
   },
 
   /** A read of a CRDT repairs nothing. */
-  READS_NOT_MONOTONIC("missing, although nobody removed it") {
+  READS_NOT_MONOTONIC(40, "missing, although nobody removed it") {
     @Override
     Substitutes plant() {
       return PlantedBug.REPAIR_SKIPPED.plant();
@@ -85,7 +85,7 @@ enum PlantedCrdtBug {
   },
 
   /** A client's stamps never go back, even after a node has rejected one. */
-  STAMPS_STAY_AHEAD("still stamps its writes in the future") {
+  STAMPS_STAY_AHEAD(40, "still stamps its writes in the future") {
     @Override
     ClientBugs plantInClients() {
       Map<String, HybridTime> last = new HashMap<>();
@@ -100,7 +100,7 @@ enum PlantedCrdtBug {
   },
 
   /** The floor that a session has evicted in one keyspace binds all keyspaces. */
-  EVICTION_BINDS_ALL_KEYSPACES("because of another keyspace") {
+  EVICTION_BINDS_ALL_KEYSPACES(25, "because of another keyspace") {
     @Override
     ClientBugs plantInClients() {
       return new ClientBugs() {
@@ -112,9 +112,13 @@ enum PlantedCrdtBug {
     }
   };
 
+  /** A seed that finds the bug. */
+  final long seed;
+
   final String violation;
 
-  PlantedCrdtBug(String violation) {
+  PlantedCrdtBug(long seed, String violation) {
+    this.seed = seed;
     this.violation = violation;
   }
 

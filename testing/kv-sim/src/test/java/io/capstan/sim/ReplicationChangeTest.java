@@ -1,7 +1,5 @@
 package io.capstan.sim;
 
-import static org.junit.jupiter.api.Assertions.assertEquals;
-
 import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
 import io.capstan.server.node.Substitutes;
@@ -9,7 +7,6 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.SplittableRandom;
-import java.util.stream.LongStream;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -26,22 +23,21 @@ class ReplicationChangeTest {
 
   @Test
   void theGuaranteesHoldForTheFirstSeeds() {
-    assertEquals(List.of(), violations(8));
+    assertNoViolations(8);
   }
 
   @Test
   @Tag("slow")
   void theGuaranteesHoldForManySeeds() {
-    assertEquals(List.of(), violations(Integer.getInteger("capstan.simulation.seeds", 1_000)));
+    assertNoViolations(Seeds.count(1_000));
   }
 
-  private static List<String> violations(int seeds) {
-    return LongStream.rangeClosed(1, seeds)
-        .mapToObj(Plan::of)
-        .filter(plan -> plan.moves() && plan.isUpgraded())
-        .map(plan -> new SimulatedCluster(withChanges(plan), Substitutes.NONE).run())
-        .flatMap(run -> run.violation().stream().map(what -> "seed " + run.seed() + ": " + what))
-        .toList();
+  private static void assertNoViolations(int seeds) {
+    var unused =
+        Seeds.runWithoutViolations(
+            Seeds.series(seeds).filter(seed -> Plan.of(seed).moves() && Plan.of(seed).isUpgraded()),
+            seed -> new SimulatedCluster(withChanges(Plan.of(seed)), Substitutes.NONE).run(),
+            Outcome::violation);
   }
 
   private static Plan withChanges(Plan plan) {

@@ -19,24 +19,20 @@ import java.util.List;
 import java.util.Optional;
 import java.util.ServiceLoader;
 import java.util.Set;
-import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.stream.LongStream;
-import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
-import org.junit.jupiter.params.provider.ValueSource;
 import org.slf4j.LoggerFactory;
 
 class SimulationTest {
   private static final int FEW_SEEDS = 20;
 
-  /** The length of the slow series; {@code -Dcapstan.simulation.seeds=10000} runs more. */
-  private static final int SEEDS = Integer.getInteger("capstan.simulation.seeds", 2_000);
-
+  private static final int SEEDS = Seeds.count(2_000);
   private static final int SEEDS_TO_FIND_A_RARE_BUG = 10_000;
   private static final int SEEDS_TO_FIND_A_BUG = 1_000;
   private static final double COVERAGE_PERCENT_MIN = 1;
@@ -79,7 +75,7 @@ class SimulationTest {
   @Tag("slow")
   void aSessionThatTreatsALocalWriteAsGlobalIsDetected() {
     String violation =
-        assertFound("local-write-as-global", () -> broken("local-write-as-global"), true);
+        assertFound("local-write-as-global", 7, () -> broken("local-write-as-global"), true);
     assertTrue(violation.contains("LEVEL_SESSION"), violation);
   }
 
@@ -110,24 +106,22 @@ class SimulationTest {
             new Step.Wipe(5_000, "n1"),
             new Step.Read(12_000, 0, 0, io.capstan.v1.Level.LEVEL_SESSION, local));
     Plan plan =
-        LongStream.rangeClosed(1, FEW_SEEDS)
-            .mapToObj(seed -> new Plan(seed, 9, 1, 2, 0, steps, 14_000, true))
-            .filter(each -> run(each, anySources).violation().orElse("").contains("LEVEL_SESSION"))
-            .findFirst()
-            .orElseThrow();
+        Seeds.find(
+            "a rebuild from any sources",
+            1,
+            FEW_SEEDS,
+            seed ->
+                Optional.of(new Plan(seed, 9, 1, 2, 0, steps, 14_000, true))
+                    .filter(each -> violates(run(each, anySources), "LEVEL_SESSION")));
 
     assertEquals(Optional.empty(), run(plan, Substitutes.NONE).violation());
   }
 
   private static List<Outcome> runWithoutViolations(int seeds, boolean hasRegions) {
-    List<Outcome> outcomes =
-        LongStream.rangeClosed(1, seeds)
-            .parallel()
-            .mapToObj(seed -> run(Plan.of(seed, hasRegions), Substitutes.NONE))
-            .toList();
-    assertEquals(
-        List.of(), outcomes.stream().filter(each -> each.violation().isPresent()).toList());
-    return outcomes;
+    return Seeds.runWithoutViolations(
+        Seeds.series(seeds),
+        seed -> run(Plan.of(seed, hasRegions), Substitutes.NONE),
+        Outcome::violation);
   }
 
   @Test
@@ -166,8 +160,11 @@ class SimulationTest {
   @Test
   @Tag("slow")
   void onlyAntiEntropyCountsAsComparisonCoverage() {
-    for (long seed = 1; seed <= 50; seed++) {
-      Outcome outcome = run(Plan.of(seed), PlantedBug.COMPARISON_SKIPPED.plant());
+    List<Outcome> outcomes =
+        Seeds.inParallel(
+            LongStream.rangeClosed(1, 50),
+            seed -> run(Plan.of(seed), PlantedBug.COMPARISON_SKIPPED.plant()));
+    for (Outcome outcome : outcomes) {
       assertTrue(
           outcome.cells().stream().noneMatch(cell -> cell.mechanism() == Mechanism.COMPARISON),
           outcome::toString);
@@ -181,93 +178,80 @@ class SimulationTest {
   }
 
   @ParameterizedTest
-  @ValueSource(
-      strings = {"answer-before-quorum", "lost-hints", "stale-session-floor", "wall-clock-lww"})
-  void aBrokenModeIsDetected(String fault) {
-    assertFound(fault, () -> broken(fault));
+  @CsvSource({
+    "answer-before-quorum, 3",
+    "lost-hints, 3",
+    "stale-session-floor, 4",
+    "wall-clock-lww, 1"
+  })
+  void aBrokenModeIsDetected(String fault, long seed) {
+    assertFound(fault, seed, () -> broken(fault), false);
   }
 
   @Test
   void acknowledgingABatchThatWasWrittenDuringASyncIsDetected() {
-    assertFound(PlantedBug.WRITTEN_DURING_SYNC.name(), PlantedBug.WRITTEN_DURING_SYNC::plant);
+    aPlantedBugIsFound(PlantedBug.WRITTEN_DURING_SYNC);
   }
 
   @ParameterizedTest
   @EnumSource
   @Tag("slow")
   void aPlantedBugIsFound(PlantedBug bug) {
-    assertFound(bug.name(), bug::plant);
+    assertFound(bug.name(), bug.seed, bug::plant, false);
   }
 
   @ParameterizedTest
   @EnumSource
   @Tag("slow")
   void aBugOfRelease2IsFound(PlantedCrdtBug bug) {
-    long seed =
-        search(
-                SEEDS_TO_FIND_A_RARE_BUG,
-                seeds ->
-                    seeds
-                        .mapToObj(Plan::of)
-                        .filter(Plan::hasCrdts)
-                        .map(
-                            plan ->
-                                new SimulatedCluster(plan, bug.plant(), bug.plantInClients()).run())
-                        .filter(
-                            outcome ->
-                                outcome
-                                    .violation()
-                                    .filter(what -> what.contains(bug.violation))
-                                    .isPresent()))
-            .orElseThrow(() -> new AssertionError(bug + " is not found"))
-            .seed();
-    assertEquals(Optional.empty(), run(Plan.of(seed), Substitutes.NONE).violation());
-    System.out.printf("[measured] %s is found by seed %d%n", bug, seed);
-  }
-
-  private static void assertFound(String name, Supplier<Substitutes> planted) {
-    assertFound(name, planted, false);
+    Outcome found =
+        Seeds.find(
+            bug.name(),
+            bug.seed,
+            SEEDS_TO_FIND_A_RARE_BUG,
+            seed ->
+                Optional.of(Plan.of(seed))
+                    .filter(Plan::hasCrdts)
+                    .map(
+                        plan -> new SimulatedCluster(plan, bug.plant(), bug.plantInClients()).run())
+                    .filter(outcome -> violates(outcome, bug.violation)));
+    assertEquals(Optional.empty(), run(Plan.of(found.seed()), Substitutes.NONE).violation());
   }
 
   private static String assertFound(
-      String name, Supplier<Substitutes> planted, boolean hasRegions) {
-
-    Outcome first =
-        search(
-                SEEDS_TO_FIND_A_BUG,
-                seeds ->
-                    seeds
-                        .mapToObj(seed -> run(Plan.of(seed, hasRegions), planted.get()))
-                        .filter(outcome -> outcome.violation().isPresent()))
-            .orElseThrow(() -> new AssertionError(name + " is not found"));
+      String name, long storedSeed, Supplier<Substitutes> planted, boolean hasRegions) {
+    Outcome found =
+        Seeds.find(
+            name,
+            storedSeed,
+            SEEDS_TO_FIND_A_BUG,
+            seed ->
+                Optional.of(run(Plan.of(seed, hasRegions), planted.get()))
+                    .filter(outcome -> outcome.violation().isPresent()));
     assertEquals(
-        Optional.empty(), run(Plan.of(first.seed(), hasRegions), Substitutes.NONE).violation());
-    System.out.printf("[measured] %s is found by seed %d%n", name, first.seed());
-    return first.violation().orElseThrow();
+        Optional.empty(), run(Plan.of(found.seed(), hasRegions), Substitutes.NONE).violation());
+    return found.violation().orElseThrow();
   }
 
-  /** Returns the match of the lowest seed. Seeds run in parallel, in batches that grow. */
-  private static Optional<Outcome> search(
-      int seedsMax, Function<LongStream, Stream<Outcome>> matches) {
-    Optional<Outcome> found = Optional.empty();
-    for (long first = 1; found.isEmpty() && first <= seedsMax; ) {
-      long last = Math.min(seedsMax, first + first / 4);
-      found = matches.apply(LongStream.rangeClosed(first, last).parallel()).findFirst();
-      first = last + 1;
-    }
-    return found;
+  private static boolean violates(Outcome outcome, String text) {
+    return outcome.violation().filter(what -> what.contains(text)).isPresent();
   }
 
   /** Violations are rare, because replicas consult each other before they refuse an old row. */
   @Test
   @Tag("slow")
   void purgingTombstonesByAgeAloneViolatesAGuarantee() {
-    assertTrue(
-        LongStream.rangeClosed(1, SEEDS_TO_FIND_A_RARE_BUG)
-            .filter(seed -> Plan.of(seed).purges())
-            .parallel()
-            .mapToObj(Plan::of)
-            .anyMatch(plan -> run(purgedByAge(plan), Substitutes.NONE).violation().isPresent()));
+    Outcome found =
+        Seeds.find(
+            "purging by age",
+            68,
+            SEEDS_TO_FIND_A_RARE_BUG,
+            seed ->
+                Optional.of(Plan.of(seed))
+                    .filter(Plan::purges)
+                    .map(plan -> run(purgedByAge(plan), Substitutes.NONE))
+                    .filter(outcome -> outcome.violation().isPresent()));
+    assertEquals(Optional.empty(), run(Plan.of(found.seed()), Substitutes.NONE).violation());
   }
 
   private static Plan purgedByAge(Plan plan) {

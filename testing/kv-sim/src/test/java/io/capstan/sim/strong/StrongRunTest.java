@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
+import static org.junit.jupiter.params.provider.Arguments.arguments;
 
 import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
@@ -20,9 +21,11 @@ import io.capstan.faults.StaleSessionFloor;
 import io.capstan.faults.TornSnapshots;
 import io.capstan.faults.UncheckedFollowerReads;
 import io.capstan.server.node.Substitutes;
+import io.capstan.sim.Seeds;
 import io.capstan.sim.strong.cluster.UnappliedCommits;
 import io.capstan.sim.strong.model.Count;
 import java.io.File;
+import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -32,17 +35,19 @@ import java.util.function.LongFunction;
 import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 import java.util.stream.LongStream;
+import java.util.stream.Stream;
 import javax.tools.ToolProvider;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
+import org.junit.jupiter.params.provider.Arguments;
+import org.junit.jupiter.params.provider.MethodSource;
 import org.slf4j.LoggerFactory;
 
 class StrongRunTest {
-  private static final int SEEDS = Integer.getInteger("capstan.simulation.seeds", 2_000);
+  private static final int SEEDS = Seeds.count(2_000);
   private static final int SEEDS_TO_FIND_A_BUG = 1_000;
   private static final int REPLAYED_SEEDS = 30;
   private static final String CLASS_PATH = System.getProperty("java.class.path");
@@ -68,24 +73,26 @@ class StrongRunTest {
     }
   }
 
+  static Stream<Arguments> brokenServersAndSeeds() {
+    return Stream.of(
+        arguments(new CommitBeforePrepares(), 1),
+        arguments(new IntentsVisible(), 1),
+        arguments(new NoReadValidation(), 1),
+        arguments(new NoRangeLocks(), 6),
+        arguments(new TornSnapshots(), 1),
+        arguments(new LocalStrongReads(), 40),
+        arguments(new StaleSessionFloor(), 5),
+        arguments(new SourceKeepsServing(), 3),
+        arguments(new MigrateWithoutOutcomes(), 3));
+  }
+
   @Tag("slow")
   @ParameterizedTest
-  @ValueSource(
-      classes = {
-        CommitBeforePrepares.class,
-        IntentsVisible.class,
-        NoReadValidation.class,
-        NoRangeLocks.class,
-        TornSnapshots.class,
-        LocalStrongReads.class,
-        StaleSessionFloor.class,
-        SourceKeepsServing.class,
-        MigrateWithoutOutcomes.class
-      })
-  void aBrokenServerIsFound(Class<? extends Substitutes> bug) throws Exception {
-    StrongOutcome found = firstViolation(bug.getConstructor().newInstance());
+  @MethodSource("brokenServersAndSeeds")
+  void aBrokenServerIsFound(Substitutes bug, long storedSeed) {
+    StrongOutcome found =
+        find(bug.getClass().getSimpleName(), storedSeed, seed -> run(seed, bug), "");
 
-    System.out.println(bug.getSimpleName() + ": seed " + found.seed() + " " + found.violation());
     assertFalse(
         found.violation().orElseThrow().matches(".*(a task failed|internal error).*"),
         found::toString);
@@ -96,29 +103,29 @@ class StrongRunTest {
   @Tag("slow")
   void aFollowerThatSkipsItsLeadershipCheckIsFound() {
     assertFound(
-        "no state during",
-        firstViolation(seed -> run(seed, new UncheckedFollowerReads()), "no state during"));
+        "UncheckedFollowerReads",
+        4,
+        seed -> run(seed, new UncheckedFollowerReads()),
+        "no state during");
   }
 
   @Test
   @Tag("slow")
   void aFollowerThatAppliesEntriesBeforeItsLeaderIsFound() {
     assertFound(
-        "no state during",
-        firstViolation(seed -> run(seed, new UnappliedCommits()), "no state during"));
+        "UnappliedCommits", 38, seed -> run(seed, new UnappliedCommits()), "no state during");
   }
 
   @Test
   @Tag("slow")
   void aPackThatBypassesDeduplicationIsFound() {
-    assertFound(
-        "applied twice", firstViolation(seed -> run(seed, new UnrecordedPacks()), "applied twice"));
+    assertFound("UnrecordedPacks", 1, seed -> run(seed, new UnrecordedPacks()), "applied twice");
   }
 
   @Test
   @Tag("slow")
   void aFeedThatSkipsAnEventIsFound() {
-    assertFound("the feed", firstViolation(new FeedSkipsEvents()));
+    assertFound("FeedSkipsEvents", 1, seed -> run(seed, new FeedSkipsEvents()), "the feed");
   }
 
   /** The cache postdates its proofs, so it keeps answering when no more pages arrive. */
@@ -129,14 +136,15 @@ class StrongRunTest {
         next -> (page, sentNanos) -> next.onPage(page, sentNanos + TimeUnit.HOURS.toNanos(1));
 
     assertFound(
-        "staler than its bound",
-        firstViolation(
-            seed -> StrongRun.of(StrongPlan.of(seed), Substitutes.NONE, bug, null), "its bound"));
+        "a cache that postdates its proofs",
+        22,
+        seed -> StrongRun.of(StrongPlan.of(seed), Substitutes.NONE, bug, null),
+        "staler than its bound");
   }
 
-  private static void assertFound(String text, StrongOutcome found) {
-    System.out.println("seed " + found.seed() + " " + found.violation());
-    assertTrue(found.violation().orElseThrow().contains(text), found::toString);
+  private static void assertFound(
+      String bug, long storedSeed, LongFunction<StrongOutcome> runs, String text) {
+    StrongOutcome found = find(bug, storedSeed, runs, text);
     assertEquals(Optional.empty(), run(found.seed(), Substitutes.NONE).violation());
   }
 
@@ -165,7 +173,7 @@ class StrongRunTest {
                 classes.toString(),
                 source.toString()));
 
-    String found = inNewJvm(classes + File.pathSeparator + CLASS_PATH, "search");
+    String found = outputOf(startJvm(classes + File.pathSeparator + CLASS_PATH, "find"));
 
     System.out.println(found);
     assertTrue(found.contains("a session saw half of its own transaction"), found);
@@ -174,28 +182,39 @@ class StrongRunTest {
   @Test
   @Tag("slow")
   void seedsReplayExactlyInAnotherJvm() throws Exception {
-    assertEquals(replay(), inNewJvm(CLASS_PATH, "replay"));
+    Process other = startJvm(CLASS_PATH, "replay");
+    try {
+      assertEquals(replay(), outputOf(other));
+    } finally {
+      other.destroy();
+    }
   }
 
   /** Runs in the JVMs that the tests start. */
   public static void main(String[] arguments) {
     disableLogs();
-    System.out.print(arguments[0].equals("replay") ? replay() : firstViolation(Substitutes.NONE));
+    System.out.print(
+        arguments[0].equals("replay")
+            ? replay()
+            : find("the half-read transaction", 18, seed -> run(seed, Substitutes.NONE), ""));
   }
 
-  private static String inNewJvm(String classPath, String task) throws Exception {
+  private static Process startJvm(String classPath, String task) throws IOException {
     String java = Path.of(System.getProperty("java.home"), "bin", "java").toString();
-    Process process =
-        new ProcessBuilder(
-                java,
-                "-Xmx512m",
-                "-XX:TieredStopAtLevel=1",
-                "-cp",
-                classPath,
-                StrongRunTest.class.getName(),
-                task)
-            .redirectError(ProcessBuilder.Redirect.INHERIT)
-            .start();
+    return new ProcessBuilder(
+            java,
+            "-Xmx512m",
+            "-XX:+UseSerialGC",
+            "-XX:TieredStopAtLevel=1",
+            "-cp",
+            classPath,
+            StrongRunTest.class.getName(),
+            task)
+        .redirectError(ProcessBuilder.Redirect.INHERIT)
+        .start();
+  }
+
+  private static String outputOf(Process process) throws IOException {
     try {
       return new String(process.getInputStream().readAllBytes(), UTF_8);
     } finally {
@@ -209,27 +228,21 @@ class StrongRunTest {
         .collect(Collectors.joining("\n"));
   }
 
-  private static StrongOutcome firstViolation(Substitutes bug) {
-    return firstViolation(seed -> run(seed, bug), "");
-  }
-
-  private static StrongOutcome firstViolation(LongFunction<StrongOutcome> runs, String text) {
-    return LongStream.rangeClosed(1, SEEDS_TO_FIND_A_BUG)
-        .mapToObj(runs)
-        .filter(each -> each.violation().filter(found -> found.contains(text)).isPresent())
-        .findFirst()
-        .orElseThrow(() -> new AssertionError("no seed has found the bug"));
+  /** Returns a run whose violation contains the text. */
+  private static StrongOutcome find(
+      String bug, long storedSeed, LongFunction<StrongOutcome> runs, String text) {
+    return Seeds.find(
+        bug,
+        storedSeed,
+        SEEDS_TO_FIND_A_BUG,
+        seed ->
+            Optional.of(runs.apply(seed))
+                .filter(each -> each.violation().filter(what -> what.contains(text)).isPresent()));
   }
 
   private static List<StrongOutcome> runWithoutViolations(int seeds) {
-    List<StrongOutcome> outcomes =
-        LongStream.rangeClosed(1, seeds)
-            .parallel()
-            .mapToObj(seed -> run(seed, Substitutes.NONE))
-            .toList();
-    assertEquals(
-        List.of(), outcomes.stream().filter(each -> each.violation().isPresent()).toList());
-    return outcomes;
+    return Seeds.runWithoutViolations(
+        Seeds.series(seeds), seed -> run(seed, Substitutes.NONE), StrongOutcome::violation);
   }
 
   private static StrongOutcome run(long seed, Substitutes substitutes) {
