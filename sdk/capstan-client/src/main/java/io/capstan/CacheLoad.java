@@ -148,13 +148,7 @@ final class CacheLoad<K, V> {
   }
 
   private <T> T load(Function<? super K, ? extends T> loader) {
-    Loads.Flight flight = Objects.requireNonNull(own);
-    flight.thread = Thread.currentThread();
-    try {
-      return loader.apply(key);
-    } finally {
-      flight.thread = null;
-    }
+    return Objects.requireNonNull(own).load(loader, key);
   }
 
   private Call<WriteResult.Put> store(Caller caller, V value) {

@@ -12,6 +12,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLongArray;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /** The loads that the {@code getOrLoad} calls of one client have in flight. Thread-safe. */
@@ -40,10 +41,20 @@ final class Loads {
     final long started = Ticker.system().nanos();
 
     /** The thread that is inside the loader. */
-    volatile @Nullable Thread thread;
+    private volatile @Nullable Thread thread;
 
     Flight(RowId row) {
       this.row = row;
+    }
+
+    /** Runs the loader on this thread, which is remembered so that a recursive load is detected. */
+    <K, T> T load(Function<? super K, ? extends T> loader, K key) {
+      thread = Thread.currentThread();
+      try {
+        return loader.apply(key);
+      } finally {
+        thread = null;
+      }
     }
 
     private void wake(Optional<Loaded> loaded) {

@@ -222,7 +222,7 @@ final class Call implements Exchange.Listener {
       end();
     } else if (late.isPresent()) {
       endedLate(late.get());
-    } else if (context.closed) {
+    } else if (context.isClosed()) {
       fail(CapstanException.of(Failure.CLIENT_CLOSED, "the client is closed"));
     } else if (deadline.isPassed(!overdue.isEmpty())) {
       giveUp();
@@ -513,7 +513,7 @@ final class Call implements Exchange.Listener {
   void park(long untilNanos, Runnable register) {
     ownership.park(untilNanos);
     register.run();
-    if (context.closed) {
+    if (context.isClosed()) {
       stopWaiting();
     }
   }

@@ -14,6 +14,7 @@ import io.capstan.runtime.Ticker;
 import io.capstan.runtime.Timers;
 import io.capstan.v1.ResponseFrame;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -38,14 +39,14 @@ final class CallContext {
   final Timers timeouts;
 
   /** The number of calls in flight, excluding hedges and uncounted calls. */
-  final AtomicInteger inFlight = new AtomicInteger();
+  private final AtomicInteger inFlight = new AtomicInteger();
 
   final LiveCalls live;
 
   /** Once set, calls fail at their next step. */
-  volatile boolean closed;
+  private volatile boolean closed;
 
-  volatile @Nullable Consumer<Request> writeListener;
+  private volatile @Nullable Consumer<Request> writeListener;
 
   CallContext(
       Cluster cluster,
@@ -96,5 +97,38 @@ final class CallContext {
 
   void ended(Call call) {
     live.remove(call);
+  }
+
+  int inFlight() {
+    return inFlight.get();
+  }
+
+  /** Completes a counted call, first freeing its slot so that the caller can start another. */
+  void completeCounted(BooleanSupplier completion) {
+    inFlight.decrementAndGet();
+    if (!completion.getAsBoolean()) { // the other call of a hedged get completed first
+      inFlight.incrementAndGet();
+    }
+  }
+
+  void onWriteEnd(Consumer<Request> listener) {
+    writeListener = listener;
+  }
+
+  /** Notifies the listener, if the request is a write. */
+  void beforeCompletion(Request request) {
+    Consumer<Request> listener = writeListener;
+    if (listener != null && request.isWrite()) {
+      listener.accept(request);
+    }
+  }
+
+  boolean isClosed() {
+    return closed;
+  }
+
+  void close() {
+    closed = true;
+    live.close();
   }
 }

@@ -58,19 +58,12 @@ record CallResult(
     return failure;
   }
 
-  /** Completes the future, first freeing this call's slot so that the caller can start another. */
   private void completeFuture(BooleanSupplier completion) {
-    var listener = context.writeListener;
-    if (listener != null && request.isWrite()) {
-      listener.accept(request);
-    }
-    if (!counted) {
+    context.beforeCompletion(request);
+    if (counted) {
+      context.completeCounted(completion);
+    } else {
       var unused = completion.getAsBoolean();
-      return;
-    }
-    context.inFlight.decrementAndGet();
-    if (!completion.getAsBoolean()) { // the other call of a hedged get completed first
-      context.inFlight.incrementAndGet();
     }
   }
 }

@@ -78,7 +78,7 @@ public final class Requests implements AutoCloseable {
 
   /** Sets the listener that runs when a write ends in any way, before its caller is notified. */
   public void onWriteEnd(Consumer<Request> listener) {
-    context.writeListener = listener;
+    context.onWriteEnd(listener);
   }
 
   /** Runs timeouts and backoffs on {@code timers}. */
@@ -95,8 +95,7 @@ public final class Requests implements AutoCloseable {
    */
   public CompletableFuture<Completion> submit(Request request) {
     CompletionException refusal =
-        context.limit.refusal(
-            context.inFlight.get(), request.isWatch() ? 0 : context.live.working());
+        context.limit.refusal(context.inFlight(), request.isWatch() ? 0 : context.live.working());
     return refusal == null
         ? new Call(context, request).start()
         : CompletableFuture.failedFuture(refusal);
@@ -163,7 +162,7 @@ public final class Requests implements AutoCloseable {
    * needs. Otherwise fails with the last error.
    */
   public CompletableFuture<ClusterView> ready(long deadlineNanos) {
-    if (context.closed) {
+    if (context.isClosed()) {
       return CompletableFuture.failedFuture(
           CapstanException.of(Failure.CLIENT_CLOSED, "the client is closed"));
     }
@@ -238,7 +237,7 @@ public final class Requests implements AutoCloseable {
           CapstanException cause = GrpcErrors.fromStatus(failure);
           errors.put(shard, "shard " + shard + ": " + cause.error().getMessage());
           boolean again = cause.failure().retryable() || !cause.failure().definite();
-          return again && !context.closed && leftUntil(endNanos) > 1
+          return again && !context.isClosed() && leftUntil(endNanos) > 1
               ? session(shard, endNanos, errors)
               : CompletableFuture.failedFuture(cause);
         });
@@ -282,8 +281,7 @@ public final class Requests implements AutoCloseable {
   /** Fails all parked calls. Attempts in flight fail when their streams close. */
   @Override
   public void close() {
-    context.closed = true;
-    context.live.close();
+    context.close();
   }
 
   private ClusterView viewNow() {

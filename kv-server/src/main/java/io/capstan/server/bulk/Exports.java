@@ -168,7 +168,7 @@ public final class Exports implements AutoCloseable {
   }
 
   private void add(LocalExport export) {
-    export.usedNanos = ticker.nanos();
+    export.markUsed(ticker.nanos());
     exports.put(export.stored().getManifest().getId(), export);
   }
 
@@ -187,7 +187,7 @@ public final class Exports implements AutoCloseable {
       return TransferResponse.getDefaultInstance();
     }
     long start = ticker.nanos();
-    export.usedNanos = start;
+    export.markUsed(start);
     try {
       exporter(export.stored().getRequest().getStore()).inUse(export.stored());
       RocksCheckpoint.Page page =
@@ -217,7 +217,7 @@ public final class Exports implements AutoCloseable {
   }
 
   private boolean isIdle(LocalExport export, Duration time) {
-    return ticker.nanos() - export.usedNanos > time.toNanos();
+    return export.idleNanos(ticker.nanos()) > time.toNanos();
   }
 
   private void evict(Predicate<LocalExport> which, String reason) {

@@ -30,7 +30,7 @@ final class LocalExport {
   private @Nullable RocksCheckpoint checkpoint;
   private boolean closed;
 
-  volatile long usedNanos;
+  private volatile long usedNanos;
 
   LocalExport(FileOps files, Path directory) {
     this.directory = directory;
@@ -96,6 +96,14 @@ final class LocalExport {
       }
     }
     return checkpoint().read(wanted);
+  }
+
+  void markUsed(long nowNanos) {
+    usedNanos = nowNanos;
+  }
+
+  long idleNanos(long nowNanos) {
+    return nowNanos - usedNanos;
   }
 
   /** Returns the size of the files that the store has deleted, and only this checkpoint keeps. */

@@ -22,6 +22,6 @@ public final class LeafRead {
 
   /** Returns true if the leaf covers the row that the key has had ever since the leaf was read. */
   public boolean isValid() {
-    return WriteMarks.isIdle(mark) && marks.get(part) == mark && !source.isDiscarded;
+    return WriteMarks.isIdle(mark) && marks.get(part) == mark && !source.isDiscarded();
   }
 }

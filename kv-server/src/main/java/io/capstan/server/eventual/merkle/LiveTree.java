@@ -15,16 +15,23 @@ final class LiveTree {
   /** The ticker's time at which the slice's last scan began. */
   final long scannedNanos;
 
-  volatile boolean isDiscarded;
-
   private final @Nullable SavedTree saved;
   private final AtomicBoolean isLoadRequested = new AtomicBoolean();
   private final AtomicInteger partReads = new AtomicInteger();
+  private volatile boolean isDiscarded;
 
   LiveTree(MerkleTree tree, long scannedNanos, @Nullable SavedTree saved) {
     this.tree = tree;
     this.scannedNanos = scannedNanos;
     this.saved = saved;
+  }
+
+  boolean isDiscarded() {
+    return isDiscarded;
+  }
+
+  void discard() {
+    isDiscarded = true;
   }
 
   /** Returns true for the first caller only. */

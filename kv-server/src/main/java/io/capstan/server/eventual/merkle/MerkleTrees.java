@@ -288,7 +288,7 @@ public final class MerkleTrees {
     try {
       if (live != null) {
         MerkleResponse response = live.answer(request);
-        if (!live.isDiscarded) {
+        if (!live.isDiscarded()) {
           return response;
         }
       }
@@ -377,7 +377,7 @@ public final class MerkleTrees {
         budget.acquire(unpaidBytes);
         unpaidBytes = 0;
       }
-      if (built.isDiscarded) {
+      if (built.isDiscarded()) {
         return;
       }
     }

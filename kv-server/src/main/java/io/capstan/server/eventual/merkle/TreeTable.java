@@ -72,7 +72,7 @@ final class TreeTable {
       trees.forEach(
           (slice, live) -> {
             if (slices.test(slice)) {
-              live.isDiscarded = true; // first, because writes skip a removed tree
+              live.discard(); // first, because writes skip a removed tree
               trees.remove(slice);
             }
           });
@@ -81,7 +81,7 @@ final class TreeTable {
 
   private static void markDiscarded(@Nullable LiveTree live) {
     if (live != null) {
-      live.isDiscarded = true;
+      live.discard();
     }
   }
 

@@ -46,7 +46,7 @@ public record LegacySnapshots(
     AppliedRecord applied = null;
     try (StagedRows rows = new StagedRows(directory)) {
       do {
-        CopyShardResponse chunk = next(transfer.from, request.build());
+        CopyShardResponse chunk = next(transfer.from(), request.build());
         for (CopyShardResponse.Entry entry : chunk.getEntriesList()) {
           byte[] key = entry.getKey().toByteArray();
           if (RowKey.Kind.APPLIED.isKindOf(key)) {

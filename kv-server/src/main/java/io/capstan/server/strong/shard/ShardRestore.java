@@ -220,10 +220,10 @@ public final class ShardRestore {
           "Installed a snapshot of shard {} at log index {} from {}",
           shard,
           last.index(),
-          transfer.from);
+          transfer.from());
     } catch (IOException | RuntimeException e) {
-      LOG.warn("Cannot restore shard {} from a snapshot of node {}", shard, transfer.from, e);
-      failures.add(shard, transfer.from, String.valueOf(e.getMessage()), ticker.nanos());
+      LOG.warn("Cannot restore shard {} from a snapshot of node {}", shard, transfer.from(), e);
+      failures.add(shard, transfer.from(), String.valueOf(e.getMessage()), ticker.nanos());
       group.snapshotFailed();
     } finally {
       end(transfer);
@@ -234,9 +234,9 @@ public final class ShardRestore {
   private void followLeader(RaftGroup group, SnapshotTransfer transfer) {
     String leader = group.leaderNodeId();
     boolean askedByLeader =
-        !transfer.following && group.snapshotSource().equals(Optional.of(transfer.from));
+        !transfer.following && group.snapshotSource().equals(Optional.of(transfer.from()));
     if (askedByLeader && !leader.isEmpty() && !leader.equals(self)) {
-      transfer.from = leader;
+      transfer.redirectTo(leader);
     }
   }
 

@@ -114,7 +114,7 @@ public final class SnapshotFetcher {
       return Optional.empty();
     }
     String node = source.getManifest().getSource();
-    boolean sameNode = node.equals(transfer.from);
+    boolean sameNode = node.equals(transfer.from());
     // A rebuild must use the source that was chosen for it: another replica may have diverged.
     if (transfer.following && !(sameNode && ShardExporter.holdOf(source).getFollowing())) {
       return Optional.empty();
@@ -136,12 +136,12 @@ public final class SnapshotFetcher {
   }
 
   private LogPosition start(SnapshotTransfer transfer) throws IOException {
-    LOG.info("Fetching a snapshot of shard {} from node {}", transfer.shard, transfer.from);
+    LOG.info("Fetching a snapshot of shard {} from node {}", transfer.shard, transfer.from());
     ByteString subject = ShardExporter.subject(transfer.shard, transfer.following);
     var source =
         StoredExport.newBuilder().setRequest(TransferRequest.Open.newBuilder().setSubject(subject));
     try {
-      source.setManifest(imports.open(transfer.from, Store.STORE_STRONG, subject).manifest());
+      source.setManifest(imports.open(transfer.from(), Store.STORE_STRONG, subject).manifest());
     } catch (ExportUnsupportedException earlierRelease) {
       return fetchRows(transfer);
     }
@@ -153,7 +153,7 @@ public final class SnapshotFetcher {
   private LogPosition download(SnapshotTransfer transfer, StoredExport source) throws IOException {
     RemoteExport export = imports.resume(source.getManifest());
     transfer.count(export::receivedBytes);
-    transfer.hold = ShardExporter.holdOf(source).toBuilder().clearFollowing().build();
+    transfer.needsLog(ShardExporter.holdOf(source).toBuilder().clearFollowing().build());
     try (Progress progress = report(transfer, export.bytes())) {
       transfer.requireReplica(); // A later removal finds the staged files, and deletes them.
       export.download(staged.of(transfer.shard), progress);
@@ -189,7 +189,7 @@ public final class SnapshotFetcher {
    * leader.
    */
   void holdLogs(SnapshotTransfer transfer, List<String> nodes) {
-    TransferRequest.Hold hold = transfer.hold;
+    TransferRequest.Hold hold = transfer.hold();
     if (hold != null && !transfer.following) {
       nodes.forEach(node -> imports.hold(node, hold));
     }

@@ -13,13 +13,13 @@ final class SnapshotTransfer {
   final int shard;
 
   /** The source of a new snapshot. An interrupted one may be resumed from another node. */
-  volatile String from;
+  private volatile String from;
 
   /** True if the replica keeps following the log; false if it is stuck without the snapshot. */
   final boolean following;
 
   /** The log that the replica will need, or null until the snapshot's index is known. */
-  volatile TransferRequest.@Nullable Hold hold;
+  private volatile TransferRequest.@Nullable Hold hold;
 
   private final BooleanSupplier replicaExists;
   private final List<LongSupplier> counters = new CopyOnWriteArrayList<>();
@@ -29,6 +29,22 @@ final class SnapshotTransfer {
     this.from = from;
     this.following = following;
     this.replicaExists = replicaExists;
+  }
+
+  String from() {
+    return from;
+  }
+
+  void redirectTo(String node) {
+    from = node;
+  }
+
+  TransferRequest.@Nullable Hold hold() {
+    return hold;
+  }
+
+  void needsLog(TransferRequest.Hold log) {
+    hold = log;
   }
 
   boolean hasReplica() {

@@ -51,8 +51,8 @@ final class BudgetedConnection extends Http2FrameListenerDecorator {
     Http2ConnectionHandler http2 = channel.pipeline().get(Http2ConnectionHandler.class);
     var connection = new BudgetedConnection(channel, http2, memory);
     http2.decoder().frameListener(connection);
-    memory.connections.add(connection);
-    var unused = channel.closeFuture().addListener(closed -> memory.connections.remove(connection));
+    memory.opened(connection);
+    var unused = channel.closeFuture().addListener(closed -> memory.closed(connection));
     return connection;
   }
 

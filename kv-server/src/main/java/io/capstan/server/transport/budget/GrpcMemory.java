@@ -25,8 +25,8 @@ public final class GrpcMemory {
   final MemoryPool streamBuffers;
   final MemoryPool responses;
   final Ticker ticker;
-  final Set<BudgetedConnection> connections = ConcurrentHashMap.newKeySet();
 
+  private final Set<BudgetedConnection> connections = ConcurrentHashMap.newKeySet();
   private final MemoryPool.Share detachedCalls;
   private final AtomicLong lastEvictionNanos;
 
@@ -75,5 +75,17 @@ public final class GrpcMemory {
     if (now - last >= EVICTION_INTERVAL_NANOS && lastEvictionNanos.compareAndSet(last, now)) {
       connections.forEach(BudgetedConnection::evictStalledCalls);
     }
+  }
+
+  void opened(BudgetedConnection connection) {
+    connections.add(connection);
+  }
+
+  void closed(BudgetedConnection connection) {
+    connections.remove(connection);
+  }
+
+  int connectionCount() {
+    return connections.size();
   }
 }

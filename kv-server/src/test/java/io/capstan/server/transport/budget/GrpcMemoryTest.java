@@ -192,7 +192,7 @@ class GrpcMemoryTest {
     assertFalse(HeapCeiling.hasRoom(Runtime.getRuntime().maxMemory()));
 
     Await.until("the responses are discarded", () -> memory.responses.used() == 0);
-    assertEquals(1, memory.connections.size(), "connections that the keepalive has not closed");
+    assertEquals(1, memory.connectionCount(), "connections that the keepalive has not closed");
   }
 
   private <Q> void refusedUntilTheStallTimeout(MethodDescriptor<Q, ?> method, Q request) {
@@ -201,7 +201,7 @@ class GrpcMemoryTest {
     Await.until("a retry succeeds", () -> Await.result(call(method, request)).equals("OK"));
     assertEquals(
         sockets.size() + 1,
-        memory.connections.size(),
+        memory.connectionCount(),
         "connections that the keepalive has not closed");
   }
 

@@ -35,26 +35,61 @@ final class LoadWindow {
     private @Nullable RowToPut row;
     private Fate fate = Fate.KEPT;
 
-    int failures;
+    private int failures;
 
     /** Whether the latest attempt is in flight or has succeeded. */
-    boolean sent;
+    private boolean sent;
 
     /** Whether the outcome of any attempt was unknown. */
-    boolean wasUnknown;
+    private boolean wasUnknown;
 
     /** The ticker time of the first failure. {@code dueNanos} is the time of the next retry. */
-    long firstFailureNanos;
+    private long firstFailureNanos;
 
-    long dueNanos;
+    private long dueNanos;
 
     /** The last attempt, if its outcome is unknown. */
-    @Nullable UnknownWrite unknown;
+    private @Nullable UnknownWrite unknown;
 
     private Slot(Position next, Outcome.KeyHash key, @Nullable RowToPut row) {
       this.key = key;
       this.next = next;
       this.row = row;
+    }
+
+    /** Begins an attempt, and returns the write of unknown outcome that it must repeat, if any. */
+    @Nullable UnknownWrite beginAttempt() {
+      UnknownWrite repeated = unknown;
+      unknown = null;
+      sent = true;
+      return repeated;
+    }
+
+    /** Ends a failed attempt, which is passed if its outcome is unknown. */
+    void attemptFailed(@Nullable UnknownWrite attempt) {
+      unknown = attempt;
+      sent = false;
+      wasUnknown |= attempt != null;
+    }
+
+    int failures() {
+      return failures;
+    }
+
+    /** Returns the time since the first failure that led to a retry, or 0 if there was none. */
+    long failingNanos(long nowNanos) {
+      return failures == 0 ? 0 : nowNanos - firstFailureNanos;
+    }
+
+    void scheduleRetry(long nowNanos, long delayNanos) {
+      if (failures++ == 0) {
+        firstFailureNanos = nowNanos;
+      }
+      dueNanos = nowNanos + delayNanos;
+    }
+
+    long dueNanos() {
+      return dueNanos;
     }
 
     /** Returns the pending row. Throws if the record has already finished. */

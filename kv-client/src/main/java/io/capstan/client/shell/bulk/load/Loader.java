@@ -67,7 +67,7 @@ final class Loader {
   private final Set<ByteBuffer> keysInFlight = new HashSet<>();
   private final LinkedBlockingQueue<Answer> answers = new LinkedBlockingQueue<>();
   private final PriorityQueue<Slot> retries =
-      new PriorityQueue<>(Comparator.comparingLong((Slot slot) -> slot.dueNanos));
+      new PriorityQueue<>(Comparator.comparingLong(Slot::dueNanos));
   private long bytesInFlight;
   private long rejected;
   private String lastRejection = "";
@@ -234,9 +234,7 @@ final class Loader {
   }
 
   private void send(Slot slot) {
-    UnknownWrite unknown = slot.unknown;
-    slot.unknown = null;
-    slot.sent = true;
+    UnknownWrite unknown = slot.beginAttempt();
     CompletionStage<WriteResult> attempt =
         unknown == null ? write(slot.row()) : keyspace.retry(unknown).thenApply(put -> put.value());
     Futures.onCompletion(
@@ -287,7 +285,7 @@ final class Loader {
 
   private void sendDueRetries() {
     Slot next = retries.peek();
-    while (next != null && next.dueNanos - ticker.nanos() <= 0) {
+    while (next != null && next.dueNanos() - ticker.nanos() <= 0) {
       send(retries.remove());
       next = retries.peek();
     }
@@ -328,14 +326,13 @@ final class Loader {
 
   private void failed(Slot slot, Throwable thrown) throws IOException {
     CapstanException cause = GrpcErrors.fromStatus(thrown);
-    slot.unknown = UnknownWrite.of(thrown).orElse(null);
-    slot.sent = false;
-    slot.wasUnknown |= slot.unknown != null;
+    UnknownWrite unknown = UnknownWrite.of(thrown).orElse(null);
+    slot.attemptFailed(unknown);
     if (cause.failure() == Failure.LIMIT_EXCEEDED) {
       reject(slot, String.valueOf(cause.getMessage()));
     } else if (cause.failure() == Failure.INVALID_ARGUMENT) {
       invalid.put(slot, String.valueOf(cause.getMessage()));
-    } else if (slot.unknown == null && !cause.failure().retryable()) {
+    } else if (unknown == null && !cause.failure().retryable()) {
       throw cause;
     } else {
       retryLater(slot, cause);
@@ -354,13 +351,11 @@ final class Loader {
 
   private void retryLater(Slot slot, CapstanException cause) {
     long now = ticker.nanos();
-    slot.firstFailureNanos = slot.failures == 0 ? now : slot.firstFailureNanos;
-    if (now - slot.firstFailureNanos >= bounds.retryTimeout().toNanos()) {
+    if (slot.failingNanos(now) >= bounds.retryTimeout().toNanos()) {
       throw CommandFailed.unavailable(
           source.place(slot.row()) + " cannot be written: " + cause.getMessage(), source.advice());
     }
-    slot.dueNanos = now + (BACKOFF_NANOS_MIN << Math.min(slot.failures, BACKOFF_DOUBLINGS_MAX));
-    slot.failures++;
+    slot.scheduleRetry(now, BACKOFF_NANOS_MIN << Math.min(slot.failures(), BACKOFF_DOUBLINGS_MAX));
     retries.add(slot);
   }
 

@@ -14,6 +14,7 @@ import io.capstan.server.strong.raft.GroupStatus;
 import io.capstan.server.strong.raft.Leadership;
 import io.capstan.server.strong.raft.Readers;
 import io.capstan.sim.environment.SimulatedProcess;
+import io.capstan.sim.strong.cluster.ReplicatedLog.Voter;
 import io.capstan.sim.strong.model.Count;
 import io.capstan.sim.strong.model.Verdict;
 import java.time.Duration;

@@ -1,6 +1,8 @@
 package io.capstan.sim.strong.model;
 
 import com.google.protobuf.ByteString;
+import io.capstan.log.v1.Command;
+import io.capstan.log.v1.WriteOutcome;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -16,20 +18,20 @@ public final class Call {
   private List<Action> actions = new ArrayList<>();
 
   /** The actions that took effect, and their position in the commit order. */
-  @Nullable List<Action> committed;
+  private @Nullable List<Action> committed;
 
-  int committedAt;
+  private int committedAt;
 
   // The identity of the commit. The nonce is that of an attempt across shards, or else 0.
-  ByteString version = ByteString.EMPTY;
-  long nonce;
+  private ByteString version = ByteString.EMPTY;
+  private long nonce;
 
   /** Whether the call is a transaction or batch, and whether its coordinator knew of a feed. */
-  boolean isTransaction;
+  private boolean isTransaction;
 
-  boolean hasSummary;
+  private boolean hasSummary;
 
-  boolean isRefused;
+  private boolean isRefused;
 
   Call(String id, long beganNanos, int beganAt) {
     this.id = id;
@@ -50,6 +52,51 @@ public final class Call {
   public List<Action> newAttempt() {
     actions = new ArrayList<>();
     return actions;
+  }
+
+  /** Records the identity of the commit. */
+  void identify(Command command, WriteOutcome outcome) {
+    version = outcome.getVersion();
+    nonce = command.getTransaction().getAttempt().getNonce();
+    isTransaction = !command.hasWrite();
+    hasSummary = command.hasSummary() || command.hasBatch();
+  }
+
+  void markCommitted(List<Action> applied, int position) {
+    committed = applied;
+    committedAt = position;
+  }
+
+  void markRefused() {
+    isRefused = true;
+  }
+
+  @Nullable List<Action> committed() {
+    return committed;
+  }
+
+  int committedAt() {
+    return committedAt;
+  }
+
+  ByteString version() {
+    return version;
+  }
+
+  long nonce() {
+    return nonce;
+  }
+
+  boolean isTransaction() {
+    return isTransaction;
+  }
+
+  boolean hasSummary() {
+    return hasSummary;
+  }
+
+  boolean isRefused() {
+    return isRefused;
   }
 
   public List<Key> writtenKeys() {

@@ -10,14 +10,30 @@ final class Cell {
   final long ttlMillis;
   final long writtenNanos;
 
-  long liveAtNanos;
-  long expiredAtNanos = Long.MAX_VALUE;
+  private long liveAtNanos;
+  private long expiredAtNanos = Long.MAX_VALUE;
 
   Cell(String value, Call writer, long ttlMillis, long writtenNanos) {
     this.value = value;
     this.writer = writer;
     this.ttlMillis = ttlMillis;
     this.writtenNanos = writtenNanos;
+  }
+
+  void seenLiveAt(long nanos) {
+    liveAtNanos = Math.max(liveAtNanos, nanos);
+  }
+
+  void seenExpiredAt(long nanos) {
+    expiredAtNanos = Math.min(expiredAtNanos, nanos);
+  }
+
+  long liveAtNanos() {
+    return liveAtNanos;
+  }
+
+  long expiredAtNanos() {
+    return expiredAtNanos;
   }
 
   boolean expires() {

@@ -125,10 +125,7 @@ public final class CommitOrder {
   }
 
   private static void identify(Call call, Command command, WriteOutcome outcome) {
-    call.version = outcome.getVersion();
-    call.nonce = command.getTransaction().getAttempt().getNonce();
-    call.isTransaction = !command.hasWrite();
-    call.hasSummary = command.hasSummary() || command.hasBatch();
+    call.identify(command, outcome);
     if (command.getWrite().hasTouch() && !outcome.getExisted()) {
       call.actions().replaceAll(touch -> new Action.Read(touch.key(), null));
     }

@@ -22,7 +22,7 @@ public final class Expiries {
 
   /** Records that a value was live at or after a time. */
   void wasLive(Cell cell, long nanos, Call reader) {
-    cell.liveAtNanos = Math.max(cell.liveAtNanos, nanos);
+    cell.seenLiveAt(nanos);
     requireOneInstant(cell, reader);
     verdict.require(
         !isOverdue(cell, reader.beganNanos), () -> cell + " outlived its TTL: " + reader);
@@ -34,10 +34,10 @@ public final class Expiries {
 
   /** Records that a value had expired at or before a time. */
   void hadExpired(Cell cell, long nanos, Call reader) {
-    if (cell.expiredAtNanos == Long.MAX_VALUE) {
+    if (cell.expiredAtNanos() == Long.MAX_VALUE) {
       verdict.count(Count.EXPIRIES);
     }
-    cell.expiredAtNanos = Math.min(cell.expiredAtNanos, nanos);
+    cell.seenExpiredAt(nanos);
     requireOneInstant(cell, reader);
     verdict.require(
         verdict.nowNanos() >= cell.writer.beganNanos + ttlNanos(cell) - toleranceNanos,
@@ -54,13 +54,13 @@ public final class Expiries {
 
   private void requireOneInstant(Cell cell, Call reader) {
     verdict.require(
-        cell.liveAtNanos <= cell.expiredAtNanos,
+        cell.liveAtNanos() <= cell.expiredAtNanos(),
         () ->
             "%s had expired at %s, but was live at %s: %s"
                 .formatted(
                     cell,
-                    Verdict.time(cell.expiredAtNanos),
-                    Verdict.time(cell.liveAtNanos),
+                    Verdict.time(cell.expiredAtNanos()),
+                    Verdict.time(cell.liveAtNanos()),
                     reader));
   }
 

@@ -116,7 +116,7 @@ public final class FeedCheck {
       return false;
     }
     if (transaction.getWrites() == 0) {
-      return !call.hasSummary;
+      return !call.hasSummary();
     }
     List<Key> keys = call.writtenKeys();
     return transaction.getWrites() == keys.size()
@@ -178,7 +178,7 @@ public final class FeedCheck {
     long from = Math.max(first.scannedMillis, second.scannedMillis);
     long until =
         accounts.stream()
-            .mapToLong(row -> row.initial == null ? 0 : row.completeMillis)
+            .mapToLong(row -> row.initial == null ? 0 : row.completeMillis())
             .min()
             .orElse(0);
     accounts.stream()

@@ -47,11 +47,10 @@ public final class History {
 
   /** Applies the only commit of a call. */
   void commit(Call call, List<Action> actions) {
-    verdict.require(call.committed == null, () -> "applied twice: " + call);
-    verdict.require(!call.isRefused, () -> "applied after it was refused: " + call);
+    verdict.require(call.committed() == null, () -> "applied twice: " + call);
+    verdict.require(!call.isRefused(), () -> "applied after it was refused: " + call);
     apply(call, actions);
-    call.committed = actions;
-    call.committedAt = position();
+    call.markCommitted(actions, position());
   }
 
   void apply(Call call, List<? extends Action> actions) {
@@ -96,18 +95,19 @@ public final class History {
   /** Checks a reported success, and the values that the response says the call has left. */
   public void acknowledged(Call call, List<Action.Read> results) {
     verdict.require(
-        call.actions().equals(call.committed), () -> "acknowledged but not applied: " + call);
+        call.actions().equals(call.committed()), () -> "acknowledged but not applied: " + call);
     verdict.require(
-        holdsAt(call.committedAt, call, results),
+        holdsAt(call.committedAt(), call, results),
         () ->
             "wrong result %s: %s; %s"
-                .formatted(results, call, describe(results, call.committedAt, call.committedAt)));
+                .formatted(
+                    results, call, describe(results, call.committedAt(), call.committedAt())));
   }
 
   /** Checks a report that a call has had no effect and never will. */
   public void refused(Call call) {
-    call.isRefused = true;
-    verdict.require(call.committed == null, () -> "refused but applied: " + call);
+    call.markRefused();
+    verdict.require(call.committed() == null, () -> "refused but applied: " + call);
   }
 
   /** Checks that the actions fit one state between the start of the call and now. */

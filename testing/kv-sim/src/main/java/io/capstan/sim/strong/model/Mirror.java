@@ -113,7 +113,7 @@ public final class Mirror {
     for (Key key : followed.values()) {
       if (cursor(page.getNext(), key) != null) {
         MirroredRow row = row(key);
-        row.completeMillis = Math.max(row.completeMillis, page.getCompleteMillis());
+        row.completeUntil(page.getCompleteMillis());
         if (page.getCurrent()) {
           row.requireCurrent(sentNanos, page.getClockMillis());
           currentNanos.put(key, sentNanos);

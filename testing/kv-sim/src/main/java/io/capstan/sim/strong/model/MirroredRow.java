@@ -22,7 +22,7 @@ final class MirroredRow {
   /** The row before the first event: a change without a value if absent, and null if unknown. */
   @Nullable Change initial;
 
-  long completeMillis;
+  private long completeMillis;
 
   private final Key key;
   private final FeedCheck check;
@@ -39,10 +39,18 @@ final class MirroredRow {
     this.check = check;
     this.writes = check.history.mutations(key);
     for (int i = 0; i < writes.size() && writes.get(i).position() <= start.calledAt(); i++) {
-      if (!writes.get(i).call().isTransaction) { // the wait for an intent can time out
+      if (!writes.get(i).call().isTransaction()) { // the wait for an intent can time out
         passed.set(0, i + 1);
       }
     }
+  }
+
+  long completeMillis() {
+    return completeMillis;
+  }
+
+  void completeUntil(long millis) {
+    completeMillis = Math.max(completeMillis, millis);
   }
 
   boolean isFollowed() {
@@ -152,7 +160,7 @@ final class MirroredRow {
   private int indexOf(Change change) {
     int found = -1;
     for (int i = 0; i < writes.size(); i++) {
-      if (writes.get(i).isSourceOf(change) && (found < 0 || writes.get(i).call().nonce != 0)) {
+      if (writes.get(i).isSourceOf(change) && (found < 0 || writes.get(i).call().nonce() != 0)) {
         found = i;
       }
     }
@@ -169,7 +177,9 @@ final class MirroredRow {
     Change old = latest();
     require(event.getCause() == write.cause(), "named the wrong cause", change);
     require(
-        event.hasTransaction() == write.call().isTransaction, "misreported a transaction", change);
+        event.hasTransaction() == write.call().isTransaction(),
+        "misreported a transaction",
+        change);
     require(event.hasDelta() || hasValueOf(write, change), "reported the wrong value", change);
     require(
         key.isCounter() || write.expires() == (event.getExpiresAtMillis() > 0),

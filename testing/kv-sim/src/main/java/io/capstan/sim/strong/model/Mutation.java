@@ -27,11 +27,11 @@ record Mutation(
 
   /** Returns true if a shard may apply this write out of order with other increments. */
   boolean mayCommute() {
-    return call.isTransaction && action instanceof Action.Add;
+    return call.isTransaction() && action instanceof Action.Add;
   }
 
   boolean isRangeDelete() {
-    return call.committed == null;
+    return call.committed() == null;
   }
 
   boolean expires() {
@@ -46,13 +46,13 @@ record Mutation(
   /** Returns true if the change names this write. Range deletions have no known version. */
   boolean isSourceOf(Change change) {
     if (!change.getEvent().hasDelta()) {
-      return call.version.equals(change.getVersion());
+      return call.version().equals(change.getVersion());
     }
     // A sum has a version of its own. The id has the transaction's, and then the attempt's nonce.
     var id = change.getEvent().getTransaction().getId().asReadOnlyByteBuffer();
     return mayCommute()
-        && id.getLong() == ((LogVersion) Version.parse(call.version.toByteArray())).number()
-        && (call.nonce == 0 || id.getLong() == call.nonce);
+        && id.getLong() == ((LogVersion) Version.parse(call.version().toByteArray())).number()
+        && (call.nonce() == 0 || id.getLong() == call.nonce());
   }
 
   @Override

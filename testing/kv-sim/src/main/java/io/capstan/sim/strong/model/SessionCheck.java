@@ -23,9 +23,9 @@ public final class SessionCheck {
 
   public void wrote(Call call) {
     for (Key key : call.writtenKeys()) {
-      keyFloors.merge(key, call.committedAt, Math::max);
+      keyFloors.merge(key, call.committedAt(), Math::max);
       if (call.actions().stream().map(Action::key).allMatch(key::equals)) {
-        sliceFloors.merge(key.slice(), call.committedAt, Math::max);
+        sliceFloors.merge(key.slice(), call.committedAt(), Math::max);
       }
     }
   }
@@ -52,7 +52,7 @@ public final class SessionCheck {
     for (Action.Read read : reads) {
       verdict.require(
           !seen
-              || IntStream.rangeClosed(write.committedAt, history.position())
+              || IntStream.rangeClosed(write.committedAt(), history.position())
                   .anyMatch(position -> history.holdsAt(position, write, List.of(read))),
           () -> "a session saw half of its own transaction: " + reads + " after " + write);
       seen |=

@@ -4,6 +4,9 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.protobuf.ByteString;
+import io.capstan.log.v1.Command;
+import io.capstan.log.v1.Write;
+import io.capstan.log.v1.WriteOutcome;
 import io.capstan.ring.KeyRanges;
 import io.capstan.v1.Change;
 import io.capstan.v1.ChangesResult;
@@ -109,10 +112,12 @@ class MirrorTest {
   /** Commits a put, and returns its change. */
   private Change.Builder put(Key key, String value, long millis) {
     Call call = history.begin("writer");
-    call.version = ByteString.copyFromUtf8(call.id());
+    call.identify(
+        Command.newBuilder().setWrite(Write.getDefaultInstance()).build(),
+        WriteOutcome.newBuilder().setVersion(ByteString.copyFromUtf8(call.id())).build());
     history.commit(call, List.of(new Action.Write(key, value, 0)));
     Change.Builder change =
-        Change.newBuilder().setKey(ByteString.copyFrom(key.bytes())).setVersion(call.version);
+        Change.newBuilder().setKey(ByteString.copyFrom(key.bytes())).setVersion(call.version());
     change.getAfterBuilder().setValue(ByteString.copyFromUtf8(value));
     change.getEventBuilder().setCause(Cause.CAUSE_PUT).setTimeMillis(millis);
     return change;
