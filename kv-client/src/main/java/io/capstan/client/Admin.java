@@ -1,5 +1,13 @@
 package io.capstan.client;
 
+import io.capstan.client.admin.AdminRetries;
+import io.capstan.client.admin.DigestRun;
+import io.capstan.client.admin.KeyspaceAlterations;
+import io.capstan.client.admin.KeyspaceRequests;
+import io.capstan.client.admin.KeyspaceRun;
+import io.capstan.client.admin.MetadataSurvey;
+import io.capstan.client.admin.ShardBroadcast;
+import io.capstan.client.admin.TokenRotation;
 import io.capstan.client.routing.ClusterView;
 import io.capstan.client.routing.ClusterViews;
 import io.capstan.client.routing.FreshViews;
@@ -8,13 +16,9 @@ import io.capstan.client.transport.BackupCalls;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.protocol.Feature;
-import io.capstan.protocol.FeedOptions;
 import io.capstan.protocol.KeyspaceDefinition;
-import io.capstan.protocol.RegionalQuorums;
-import io.capstan.ring.ShardLayout;
 import io.capstan.runtime.Futures;
 import io.capstan.runtime.Ticker;
-import io.capstan.v1.AdjustedShards;
 import io.capstan.v1.AlterKeyspaceRequest;
 import io.capstan.v1.BeginCheckpointRequest;
 import io.capstan.v1.ChangeNodesRequest;
@@ -36,7 +40,6 @@ import io.capstan.v1.KeyspaceSpace;
 import io.capstan.v1.LoadRequest;
 import io.capstan.v1.LoadResponse;
 import io.capstan.v1.Mode;
-import io.capstan.v1.Node;
 import io.capstan.v1.PauseTransactionsRequest;
 import io.capstan.v1.PauseTransactionsResponse;
 import io.capstan.v1.RaiseVersionsRequest;
@@ -46,12 +49,10 @@ import io.capstan.v1.ReplaceKeyspaceRequest;
 import io.capstan.v1.ReplaceKeyspacesRequest;
 import io.capstan.v1.ResetShardTimeRequest;
 import io.capstan.v1.Retention;
-import io.capstan.v1.RotateTokenRequest;
 import io.capstan.v1.SetLeaderRegionsRequest;
 import io.capstan.v1.SetReplicationRequest;
 import io.capstan.v1.SetUserRequest;
 import io.capstan.v1.SetUserResponse;
-import io.capstan.v1.Shard;
 import io.capstan.v1.ShardMark;
 import io.capstan.v1.Store;
 import io.capstan.v1.TakeCutResponse;
@@ -62,12 +63,9 @@ import java.time.Duration;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.concurrent.ConcurrentSkipListSet;
 import java.util.concurrent.Executor;
-import java.util.function.Function;
 
 /**
  * Administrative operations on a cluster. Stages fail with {@link CapstanException}. Thread-safe.
@@ -88,10 +86,12 @@ public final class Admin {
 
   private final AdminCalls calls;
   private final BackupCalls backupCalls;
-  private final ClusterViews views;
+
   private final FreshViews freshViews;
   private final AdminRetries retries;
   private final MetadataSurvey survey;
+  private final KeyspaceRequests keyspaces;
+  private final ShardBroadcast allShards;
   private final Duration deadline;
 
   Admin(
@@ -104,10 +104,12 @@ public final class Admin {
       Duration deadline) {
     this.calls = calls;
     this.backupCalls = backupCalls;
-    this.views = views;
+
     this.freshViews = freshViews;
     this.retries = new AdminRetries(views, freshViews, delayed, ticker, deadline);
     this.survey = new MetadataSurvey(calls, views, freshViews, ticker, freshViews.timeouts());
+    this.keyspaces = new KeyspaceRequests(calls, retries, survey, deadline);
+    this.allShards = new ShardBroadcast(calls, retries, views);
     this.deadline = deadline;
   }
 
@@ -125,7 +127,8 @@ public final class Admin {
    */
   public CompletionStage<List<Keyspace>> ensureKeyspaces(
       List<KeyspaceDefinition> required, Duration limit) {
-    return new KeyspaceRun(survey, limit).ensure(List.copyOf(required));
+    return new KeyspaceRun(survey, RequestOptions.requirePositive(limit))
+        .ensure(List.copyOf(required));
   }
 
   /**
@@ -137,17 +140,18 @@ public final class Admin {
    */
   public CompletionStage<List<Keyspace>> provideKeyspaces(
       List<KeyspaceDefinition> required, Duration limit) {
-    return new KeyspaceAlterations(survey, limit).provide(List.copyOf(required));
+    return new KeyspaceAlterations(survey, RequestOptions.requirePositive(limit))
+        .provide(List.copyOf(required));
   }
 
   /** Returns the keyspaces in the newest view of any reachable member, ordered by name. */
   public CompletionStage<List<Keyspace>> listKeyspaces(Duration limit) {
-    return new KeyspaceRun(survey, limit).list();
+    return new KeyspaceRun(survey, RequestOptions.requirePositive(limit)).list();
   }
 
   /** Like {@link #dropKeyspace}, but returns whether the keyspace existed. */
   public CompletionStage<Boolean> dropKeyspaceIfExists(String name, Duration limit) {
-    return new KeyspaceRun(survey, limit).drop(name);
+    return new KeyspaceRun(survey, RequestOptions.requirePositive(limit)).drop(name);
   }
 
   /**
@@ -155,7 +159,7 @@ public final class Admin {
    * client's cluster view.
    */
   public CompletionStage<Keyspace> createKeyspace(String name, Mode mode, KeyspaceOptions options) {
-    return create(
+    return keyspaces.create(
         CreateKeyspaceRequest.newBuilder().setName(name).setMode(mode).setOptions(options).build());
   }
 
@@ -165,29 +169,7 @@ public final class Admin {
    * @return the keyspace, which may lack some if a node of an earlier release handled the request
    */
   public CompletionStage<Keyspace> createKeyspace(CreateKeyspaceRequest request) {
-    return create(request)
-        .thenApply(made -> request.getPinned() ? requirePinned(made) : made)
-        .thenApply(made -> requireFeed(FeedOptions.of(request), made));
-  }
-
-  private CompletionStage<Keyspace> create(CreateKeyspaceRequest request) {
-    return requireRegionsIf(RegionalQuorums.areIn(request.getOptions()))
-        .thenCompose(
-            supported ->
-                retries.change(
-                    (address, limit) -> calls.createKeyspace(address, request, limit),
-                    Admin::shows));
-  }
-
-  /** Fails if regions are needed but missing, because older nodes misread regional quorums. */
-  private CompletionStage<Void> requireRegionsIf(boolean needed) {
-    return needed ? latestCluster().thenAccept(Admin::requireRegions) : CompletableFuture.allOf();
-  }
-
-  static void requireRegions(ClusterView view) {
-    if (!view.hasRegionalQuorums()) {
-      throw RegionalQuorums.unsupportedBy(view.toProto());
-    }
+    return keyspaces.createChecked(request);
   }
 
   /**
@@ -197,7 +179,7 @@ public final class Admin {
    * @return the keyspace, which lacks hash tags if a node of an earlier release handled the request
    */
   public CompletionStage<Keyspace> createTaggedKeyspace(String name, KeyspaceOptions options) {
-    return create(
+    return keyspaces.create(
         CreateKeyspaceRequest.newBuilder()
             .setName(name)
             .setMode(Mode.MODE_STRONG)
@@ -214,7 +196,7 @@ public final class Admin {
    * @return the keyspace, which has plain rows if a node of an earlier release handled the request
    */
   public CompletionStage<Keyspace> createRegisterKeyspace(String name, KeyspaceOptions options) {
-    return create(
+    return keyspaces.create(
         CreateKeyspaceRequest.newBuilder()
             .setName(name)
             .setMode(Mode.MODE_EVENTUAL)
@@ -231,7 +213,7 @@ public final class Admin {
    * @return the keyspace, which lacks siblings if a node of an earlier release handled the request
    */
   public CompletionStage<Keyspace> createSiblingsKeyspace(String name, KeyspaceOptions options) {
-    return create(
+    return keyspaces.create(
         CreateKeyspaceRequest.newBuilder()
             .setName(name)
             .setMode(Mode.MODE_EVENTUAL)
@@ -248,7 +230,7 @@ public final class Admin {
    */
   public CompletionStage<Keyspace> createHistoryKeyspace(
       String name, Retention history, boolean hashTags, KeyspaceOptions options) {
-    return create(
+    return keyspaces.create(
         CreateKeyspaceRequest.newBuilder()
             .setName(name)
             .setMode(Mode.MODE_STRONG)
@@ -264,15 +246,14 @@ public final class Admin {
    */
   public CompletionStage<Keyspace> createPinnedKeyspace(
       String name, boolean hashTags, KeyspaceOptions options) {
-    return create(
-            CreateKeyspaceRequest.newBuilder()
-                .setName(name)
-                .setMode(Mode.MODE_STRONG)
-                .setOptions(options)
-                .setHashTags(hashTags)
-                .setPinned(true)
-                .build())
-        .thenApply(Admin::requirePinned);
+    return keyspaces.createPinned(
+        CreateKeyspaceRequest.newBuilder()
+            .setName(name)
+            .setMode(Mode.MODE_STRONG)
+            .setOptions(options)
+            .setHashTags(hashTags)
+            .setPinned(true)
+            .build());
   }
 
   /**
@@ -280,20 +261,7 @@ public final class Admin {
    * VERSION_UNSUPPORTED until an upgrade from release 2 is finished.
    */
   public CompletionStage<Keyspace> alterKeyspace(AlterKeyspaceRequest request) {
-    return requireRegionsIf(RegionalQuorums.areIn(request))
-        .thenCompose(
-            supported ->
-                retries.change(
-                    (address, limit) -> calls.alterKeyspace(address, request, limit),
-                    (view, changed) -> view.epoch() >= changed.getFeed().getVersion()))
-        .thenApply(changed -> request.getPin() ? requirePinned(changed) : changed)
-        .thenApply(changed -> requireFeed(request, changed))
-        // Clients learn of a feed from the nodes that they use, and then stop combining updates.
-        .thenCompose(
-            changed ->
-                request.getFeedRetentionMillis() == 0
-                    ? CompletableFuture.completedFuture(changed)
-                    : survey.spread(deadline).thenApply(done -> changed));
+    return keyspaces.alter(request);
   }
 
   /**
@@ -301,27 +269,7 @@ public final class Admin {
    * them. Fails with KEYSPACE_EXISTS if it sets a permanent property that the keyspace lacks.
    */
   public CompletionStage<Keyspace> alterKeyspace(KeyspaceDefinition definition, Duration limit) {
-    return new KeyspaceAlterations(survey, limit).alter(definition);
-  }
-
-  private static Keyspace requireFeed(AlterKeyspaceRequest request, Keyspace keyspace) {
-    if (!request.getFeedAtLeast() && !FeedOptions.areApplied(request, keyspace)) {
-      throw CapstanException.of(
-          Failure.VERSION_UNSUPPORTED,
-          "keyspace '%s' exists, but a node of an earlier release ignored its change feed; upgrade all nodes, run kv admin upgrade --finish, then kv keyspace alter --feed"
-              .formatted(keyspace.getName()));
-    }
-    return keyspace;
-  }
-
-  private static Keyspace requirePinned(Keyspace keyspace) {
-    if (!ShardLayout.isPinned(keyspace)) {
-      throw CapstanException.of(
-          Failure.VERSION_UNSUPPORTED,
-          "keyspace '%s' exists, but a node of an earlier release did not pin it; upgrade all nodes, run kv admin upgrade --finish, then pin it"
-              .formatted(keyspace.getName()));
-    }
-    return keyspace;
+    return new KeyspaceAlterations(survey, RequestOptions.requirePositive(limit)).alter(definition);
   }
 
   /** Drops a keyspace with all its rows, and revokes all grants on it. */
@@ -377,7 +325,7 @@ public final class Admin {
             .setAbove(above)
             .setKnowsSplits(true)
             .build();
-    return inAllShards(
+    return allShards.send(
         (address, shards, limit) ->
             calls.raiseVersions(address, request.toBuilder().addAllShards(shards).build(), limit));
   }
@@ -388,41 +336,10 @@ public final class Admin {
    * upgrade from release 2 is finished.
    */
   public CompletionStage<Void> resetShardTime() {
-    return inAllShards(
+    return allShards.send(
         (address, shards, limit) ->
             calls.resetShardTime(
                 address, ResetShardTimeRequest.newBuilder().addAllShards(shards).build(), limit));
-  }
-
-  /** An idempotent request that a node applies to each given shard that it leads. */
-  private interface ShardCall {
-    CompletableFuture<AdjustedShards> send(
-        String address, Collection<Integer> shards, Duration limit);
-  }
-
-  /** Sends the call to one node after another until the leader of every shard has applied it. */
-  private CompletionStage<Void> inAllShards(ShardCall call) {
-    Set<Integer> done = new ConcurrentSkipListSet<>();
-    return retries.idempotent(
-        (address, limit) ->
-            views
-                .refresh()
-                .thenCompose(view -> call.send(address, shardsOtherThan(done, view), limit))
-                .thenAccept(adjusted -> done.addAll(adjusted.getShardsList()))
-                // A split or merge may have added or removed shards meanwhile.
-                .thenCompose(sent -> calls.latestCluster(address, limit))
-                .thenApply(latest -> shardsOtherThan(done, new ClusterView(latest)))
-                .thenAccept(
-                    left -> {
-                      if (!left.isEmpty()) {
-                        throw CapstanException.of(
-                            Failure.UNAVAILABLE, "no leader was found for shards " + left);
-                      }
-                    }));
-  }
-
-  private static List<Integer> shardsOtherThan(Set<Integer> done, ClusterView view) {
-    return view.shards().stream().map(Shard::getId).filter(id -> !done.contains(id)).toList();
   }
 
   /** Returns a cluster view that includes every change acknowledged before this call. */
@@ -432,7 +349,7 @@ public final class Admin {
 
   /** Returns the status of one node. Fails with INVALID_ARGUMENT if no member has this id. */
   public CompletionStage<GetNodeStatusResponse> nodeStatus(String nodeId) {
-    return readAt(nodeId, address -> calls.nodeStatus(address, deadline));
+    return retries.at(nodeId, address -> calls.nodeStatus(address, deadline));
   }
 
   /**
@@ -440,12 +357,13 @@ public final class Admin {
    * reports the voters of the groups that it leads. Releases 1 to 4 return the ordinary status.
    */
   public CompletionStage<GetNodeStatusResponse> probe(String nodeId) {
-    return readAt(nodeId, address -> calls.probe(address, deadline));
+    return retries.at(nodeId, address -> calls.probe(address, deadline));
   }
 
   /** Returns the keys most requested on one node in the last few seconds, hottest first. */
   public CompletionStage<List<HotKey>> hotKeys(String nodeId) {
-    return readAt(nodeId, address -> calls.hotKeys(address, deadline))
+    return retries
+        .at(nodeId, address -> calls.hotKeys(address, deadline))
         .thenApply(GetNodeStatusResponse::getHotKeysList);
   }
 
@@ -454,7 +372,8 @@ public final class Admin {
    * VERSION_UNSUPPORTED.
    */
   public CompletionStage<List<KeyspaceSpace>> keyspaceSpace(String nodeId) {
-    return readAt(nodeId, address -> calls.space(address, deadline))
+    return retries
+        .at(nodeId, address -> calls.space(address, deadline))
         .thenApply(
             status -> {
               if (!status.hasSpace()) {
@@ -475,7 +394,7 @@ public final class Admin {
    * @return the compaction, once it has started
    */
   public CompletionStage<Compaction> compact(String nodeId, String keyspace) {
-    return readAt(nodeId, address -> calls.compact(address, keyspace, deadline));
+    return retries.at(nodeId, address -> calls.compact(address, keyspace, deadline));
   }
 
   /**
@@ -483,7 +402,7 @@ public final class Admin {
    * Releases 1 to 4 fail with VERSION_UNSUPPORTED.
    */
   public CompletionStage<HeldSnapshots> heldSnapshots(String nodeId) {
-    return readAt(nodeId, address -> calls.listSnapshots(address, deadline));
+    return retries.at(nodeId, address -> calls.listSnapshots(address, deadline));
   }
 
   /**
@@ -493,7 +412,7 @@ public final class Admin {
    * @return the released part, or no snapshots if the node had none with this id
    */
   public CompletionStage<HeldSnapshots> releaseSnapshot(String nodeId, long id) {
-    return readAt(nodeId, address -> calls.releaseSnapshot(address, id, deadline));
+    return retries.at(nodeId, address -> calls.releaseSnapshot(address, id, deadline));
   }
 
   /**
@@ -505,7 +424,8 @@ public final class Admin {
   public CompletionStage<String> rebuild(String nodeId, int shard) {
     return freshViews
         .within(deadline)
-        .thenCompose(view -> calls.rebuildShard(address(view, nodeId), shard, deadline));
+        .thenCompose(
+            view -> calls.rebuildShard(AdminRetries.address(view, nodeId), shard, deadline));
   }
 
   /**
@@ -518,7 +438,8 @@ public final class Admin {
   public CompletionStage<Void> finishUpgrade(String nodeId, Collection<String> without) {
     return freshViews
         .within(deadline)
-        .thenCompose(view -> calls.finishUpgrade(address(view, nodeId), without, deadline));
+        .thenCompose(
+            view -> calls.finishUpgrade(AdminRetries.address(view, nodeId), without, deadline));
   }
 
   /**
@@ -578,7 +499,7 @@ public final class Admin {
    */
   public CompletionStage<RecoveryReport> recoverShards(
       String nodeId, RecoverShardsRequest request, Duration timeout) {
-    return readAt(nodeId, address -> calls.recoverShards(address, request, timeout));
+    return retries.at(nodeId, address -> calls.recoverShards(address, request, timeout));
   }
 
   /**
@@ -626,42 +547,7 @@ public final class Admin {
    * @throws IllegalArgumentException if a duration is neither zero nor at least one millisecond
    */
   public CompletionStage<SetUserResponse> rotateToken(String name, Duration ttl, Duration overlap) {
-    long ttlMillis = millis("ttl", ttl);
-    if (overlap.isZero()) { // Release 2 supports this call.
-      return setUser(
-          SetUserRequest.newBuilder()
-              .setName(name)
-              .setNewToken(true)
-              .setTokenTtlMillis(ttlMillis)
-              .build());
-    }
-    RotateTokenRequest request =
-        RotateTokenRequest.newBuilder()
-            .setName(name)
-            .setTokenTtlMillis(ttlMillis)
-            .setOverlapMillis(millis("overlap", overlap))
-            .build();
-    return retries
-        .change((address, limit) -> calls.rotateToken(address, request, limit))
-        .exceptionallyCompose(failure -> CompletableFuture.failedFuture(explainOverlap(failure)));
-  }
-
-  private static long millis(String name, Duration period) {
-    if (!period.isZero() && period.toMillis() < 1) {
-      throw new IllegalArgumentException(
-          name + " is " + period + "; it must be zero or at least 1 ms");
-    }
-    return period.toMillis();
-  }
-
-  /** Replaces the "method not found" of a release 2 node with the remedy. */
-  private static Throwable explainOverlap(Throwable failure) {
-    return CapstanException.from(failure).failure() == Failure.VERSION_UNSUPPORTED
-        ? CapstanException.of(
-            Failure.VERSION_UNSUPPORTED,
-            "this cluster does not support a token overlap yet, so the token is unchanged; upgrade all"
-                + " nodes, then run kv admin upgrade --finish")
-        : failure;
+    return new TokenRotation(calls, retries).run(name, ttl, overlap);
   }
 
   /** Removes a user, whose requests are rejected from then on. */
@@ -689,7 +575,7 @@ public final class Admin {
             .setEpoch(view.epoch())
             .setPauses(Feature.TRANSACTIONS.isIn(view.toProto()))
             .build();
-    return checkpoint(address(view, nodeId), request);
+    return checkpoint(AdminRetries.address(view, nodeId), request);
   }
 
   /**
@@ -702,7 +588,7 @@ public final class Admin {
             .setStore(Store.STORE_STRONG)
             .addAllShards(shards)
             .setEpoch(view.epoch());
-    return checkpoint(address(view, nodeId), request.setAdvances(true).build());
+    return checkpoint(AdminRetries.address(view, nodeId), request.setAdvances(true).build());
   }
 
   /**
@@ -710,12 +596,13 @@ public final class Admin {
    * VERSION_UNSUPPORTED.
    */
   public CompletionStage<WatchDropsResponse> watchDrops(String nodeId, WatchDropsRequest request) {
-    return readAt(nodeId, address -> calls.watchDrops(address, request, WATCH_DROPS_DEADLINE));
+    return retries.at(nodeId, address -> calls.watchDrops(address, request, WATCH_DROPS_DEADLINE));
   }
 
   /** Asks a node for the log positions of all STRONG shards at one instant during this call. */
   public CompletionStage<List<CutPosition>> takeCut(ClusterView view, String nodeId) {
-    return AdminRetries.asRead(backupCalls.takeCut(address(view, nodeId), CHECKPOINT_DEADLINE))
+    return AdminRetries.asRead(
+            backupCalls.takeCut(AdminRetries.address(view, nodeId), CHECKPOINT_DEADLINE))
         .thenApply(TakeCutResponse::getShardsList);
   }
 
@@ -736,7 +623,7 @@ public final class Admin {
   public CompletionStage<LoadResponse> load(ClusterView view, String nodeId, LoadRequest step) {
     var request = step.toBuilder().setClusterIncarnation(view.incarnation()).setEpoch(view.epoch());
     return AdminRetries.asRead(
-        backupCalls.load(address(view, nodeId), request.build(), CHECKPOINT_DEADLINE));
+        backupCalls.load(AdminRetries.address(view, nodeId), request.build(), CHECKPOINT_DEADLINE));
   }
 
   /**
@@ -754,7 +641,8 @@ public final class Admin {
             .setId(id)
             .setMillis(Math.toIntExact(duration.toMillis()));
     return AdminRetries.asRead(
-            backupCalls.pause(address(view, nodeId), request.build(), CHECKPOINT_DEADLINE))
+            backupCalls.pause(
+                AdminRetries.address(view, nodeId), request.build(), CHECKPOINT_DEADLINE))
         .thenApply(PauseTransactionsResponse::getShardsList);
   }
 
@@ -776,31 +664,9 @@ public final class Admin {
         AdminRetries.asRead(
             freshViews
                 .within(deadline)
-                .thenCompose(view -> new DigestRun(calls, view, limit).run(abandoned)));
+                .thenCompose(
+                    view -> new DigestRun(calls, view, limit).run(abandoned, NodeDigest::new)));
     Futures.onCompletion(digests, (done, failure) -> abandoned.cancel(false));
     return digests;
-  }
-
-  private <T> CompletionStage<T> readAt(String nodeId, Function<String, CompletionStage<T>> call) {
-    return AdminRetries.asRead(
-        freshViews.within(deadline).thenCompose(view -> call.apply(address(view, nodeId))));
-  }
-
-  private static boolean shows(ClusterView view, Keyspace made) {
-    return view.keyspaces().stream()
-        .anyMatch(keyspace -> keyspace.getIncarnation() >= made.getIncarnation());
-  }
-
-  private static String address(ClusterView view, String nodeId) {
-    return view.node(nodeId)
-        .map(Node::getAddress)
-        .orElseThrow(
-            () ->
-                CapstanException.of(
-                    Failure.INVALID_ARGUMENT,
-                    "no member has the id \""
-                        + nodeId
-                        + "\"; the members are "
-                        + view.nodes().stream().map(Node::getId).toList()));
   }
 }

@@ -8,6 +8,8 @@ import io.capstan.client.retry.UnknownWrite;
 import io.capstan.client.routing.ClusterView;
 import io.capstan.client.routing.Target;
 import io.capstan.client.session.HeldToken;
+import io.capstan.client.watch.WatchCalls;
+import io.capstan.client.watch.WatchedKeyspace;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.ring.CrdtKey;
@@ -511,6 +513,10 @@ public final class AsyncKeyspace {
 
   WatchCalls watchCalls() {
     return watchCalls;
+  }
+
+  WatchedKeyspace watched() {
+    return new WatchedKeyspace(name, deadline(), requests, watchCalls);
   }
 
   int incarnation(ClusterView view) {

@@ -5,6 +5,7 @@ import io.capstan.client.routing.ClusterView;
 import io.capstan.client.routing.FreshViews;
 import io.capstan.client.routing.Router;
 import io.capstan.client.session.HeldToken;
+import io.capstan.client.watch.WatchCalls;
 import io.capstan.runtime.Clocks;
 import io.capstan.runtime.Randoms;
 import io.capstan.runtime.Ticker;

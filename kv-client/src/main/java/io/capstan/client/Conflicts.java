@@ -1,6 +1,7 @@
 package io.capstan.client;
 
 import com.google.protobuf.ByteString;
+import io.capstan.client.admin.ConflictRun;
 import io.capstan.client.routing.ClusterView;
 import io.capstan.client.routing.FreshViews;
 import io.capstan.client.session.HeldToken;
@@ -83,7 +84,9 @@ public final class Conflicts {
     ListConflictsRequest wanted = request.setKeyspace(rows.name()).build();
     return fresh
         .within(deadline)
-        .thenCompose(view -> new ConflictRun(calls, view.nodes(), deadline, limit).run(wanted));
+        .thenCompose(
+            view ->
+                new ConflictRun<>(calls, view.nodes(), deadline, limit, Found::new).run(wanted));
   }
 
   /**

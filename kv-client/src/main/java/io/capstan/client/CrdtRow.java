@@ -1,6 +1,7 @@
 package io.capstan.client;
 
 import com.google.protobuf.ByteString;
+import io.capstan.client.counter.CounterRow;
 import io.capstan.client.retry.Completion;
 import io.capstan.client.routing.ClusterView;
 import io.capstan.error.CapstanException;
@@ -109,7 +110,7 @@ public final class CrdtRow {
    * @param lease how long the total stays in use after this addition
    */
   public CompletionStage<Void> count(long delta, Duration lease) {
-    return writer.totals().add(this, delta, lease);
+    return writer.totals().add(new Counter(rows, key), delta, lease);
   }
 
   /** Adds to a counter once per request id. */
@@ -117,13 +118,6 @@ public final class CrdtRow {
     CrdtUpdate.Builder update = CrdtUpdate.newBuilder();
     update.getAddOnceBuilder().setRequestId(requestId).setDelta(delta);
     return update(update, ByteString.EMPTY, Duration.ZERO).thenAccept(done -> {});
-  }
-
-  /** Sets a running total, and returns whether a majority of the replicas has it durably. */
-  CompletionStage<Boolean> contribute(CrdtUpdate.Contribute total) {
-    Operation.Builder put = Operations.put(key.row(), ByteString.EMPTY, Duration.ZERO).toBuilder();
-    put.getPutBuilder().getCrdtBuilder().setContribute(total);
-    return rows.submitTo(put.getPut().getKey(), put.build()).thenApply(Completion::settled);
   }
 
   private CompletionStage<Answer<WriteResult.Put>> update(
@@ -148,15 +142,53 @@ public final class CrdtRow {
         result);
   }
 
-  CrdtRow confinedTo(int incarnation, Duration deadline) {
-    return new CrdtRow(rows.confinedTo(incarnation, deadline), writer, key);
-  }
+  private record Counter(AsyncKeyspace rows, CrdtKey counter) implements CounterRow {
+    @Override
+    public String keyspace() {
+      return rows.name();
+    }
 
-  AsyncKeyspace rows() {
-    return rows;
-  }
+    @Override
+    public ByteString key() {
+      return counter.key();
+    }
 
-  CrdtKey key() {
-    return key;
+    @Override
+    public Duration deadline() {
+      return rows.deadline();
+    }
+
+    @Override
+    public CompletionStage<ClusterView> view() {
+      return rows.view();
+    }
+
+    @Override
+    public boolean writesLike(CounterRow other) {
+      return other instanceof Counter that && rows.writesLike(that.rows);
+    }
+
+    @Override
+    public boolean hasState(ClusterView view) {
+      return isSupported(view, rows.name());
+    }
+
+    @Override
+    public CounterRow confinedTo(int incarnation, Duration deadline) {
+      return new Counter(rows.confinedTo(incarnation, deadline), counter);
+    }
+
+    @Override
+    public CompletionStage<Boolean> contribute(CrdtUpdate.Contribute total) {
+      Operation.Builder put =
+          Operations.put(counter.row(), ByteString.EMPTY, Duration.ZERO).toBuilder();
+      put.getPutBuilder().getCrdtBuilder().setContribute(total);
+      return rows.submitTo(put.getPut().getKey(), put.build()).thenApply(Completion::settled);
+    }
+
+    @Override
+    public CompletionStage<?> put(byte[] row, byte[] value) {
+      return rows.put(row, value);
+    }
   }
 }

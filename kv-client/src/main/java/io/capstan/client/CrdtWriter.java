@@ -1,5 +1,6 @@
 package io.capstan.client;
 
+import io.capstan.client.counter.RunningTotals;
 import io.capstan.crdt.EntryIds;
 import io.capstan.runtime.Ticker;
 import io.capstan.runtime.Timers;

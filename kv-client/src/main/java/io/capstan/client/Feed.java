@@ -3,6 +3,9 @@ package io.capstan.client;
 import io.capstan.client.routing.ClusterView;
 import io.capstan.client.routing.Target;
 import io.capstan.client.util.Stages;
+import io.capstan.client.watch.ChangeReader;
+import io.capstan.client.watch.FeedWatch;
+import io.capstan.client.watch.Watch;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.ring.ShardLayout;
@@ -145,7 +148,7 @@ public final class Feed {
     return keyspace.view().thenApply(view -> divide(view, bookmark));
   }
 
-  List<FeedBookmark> divide(ClusterView view, FeedBookmark bookmark) {
+  private List<FeedBookmark> divide(ClusterView view, FeedBookmark bookmark) {
     FeedBookmarks.check(bookmark);
     return FeedBookmarks.divide(bookmark, view.layout(), described(view));
   }
@@ -229,19 +232,19 @@ public final class Feed {
             return Feed.this.read(request).thenApply(result);
           }
         };
-    return new FeedWatch<>(keyspace, this, own, template, page -> page);
+    return new FeedWatch<>(keyspace.watched(), this::divide, own, template, Page::new);
   }
 
   /** Returns a watch that shares requests with the client's others. Requires a bound feed. */
   <T> FeedWatch<T> sharedWatch(
-      KeyRange keys, FeedBookmark from, boolean quiet, Function<Page, T> toPage) {
+      KeyRange keys, FeedBookmark from, boolean quiet, FeedWatch.Pages<T> toPage) {
     ReadChanges template =
         ReadChanges.newBuilder()
             .setKeys(keys)
             .setWaitMillis(Watch.WAIT_MILLIS)
             .setFeed(FeedRead.newBuilder().setFrom(from))
             .build();
-    ChangeReader shared = keyspace.watchCalls().polls().reader(keyspace, incarnation, quiet);
-    return new FeedWatch<>(keyspace, this, shared, template, toPage);
+    ChangeReader shared = PollSender.reader(keyspace, incarnation, quiet);
+    return new FeedWatch<>(keyspace.watched(), this::divide, shared, template, toPage);
   }
 }

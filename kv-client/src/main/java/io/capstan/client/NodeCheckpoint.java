@@ -1,6 +1,7 @@
 package io.capstan.client;
 
 import com.google.protobuf.ByteString;
+import io.capstan.client.admin.AdminRetries;
 import io.capstan.client.transport.BackupCalls;
 import io.capstan.v1.AdvanceCheckpointRequest;
 import io.capstan.v1.BeginCheckpointResponse;

@@ -1,5 +1,8 @@
 package io.capstan.client;
 
+import io.capstan.client.watch.ChangeReader;
+import io.capstan.client.watch.Watch;
+import io.capstan.client.watch.WatchedShard;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.history.HistoryRequests;
@@ -131,7 +134,7 @@ public final class ShardHistory implements HistoryOperations {
   }
 
   private ChangeReader sharedReader(boolean quiet) {
-    return keyspace.watchCalls().polls().reader(keyspace, incarnation, quiet);
+    return PollSender.reader(keyspace, incarnation, quiet);
   }
 
   /**
@@ -147,36 +150,14 @@ public final class ShardHistory implements HistoryOperations {
    */
   public Flow.Publisher<ChangesResult> watch(ReadChanges first, Executor signals) {
     return Watch.publisher(
-        () -> source(first, /* quiet= */ false, page -> page),
+        () -> watched(/* quiet= */ false).source(first, page -> page),
         signals,
         keyspace.watchCalls().timers());
   }
 
-  <T> Watch.Source<T> source(ReadChanges first, boolean quiet, Function<ChangesResult, T> toPage) {
-    ReadChanges request =
-        first.toBuilder().setShard(shard).setWaitMillis(Watch.WAIT_MILLIS).build();
-    ChangeReader reader = sharedReader(quiet);
-    // Without a position, the start depends on the floors of the caller's own session.
-    return request.hasFrom()
-        ? source(reader, request, toPage)
-        : () -> send(request).thenApply(page -> arrival(reader, request, page, toPage));
-  }
-
-  private static <T> Watch.Source<T> source(
-      ChangeReader reader, ReadChanges request, Function<ChangesResult, T> toPage) {
-    return () -> reader.read(request, page -> arrival(reader, request, page, toPage));
-  }
-
-  private static <T> Watch.Arrival<T> arrival(
-      ChangeReader reader,
-      ReadChanges request,
-      ChangesResult page,
-      Function<ChangesResult, T> toPage) {
-    ReadChanges following = request.toBuilder().setFrom(page.getNext()).setContinues(true).build();
-    return next -> {
-      next.accept(source(reader, following, toPage));
-      return toPage.apply(page);
-    };
+  /** Returns this shard as a watch reads it. */
+  WatchedShard watched(boolean quiet) {
+    return new WatchedShard(shard, sharedReader(quiet), this::send, this::range);
   }
 
   private CompletionStage<HistoryResult> write(Operation operation) {

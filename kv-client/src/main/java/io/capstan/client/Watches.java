@@ -2,6 +2,9 @@ package io.capstan.client;
 
 import io.capstan.client.routing.ClusterView;
 import io.capstan.client.util.Stages;
+import io.capstan.client.watch.HistoryWatch;
+import io.capstan.client.watch.MergeWatch;
+import io.capstan.client.watch.Watch;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.protocol.FeedOptions;
@@ -31,8 +34,8 @@ import java.util.stream.IntStream;
  *
  * <p>In a STRONG keyspace, each change is delivered exactly once: in order per key with a change
  * feed, and per shard with history. In an EVENTUAL keyspace, changes are delivered as replicas
- * merge them ({@link MergeWatch}). A watch survives node failures, and fails with
- * REVISION_COMPACTED if it may have missed a change.
+ * merge them. A watch survives node failures, and fails with REVISION_COMPACTED if it may have
+ * missed a change.
  */
 public final class Watches {
   private final AsyncKeyspace keyspace;
@@ -136,7 +139,7 @@ public final class Watches {
 
   private CompletionStage<WatchPosition> end(ClusterView view, KeyRange keys) {
     if (view.isEventual(keyspace.name())) {
-      return MergeWatch.now(keyspace, view, keys, origin(view));
+      return MergeWatch.now(keyspace.watched(), view, keys, origin(view));
     }
     return described(view).hasHistory()
         ? inHistory(view, keys, revisions -> revisions.getRevision() + 1)
@@ -235,11 +238,12 @@ public final class Watches {
       ClusterView view, KeyRange keys, WatchPosition from, Consumer<Watch.Source<Page>> next) {
     WatchPositions.requireOrigin(from, origin(view).build());
     if (view.isEventual(keyspace.name())) {
-      new MergeWatch(keyspace, keys, from).sources(view).forEach(next);
+      new MergeWatch<>(keyspace.watched(), keys, from, Page::new).sources(view).forEach(next);
       return from;
     }
     if (described(view).hasHistory()) {
-      new HistoryWatch(keys, from, quiet).sources(shards(view, keys)).forEach(next);
+      var shards = shards(view, keys).stream().map(shard -> shard.watched(quiet)).toList();
+      new HistoryWatch<>(keys, from, Page::new).sources(shards).forEach(next);
       return from;
     }
     WatchPosition start =
@@ -251,7 +255,8 @@ public final class Watches {
             keys,
             start.getFeed(),
             quiet,
-            page -> new Page(-1, page.changes(), start.toBuilder().setFeed(page.next()).build()))
+            (before, result, after, sentNanos) ->
+                new Page(-1, result.getChangesList(), start.toBuilder().setFeed(after).build()))
         .assignReaders(next);
     return start;
   }

@@ -2,6 +2,7 @@ package io.capstan.client;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import io.capstan.client.watch.Watch;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.runtime.Timers;

@@ -1,6 +1,5 @@
-package io.capstan.client;
+package io.capstan.client.watch;
 
-import io.capstan.client.Watches.Page;
 import io.capstan.client.routing.ClusterView;
 import io.capstan.client.routing.Target;
 import io.capstan.client.util.Stages;
@@ -36,25 +35,29 @@ import java.util.concurrent.atomic.AtomicReference;
  * <p>Pages are built one at a time. Only the failed nodes and the checked epoch are used outside
  * that.
  */
-final class MergeWatch {
+public final class MergeWatch<T> {
 
-  private final AsyncKeyspace keyspace;
+  private final WatchedKeyspace keyspace;
   private final KeyRange keys;
   private final ReadMergesRequest request;
   private final MergeCursor cursor;
+  private final PageFactory<T> pages;
   private final Set<String> failedNodes = ConcurrentHashMap.newKeySet();
   private Set<String> checkedFailedNodes = Set.of();
   private WatchedReplicas watched = WatchedReplicas.ALL;
   private volatile long checkedEpoch = -1;
 
-  MergeWatch(AsyncKeyspace keyspace, KeyRange keys, WatchPosition from) {
+  public MergeWatch(
+      WatchedKeyspace keyspace, KeyRange keys, WatchPosition from, PageFactory<T> pages) {
     this.keyspace = keyspace;
     this.keys = keys;
     this.request = request(keyspace, keys, from.getKeyspaceIncarnation());
     this.cursor = new MergeCursor(from);
+    this.pages = pages;
   }
 
-  private static ReadMergesRequest request(AsyncKeyspace keyspace, KeyRange keys, int incarnation) {
+  private static ReadMergesRequest request(
+      WatchedKeyspace keyspace, KeyRange keys, int incarnation) {
     return ReadMergesRequest.newBuilder()
         .setKeyspace(keyspace.name())
         .setKeyspaceIncarnation(incarnation)
@@ -64,8 +67,8 @@ final class MergeWatch {
   }
 
   /** Returns the current end of every watched feed. Fails if all replicas of a slice fail. */
-  static CompletionStage<WatchPosition> now(
-      AsyncKeyspace keyspace, ClusterView view, KeyRange keys, WatchPosition.Builder position) {
+  public static CompletionStage<WatchPosition> now(
+      WatchedKeyspace keyspace, ClusterView view, KeyRange keys, WatchPosition.Builder position) {
     WatchedReplicas watched = watched(keyspace, view, position.build());
     CompletionStage<WatchPosition> found = ends(keyspace, view, keys, watched, position);
     return watched.equals(WatchedReplicas.ALL)
@@ -75,13 +78,13 @@ final class MergeWatch {
   }
 
   private static WatchedReplicas watched(
-      AsyncKeyspace keyspace, ClusterView view, WatchPosition from) {
+      WatchedKeyspace keyspace, ClusterView view, WatchPosition from) {
     return WatchedReplicas.of(
-        keyspace.watchCalls().locality().region(), view.toProto().getRegionsList(), from);
+        keyspace.calls().locality().region(), view.toProto().getRegionsList(), from);
   }
 
   private static CompletionStage<WatchPosition> ends(
-      AsyncKeyspace keyspace,
+      WatchedKeyspace keyspace,
       ClusterView view,
       KeyRange keys,
       WatchedReplicas watched,
@@ -97,7 +100,7 @@ final class MergeWatch {
       Node node = view.node(id).orElseThrow();
       asked.add(
           keyspace
-              .watchCalls()
+              .calls()
               .merges(node, request, limit)
               .handle(
                   (page, failure) -> {
@@ -120,7 +123,7 @@ final class MergeWatch {
   }
 
   private static List<String> replicas(
-      AsyncKeyspace keyspace, ClusterView view, KeyRange keys, WatchedReplicas watched) {
+      WatchedKeyspace keyspace, ClusterView view, KeyRange keys, WatchedReplicas watched) {
     return view.targetsOf(keyspace.name(), keys).stream()
         .flatMap(target -> watched.among(view.replicasOf(target), view::regionOf).stream())
         .distinct()
@@ -128,13 +131,13 @@ final class MergeWatch {
   }
 
   private static boolean covers(
-      Set<String> nodes, AsyncKeyspace keyspace, ClusterView view, KeyRange keys) {
+      Set<String> nodes, WatchedKeyspace keyspace, ClusterView view, KeyRange keys) {
     return view.targetsOf(keyspace.name(), keys).stream()
         .allMatch(target -> view.replicasOf(target).stream().anyMatch(nodes::contains));
   }
 
   /** Returns one source per watched replica. */
-  List<Watch.Source<Page>> sources(ClusterView view) {
+  public List<Watch.Source<T>> sources(ClusterView view) {
     watched = watched(keyspace, view, cursor.position());
     requireCovered(view);
     return replicas(keyspace, view, keys, watched).stream()
@@ -142,13 +145,13 @@ final class MergeWatch {
         .toList();
   }
 
-  private Watch.Source<Page> source(String node, FeedPosition from) {
+  private Watch.Source<T> source(String node, FeedPosition from) {
     ReadMergesRequest asked =
         request.toBuilder().setFrom(from).setWaitMillis(Watch.WAIT_MILLIS).build();
     return () -> keyspace.view().thenCompose(view -> read(view, node, asked));
   }
 
-  private CompletionStage<Watch.Arrival<Page>> read(
+  private CompletionStage<Watch.Arrival<T>> read(
       ClusterView view, String id, ReadMergesRequest asked) {
     Optional<Node> node = view.node(id);
     if (node.isEmpty()) { // the node has left the cluster
@@ -164,7 +167,7 @@ final class MergeWatch {
           });
     }
     return keyspace
-        .watchCalls()
+        .calls()
         .merges(node.get(), asked, keyspace.deadline())
         .exceptionallyCompose(failure -> nodeFailed(id, failure))
         .thenCompose(
@@ -182,7 +185,7 @@ final class MergeWatch {
   /** Refreshes the view on a newer epoch, the only way a watch-only client learns of moves. */
   private CompletionStage<ClusterView> viewOf(ReadMergesResponse page, ClusterView cached) {
     return page.getEpoch() > cached.epoch()
-        ? keyspace.watchCalls().freshView(keyspace.deadline())
+        ? keyspace.calls().freshView(keyspace.deadline())
         : CompletableFuture.completedFuture(cached);
   }
 
@@ -197,7 +200,7 @@ final class MergeWatch {
       return CompletableFuture.failedFuture(cause);
     }
     return keyspace
-        .watchCalls()
+        .calls()
         .freshView(keyspace.deadline())
         .thenCompose(view -> CompletableFuture.failedFuture(cause));
   }
@@ -206,13 +209,13 @@ final class MergeWatch {
     return ReadMergesResponse.newBuilder().setGap(true).build();
   }
 
-  private Page buildPage(ClusterView view, String node, ReadMergesResponse page) {
+  private T buildPage(ClusterView view, String node, ReadMergesResponse page) {
     cursor.advance(node, page);
     if (page.getGap() || view.epoch() != checkedEpoch || !failedNodes.equals(checkedFailedNodes)) {
       requireCovered(view);
     }
     List<Change> changes = cursor.deliver(page.getChangesList(), MergeCursor.REMEMBERED_BYTES_MAX);
-    return new Page(-1, changes, cursor.position());
+    return pages.page(-1, changes, cursor.position());
   }
 
   private void requireCovered(ClusterView view) {

@@ -1,7 +1,6 @@
-package io.capstan.client;
+package io.capstan.client.watch;
 
 import com.google.protobuf.ByteString;
-import io.capstan.client.Watches.Page;
 import io.capstan.ring.KeyRanges;
 import io.capstan.v1.Change;
 import io.capstan.v1.FeedEvent;
@@ -21,25 +20,25 @@ import java.util.List;
  * rows as of the position from which its changes follow. Confined to the steps of its {@link
  * Watch}.
  */
-final class HistoryWatch {
+public final class HistoryWatch<T> {
   private final KeyRange keys;
-  private final boolean quiet;
+  private final PageFactory<T> pages;
   private final WatchPosition.Builder reached;
 
-  HistoryWatch(KeyRange keys, WatchPosition from, boolean quiet) {
-    this.quiet = quiet;
+  public HistoryWatch(KeyRange keys, WatchPosition from, PageFactory<T> pages) {
+    this.pages = pages;
     this.keys = keys;
     this.reached = from.toBuilder();
   }
 
-  static WatchPosition withScan(WatchPosition now) {
+  public static WatchPosition withScan(WatchPosition now) {
     WatchPosition.Builder position = now.toBuilder();
     now.getShardsMap().keySet().forEach(shard -> position.putScans(shard, ByteString.EMPTY));
     return position.build();
   }
 
-  List<Watch.Source<Page>> sources(List<ShardHistory> shards) {
-    List<Integer> ids = shards.stream().map(ShardHistory::shard).toList();
+  public List<Watch.Source<T>> sources(List<WatchedShard> shards) {
+    List<Integer> ids = shards.stream().map(WatchedShard::id).toList();
     if (!reached.getShardsMap().keySet().containsAll(ids)
         || !ids.containsAll(reached.getScansMap().keySet())) {
       throw WatchPositions.ofOtherKeys();
@@ -47,33 +46,32 @@ final class HistoryWatch {
     return shards.stream().map(this::source).toList();
   }
 
-  private Watch.Source<Page> source(ShardHistory shard) {
-    int id = shard.shard();
+  private Watch.Source<T> source(WatchedShard shard) {
+    int id = shard.id();
     Position from = reached.getShardsOrThrow(id);
     if (!reached.containsScans(id)) {
       return shard.source(
           ReadChanges.newBuilder().setKeys(keys).setFrom(from).build(),
-          quiet,
           page ->
-              new Page(id, page.getChangesList(), reached.putShards(id, page.getNext()).build()));
+              pages.page(id, page.getChangesList(), reached.putShards(id, page.getNext()).build()));
     }
     ByteString start =
         Collections.max(List.of(keys.getStart(), reached.getScansOrThrow(id)), KeyRanges.ORDER);
     Range rows =
         Range.newBuilder().setKeys(keys.toBuilder().setStart(start)).setBefore(from).build();
-    return () -> shard.range(rows).thenApply(found -> scanned(shard, found.getRange()));
+    return () -> shard.range().apply(rows).thenApply(found -> scanned(shard, found.getRange()));
   }
 
-  private Watch.Arrival<Page> scanned(ShardHistory shard, RangeResult rows) {
+  private Watch.Arrival<T> scanned(WatchedShard shard, RangeResult rows) {
     return next -> {
       if (rows.hasNext()) {
-        reached.putScans(shard.shard(), rows.getNext().getKeys().getStart());
+        reached.putScans(shard.id(), rows.getNext().getKeys().getStart());
       } else {
-        reached.removeScans(shard.shard());
+        reached.removeScans(shard.id());
       }
       next.accept(source(shard));
       List<Change> changes = rows.getRowsList().stream().map(HistoryWatch::existing).toList();
-      return new Page(shard.shard(), changes, reached.build());
+      return pages.page(shard.id(), changes, reached.build());
     };
   }
 

@@ -1,7 +1,6 @@
-package io.capstan.client;
+package io.capstan.client.admin;
 
 import com.google.protobuf.ByteString;
-import io.capstan.client.Conflicts.Found;
 import io.capstan.client.transport.AdminCalls;
 import io.capstan.client.util.Stages;
 import io.capstan.error.CapstanException;
@@ -28,7 +27,7 @@ import org.jspecify.annotations.Nullable;
  * A paginated merge of the conflict journals of all nodes, which are read in parallel. A node that
  * fails is not queried again. Not thread-safe: one round of pages is processed at a time.
  */
-final class ConflictRun {
+public final class ConflictRun<T> {
   private static final Comparator<ByteString> ORDER =
       ByteString.unsignedLexicographicalComparator();
 
@@ -36,22 +35,30 @@ final class ConflictRun {
   private final List<Node> liveNodes;
   private final Duration deadline;
   private final long limit;
+  private final Result<T> result;
   // Keyed by journal position.
   private final SortedMap<ByteString, Conflict> found = new TreeMap<>(ORDER);
   private final Map<String, CapstanException> failedNodes = new TreeMap<>();
+
+  /** The constructor of the result, from the conflicts and the failures of nodes by id. */
+  public interface Result<T> {
+    T of(List<Conflict> conflicts, boolean more, Map<String, CapstanException> failedNodes);
+  }
 
   private record Page(
       Node node, Optional<ListConflictsResponse> answer, Optional<CapstanException> failure) {}
 
   /** Creates a run with a per-page {@code deadline}. A {@code limit} of 0 means no limit. */
-  ConflictRun(AdminCalls calls, List<Node> nodes, Duration deadline, long limit) {
+  public ConflictRun(
+      AdminCalls calls, List<Node> nodes, Duration deadline, long limit, Result<T> result) {
     this.calls = calls;
     this.liveNodes = new ArrayList<>(nodes);
     this.deadline = deadline;
     this.limit = limit == 0 ? Long.MAX_VALUE : limit;
+    this.result = result;
   }
 
-  CompletableFuture<Found> run(ListConflictsRequest request) {
+  public CompletableFuture<T> run(ListConflictsRequest request) {
     long wanted = Math.min(Limits.SCAN_ROWS_MAX, limit - found.size());
     ListConflictsRequest page = request.toBuilder().setLimit((int) wanted).build();
     return Stages.allOf(liveNodes.stream().map(node -> fetchPage(node, page)).toList())
@@ -69,7 +76,7 @@ final class ConflictRun {
                     Optional.ofNullable(failure).map(GrpcErrors::fromStatus)));
   }
 
-  private CompletableFuture<Found> mergePages(ListConflictsRequest request, List<Page> pages) {
+  private CompletableFuture<T> mergePages(ListConflictsRequest request, List<Page> pages) {
     for (Page page : pages) {
       if (page.failure().isPresent()) {
         failedNodes.put(page.node().getId(), page.failure().get());
@@ -130,7 +137,7 @@ final class ConflictRun {
         : conflict.toBuilder().setPresent(present).build();
   }
 
-  private Found result(boolean more) {
+  private T result(boolean more) {
     Map<ByteString, ConflictingWrite> latest = new HashMap<>();
     found
         .values()
@@ -140,6 +147,6 @@ final class ConflictRun {
             .limit(limit)
             .map(each -> withPresent(each, latest.getOrDefault(each.getKey(), each.getPresent())))
             .toList();
-    return new Found(conflicts, more, Map.copyOf(failedNodes));
+    return result.of(conflicts, more, Map.copyOf(failedNodes));
   }
 }

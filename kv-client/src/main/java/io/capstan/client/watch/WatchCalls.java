@@ -1,4 +1,4 @@
-package io.capstan.client;
+package io.capstan.client.watch;
 
 import io.capstan.client.routing.ClusterView;
 import io.capstan.client.routing.FreshViews;
@@ -17,14 +17,15 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
 /** Sends and coalesces the requests of all watches of one client. Thread-safe. */
-final class WatchCalls {
+public final class WatchCalls {
   private final AdminCalls nodes;
   private final FreshViews fresh;
   private final WatchPolls polls;
   private final Locality locality;
   private volatile boolean closed;
 
-  WatchCalls(AdminCalls nodes, FreshViews fresh, HeldToken defaultSession, Locality locality) {
+  public WatchCalls(
+      AdminCalls nodes, FreshViews fresh, HeldToken defaultSession, Locality locality) {
     this.locality = locality;
     this.nodes = nodes;
     this.fresh = fresh;
@@ -45,7 +46,7 @@ final class WatchCalls {
     return locality;
   }
 
-  void close() {
+  public void close() {
     closed = true;
   }
 
@@ -54,7 +55,7 @@ final class WatchCalls {
   }
 
   /** Returns timers that outlive the client, so that a paused watch notices that it was closed. */
-  Timers timers() {
+  public Timers timers() {
     return fresh.timeouts();
   }
 
@@ -62,7 +63,7 @@ final class WatchCalls {
     return fresh.ticker();
   }
 
-  WatchPolls polls() {
+  public WatchPolls polls() {
     return polls;
   }
 }

@@ -1,4 +1,4 @@
-package io.capstan.client;
+package io.capstan.client.admin;
 
 import io.capstan.client.routing.ClusterView;
 import io.capstan.client.routing.ClusterViews;
@@ -22,7 +22,7 @@ import java.util.function.Supplier;
 import java.util.stream.Stream;
 
 /** Reads the cluster view of every member, and waits for those that lag. Thread-safe. */
-record MetadataSurvey(
+public record MetadataSurvey(
     AdminCalls calls, ClusterViews views, FreshViews freshViews, Ticker ticker, Timers timers) {
   /** The longest wait for one response, and so the delay that an unresponsive member causes. */
   private static final Duration RESPONSE_MAX = Duration.ofSeconds(2);

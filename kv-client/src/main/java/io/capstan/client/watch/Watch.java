@@ -1,4 +1,4 @@
-package io.capstan.client;
+package io.capstan.client.watch;
 
 import io.capstan.error.CapstanException;
 import io.capstan.runtime.Futures;
@@ -24,9 +24,9 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Thread-safe. Steps run one at a time.
  */
-final class Watch<T> implements Flow.Subscription {
+public final class Watch<T> implements Flow.Subscription {
   /** The long-poll timeout of a read. */
-  static final int WAIT_MILLIS = 1_000;
+  public static final int WAIT_MILLIS = 1_000;
 
   private static final Duration PAUSE = Duration.ofMillis(200);
 
@@ -44,7 +44,7 @@ final class Watch<T> implements Flow.Subscription {
   private @Nullable Throwable failure;
 
   /** The next read from one shard or node. Its stage is canceled when the watch ends. */
-  interface Source<T> {
+  public interface Source<T> {
     CompletionStage<Arrival<T>> read();
 
     /** Returns whether the read is retried after a transient failure. */
@@ -59,7 +59,7 @@ final class Watch<T> implements Flow.Subscription {
   }
 
   /** The result of a read, not yet turned into a page. */
-  interface Arrival<T> {
+  public interface Arrival<T> {
     /**
      * Builds the page just before delivery. An exception fails the watch.
      *
@@ -76,7 +76,7 @@ final class Watch<T> implements Flow.Subscription {
   }
 
   /** Returns a publisher that gives each subscriber its own watch, run on {@code signals}. */
-  static <T> Flow.Publisher<T> publisher(
+  public static <T> Flow.Publisher<T> publisher(
       Supplier<Source<T>> first, Executor signals, Timers timers) {
     return subscriber -> {
       Watch<T> watch = new Watch<>(subscriber, signals, timers);

@@ -1,4 +1,4 @@
-package io.capstan.client;
+package io.capstan.client.counter;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.capstan.error.CapstanException;
@@ -26,7 +26,7 @@ final class CounterBatch {
   private boolean timeoutsStopped;
 
   record Addition(
-      CrdtRow counter,
+      CounterRow counter,
       long delta,
       Duration lease,
       long deadlineNanos,

@@ -1,4 +1,4 @@
-package io.capstan.client;
+package io.capstan.client.counter;
 
 import static java.nio.charset.StandardCharsets.US_ASCII;
 
@@ -30,10 +30,10 @@ final class RunningTotal {
   }
 
   /** Returns the total to add to, which is 0 if the previous one cannot be continued. */
-  long resume(CrdtRow counter, ClusterView view, long nowMillis) {
+  long resume(CounterRow counter, ClusterView view, long nowMillis) {
     int current =
-        view.keyspace(counter.rows().name()).map(io.capstan.v1.Keyspace::getIncarnation).orElse(0);
-    boolean needsPart = !CrdtRow.isSupported(view, counter.rows().name());
+        view.keyspace(counter.keyspace()).map(io.capstan.v1.Keyspace::getIncarnation).orElse(0);
+    boolean needsPart = !counter.hasState(view);
     if (current != incarnation
         || (!isPart && !total.canContinue(nowMillis))
         || (isPart != needsPart && !total.isUncertain())) {
@@ -45,7 +45,7 @@ final class RunningTotal {
   }
 
   CompletionStage<?> write(
-      CrdtRow counter, long sum, CounterBatch batch, long nowMillis, Duration lease) {
+      CounterRow counter, long sum, CounterBatch batch, long nowMillis, Duration lease) {
     CrdtUpdate.Contribute update = total.next(sum, nowMillis, lease);
     return send(counter, update)
         .whenComplete(
@@ -65,13 +65,11 @@ final class RunningTotal {
   }
 
   /** Returns whether a majority of the replicas has stored the renewed lease. */
-  private CompletionStage<Boolean> send(CrdtRow counter, CrdtUpdate.Contribute update) {
+  private CompletionStage<Boolean> send(CounterRow counter, CrdtUpdate.Contribute update) {
     if (isPart) {
       PartKey part =
-          PartKey.near(
-              counter.key().key(), PartKey.Kind.COUNT, ByteString.EMPTY, update.getWriter());
+          PartKey.near(counter.key(), PartKey.Kind.COUNT, ByteString.EMPTY, update.getWriter());
       return counter
-          .rows()
           .put(part.row().toByteArray(), Long.toString(update.getTotal()).getBytes(US_ASCII))
           .thenApply(done -> false);
     }

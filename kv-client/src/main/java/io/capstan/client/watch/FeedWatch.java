@@ -1,4 +1,4 @@
-package io.capstan.client;
+package io.capstan.client.watch;
 
 import io.capstan.client.routing.ClusterView;
 import io.capstan.ring.SliceRanges;
@@ -12,7 +12,6 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
-import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -22,24 +21,41 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Confined to the steps of its {@link Watch}.
  */
-final class FeedWatch<T> {
-  private final AsyncKeyspace keyspace;
-  private final Feed feed;
+public final class FeedWatch<T> {
+  /** The division of a bookmark among the shards of a view, in slice order. */
+  public interface Divider {
+    List<FeedBookmark> divide(ClusterView view, FeedBookmark bookmark);
+  }
+
+  /** The constructor of the pages that the subscriber receives. */
+  public interface Pages<T> {
+    /**
+     * Returns the page for one shard's response.
+     *
+     * @param from the bookmark from which the page was read, for only the slices that it covers
+     * @param next the bookmark after this page and all earlier ones, for all followed slices
+     * @param sentNanos the time on the client's ticker before the request was sent
+     */
+    T page(FeedBookmark from, ChangesResult result, FeedBookmark next, long sentNanos);
+  }
+
+  private final WatchedKeyspace keyspace;
+  private final Divider divider;
   private final ChangeReader pages;
   private final ReadChanges template;
-  private final Function<Feed.Page, T> toPage;
+  private final Pages<T> toPage;
   private final List<Reader> readers = new ArrayList<>();
   private FeedBookmark reached;
   private long plannedEpoch;
 
-  FeedWatch(
-      AsyncKeyspace keyspace,
-      Feed feed,
+  public FeedWatch(
+      WatchedKeyspace keyspace,
+      Divider divider,
       ChangeReader pages,
       ReadChanges template,
-      Function<Feed.Page, T> toPage) {
+      Pages<T> toPage) {
     this.keyspace = keyspace;
-    this.feed = feed;
+    this.divider = divider;
     this.pages = pages;
     this.template = template;
     this.toPage = toPage;
@@ -47,17 +63,18 @@ final class FeedWatch<T> {
   }
 
   /** Returns the step that assigns readers to the current shards. */
-  Watch.Arrival<T> plan() {
+  public Watch.Arrival<T> plan() {
     return next -> {
       assignReaders(next);
       return null;
     };
   }
 
-  void assignReaders(Consumer<Watch.Source<T>> next) {
+  public void assignReaders(Consumer<Watch.Source<T>> next) {
     ClusterView view = keyspace.cachedView();
     plannedEpoch = view.epoch();
-    List<SliceRange> parts = feed.divide(view, reached).stream().map(FeedBookmarks::span).toList();
+    List<SliceRange> parts =
+        divider.divide(view, reached).stream().map(FeedBookmarks::span).toList();
     readers.forEach(reader -> reader.replaced = !parts.contains(reader.slices));
     readers.removeIf(Reader::isReplaced);
     for (SliceRange part : parts) {
@@ -96,7 +113,7 @@ final class FeedWatch<T> {
       }
       ReadChanges.Builder request = template.toBuilder().clearMaxBytes().setContinues(continues);
       request.getFeedBuilder().clearNow().setFrom(FeedBookmarks.within(reached, slices));
-      long sentNanos = keyspace.watchCalls().ticker().nanos();
+      long sentNanos = keyspace.calls().ticker().nanos();
       return pages.read(request.build(), page -> next -> accept(page, sentNanos, next));
     }
 
@@ -119,7 +136,7 @@ final class FeedWatch<T> {
         slices = covered;
       }
       next.accept(this);
-      return toPage.apply(new Feed.Page(from, page, reached, sentNanos));
+      return toPage.page(from, page, reached, sentNanos);
     }
   }
 }

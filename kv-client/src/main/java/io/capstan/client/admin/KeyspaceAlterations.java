@@ -1,4 +1,4 @@
-package io.capstan.client;
+package io.capstan.client.admin;
 
 import io.capstan.client.routing.ClusterView;
 import io.capstan.error.CapstanException;
@@ -21,7 +21,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BiFunction;
 
 /** One call that changes the options of keyspaces to those of their definitions. */
-final class KeyspaceAlterations {
+public final class KeyspaceAlterations {
   /** The longest delay of an application's start for a change that it can do without. */
   private static final Duration OPTIONAL_MAX = Duration.ofSeconds(5);
 
@@ -31,13 +31,13 @@ final class KeyspaceAlterations {
   private final MetadataSurvey survey;
   private final KeyspaceRun run;
 
-  KeyspaceAlterations(MetadataSurvey survey, Duration limit) {
+  public KeyspaceAlterations(MetadataSurvey survey, Duration limit) {
     this.survey = survey;
     this.run = new KeyspaceRun(survey, limit);
   }
 
-  /** Implements {@link Admin#provideKeyspaces}. */
-  CompletableFuture<List<Keyspace>> provide(List<KeyspaceDefinition> required) {
+  /** Creates the missing keyspaces, and extends the feeds and journals of the others. */
+  public CompletableFuture<List<Keyspace>> provide(List<KeyspaceDefinition> required) {
     CompletableFuture<List<Keyspace>> result =
         run.ensureExistence(required).thenApply(ArrayList::new);
     for (int i = 0; i < required.size(); i++) {
@@ -92,8 +92,8 @@ final class KeyspaceAlterations {
                 .formatted(definition.name(), cause.error().getMessage()));
   }
 
-  /** Implements {@link Admin#alterKeyspace(KeyspaceDefinition, Duration)}. */
-  CompletableFuture<Keyspace> alter(KeyspaceDefinition definition) {
+  /** Changes the options that a definition sets. */
+  public CompletableFuture<Keyspace> alter(KeyspaceDefinition definition) {
     AlterKeyspaceRequest request =
         definition.options().toBuilder()
             .setName(definition.name())
@@ -108,7 +108,7 @@ final class KeyspaceAlterations {
             throw CapstanException.of(Failure.KEYSPACE_EXISTS, problem.get());
           }
           if (RegionalQuorums.areIn(request)) {
-            Admin.requireRegions(view);
+            EarlierReleases.requireRegionalQuorums(view);
           }
           return Optional.of(request);
         });
@@ -151,21 +151,7 @@ final class KeyspaceAlterations {
               unknown.set(true);
               throw CapstanException.of(Failure.UNAVAILABLE, cause.error().getMessage());
             })
-        .thenApply(changed -> requireApplied(request, changed));
-  }
-
-  /** Detects a node of an earlier release, which ignores the options that it does not know. */
-  private static Keyspace requireApplied(AlterKeyspaceRequest request, Keyspace changed) {
-    if ((!request.getFeedAtLeast() && !FeedOptions.areApplied(request, changed))
-        || (request.getPin() && !changed.getPinned() && !changed.hasHistory())
-        || (request.hasConflictJournal()
-            && request.getConflictJournal() != changed.getOptions().getConflictJournal())) {
-      throw CapstanException.of(
-          Failure.VERSION_UNSUPPORTED,
-          "a node of an earlier release ignored the feed, pin or conflict journal of keyspace '%s', and applied any other option; upgrade all nodes, run kv admin upgrade --finish, then try again"
-              .formatted(request.getName()));
-    }
-    return changed;
+        .thenApply(changed -> EarlierReleases.requireApplied(request, changed));
   }
 
   private static CapstanException missing(String name) {

@@ -1,8 +1,8 @@
-package io.capstan.client;
+package io.capstan.client.counter;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import com.google.protobuf.ByteString;
-import io.capstan.client.CounterBatch.Addition;
+import io.capstan.client.counter.CounterBatch.Addition;
 import io.capstan.client.routing.ClusterView;
 import io.capstan.crdt.EntryIds;
 import io.capstan.error.CapstanException;
@@ -33,7 +33,7 @@ import org.jspecify.annotations.Nullable;
  * <p>A waiting addition needs no timer: the write ahead of it has the same timeout, counted from an
  * earlier call.
  */
-final class RunningTotals {
+public final class RunningTotals {
   private static final CompletionStage<Void> DONE = CompletableFuture.allOf();
   private static final long SWEEP_MILLIS = 10;
   private static final long WRITE_NANOS_MIN = Duration.ofMillis(1).toNanos();
@@ -53,7 +53,7 @@ final class RunningTotals {
     final RunningTotal total = new RunningTotal();
     List<Addition> waiting = new ArrayList<>();
     boolean isSending;
-    @Nullable AsyncKeyspace user;
+    @Nullable CounterRow user;
 
     /** An addition of unknown outcome reserves the total for the next one from the same user. */
     boolean isFree(long nowMillis) {
@@ -61,7 +61,7 @@ final class RunningTotals {
     }
   }
 
-  RunningTotals(InstantSource clock, Ticker ticker, Timers timers) {
+  public RunningTotals(InstantSource clock, Ticker ticker, Timers timers) {
     this.clock = clock;
     this.ticker = ticker;
     this.sweeper =
@@ -72,11 +72,11 @@ final class RunningTotals {
             () -> sharedWrites.forEach(batch -> batch.expire(ticker.nanos())));
   }
 
-  CompletionStage<Void> add(CrdtRow counter, long delta, Duration lease) {
+  public CompletionStage<Void> add(CounterRow counter, long delta, Duration lease) {
     Addition addition;
     Lane lane;
     synchronized (this) {
-      long deadline = ticker.nanos() + counter.rows().deadline().toNanos();
+      long deadline = ticker.nanos() + counter.deadline().toNanos();
       addition = new Addition(counter, delta, lease, deadline, new CompletableFuture<>());
       lane = lane(counter);
       lane.waiting.add(addition);
@@ -90,15 +90,15 @@ final class RunningTotals {
   }
 
   @GuardedBy("this")
-  private Lane lane(CrdtRow counter) {
-    AsyncKeyspace user = counter.rows();
+  private Lane lane(CounterRow counter) {
+
     long now = clock.millis();
     List<Lane> all =
         lanes.computeIfAbsent(
-            new Counter(user.name(), counter.key().key()), unused -> new ArrayList<>(1));
+            new Counter(counter.keyspace(), counter.key()), unused -> new ArrayList<>(1));
     Lane lane =
         all.stream()
-            .filter(each -> each.user != null && each.user.writesLike(user))
+            .filter(each -> each.user != null && each.user.writesLike(counter))
             .findFirst()
             .or(() -> all.stream().filter(each -> each.isFree(now)).findFirst())
             .orElseGet(
@@ -106,7 +106,7 @@ final class RunningTotals {
                   all.add(new Lane());
                   return all.get(all.size() - 1);
                 });
-    lane.user = user;
+    lane.user = counter;
     return lane;
   }
 
@@ -143,7 +143,6 @@ final class RunningTotals {
     return additions
         .get(0)
         .counter()
-        .rows()
         .view()
         .thenCompose(view -> write(total, additions, view))
         .exceptionally(
@@ -183,7 +182,7 @@ final class RunningTotals {
 
     // The total includes earlier additions, which must not reach a recreated keyspace.
     int incarnation = incarnation(first.counter(), view);
-    CrdtRow counter = first.counter().confinedTo(incarnation, Duration.ofNanos(timeoutNanos));
+    CounterRow counter = first.counter().confinedTo(incarnation, Duration.ofNanos(timeoutNanos));
     CompletionStage<?> written = total.write(counter, sum, batch, nowMillis, first.lease());
     if (additions.size() > 1) {
       sharedWrites.add(batch);
@@ -206,10 +205,9 @@ final class RunningTotals {
   /** Repeats refused additions with a new total, if the view shows another incarnation. */
   private CompletionStage<Void> startOver(
       RunningTotal total, List<Addition> additions, int dropped, Throwable refusal) {
-    CrdtRow counter = additions.get(0).counter();
+    CounterRow counter = additions.get(0).counter();
     List<Addition> pending = additions.stream().filter(each -> !each.promise().isDone()).toList();
     return counter
-        .rows()
         .view()
         .thenCompose(
             view ->
@@ -218,7 +216,7 @@ final class RunningTotals {
                     : write(total, pending, view));
   }
 
-  private static int incarnation(CrdtRow counter, ClusterView view) {
-    return view.keyspace(counter.rows().name()).map(known -> known.getIncarnation()).orElse(0);
+  private static int incarnation(CounterRow counter, ClusterView view) {
+    return view.keyspace(counter.keyspace()).map(known -> known.getIncarnation()).orElse(0);
   }
 }

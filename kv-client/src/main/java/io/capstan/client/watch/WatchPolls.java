@@ -1,25 +1,20 @@
-package io.capstan.client;
+package io.capstan.client.watch;
 
-import io.capstan.client.routing.ClusterView;
 import io.capstan.client.session.HeldToken;
 import io.capstan.history.ChangeDispatcher;
 import io.capstan.history.ChangeSource;
 import io.capstan.history.PendingPage;
-import io.capstan.ring.ShardLayout;
-import io.capstan.ring.SliceRanges;
 import io.capstan.runtime.Futures;
 import io.capstan.runtime.Ticker;
 import io.capstan.runtime.Timers;
 import io.capstan.v1.ChangesResult;
 import io.capstan.v1.OperationHeader;
 import io.capstan.v1.ReadChanges;
-import io.capstan.v1.SliceRange;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Function;
-import org.jspecify.annotations.Nullable;
 
 /**
  * The long polls of one client's STRONG watches, which share requests through a {@link
@@ -28,13 +23,13 @@ import org.jspecify.annotations.Nullable;
  * <p>The requests have a session of their own. Each reader's session gets its floors before a page
  * is delivered, so that SESSION reads are not older than the page.
  */
-final class WatchPolls {
+public final class WatchPolls {
   /** The rate at which the positions of idle readers are brought up to date, over all of them. */
   private static final int QUIET_PAGES_PER_SECOND = 256;
 
   private final ChangeDispatcher dispatcher;
   private final HeldToken defaultSession;
-  private final Session session = new Session(new HeldToken(Optional.empty()));
+  private final HeldToken session = new HeldToken(Optional.empty());
   private final AtomicInteger waiting = new AtomicInteger();
 
   WatchPolls(HeldToken defaultSession, Ticker ticker, Timers timers) {
@@ -42,22 +37,32 @@ final class WatchPolls {
     this.dispatcher = new ChangeDispatcher(ticker, timers, ChangeDispatcher.REMOTE);
   }
 
+  /** Returns the session in which a {@link ChangeSource} must send the polls. */
+  public HeldToken session() {
+    return session;
+  }
+
   /**
    * Returns one watch's access to the polls.
    *
+   * @param header equal for the senders that are interchangeable
+   * @param own the reader's session, or empty for the client's default one
    * @param quiet whether to wait longer than requested while there are many readers
    */
-  ChangeReader reader(AsyncKeyspace keyspace, int incarnation, boolean quiet) {
-    Sender sender = new Sender(keyspace.header(incarnation), keyspace.in(session));
-    return new Reader(sender, keyspace.session().orElse(defaultSession), quiet);
+  public ChangeReader reader(
+      OperationHeader header, ChangeSource sender, Optional<HeldToken> own, boolean quiet) {
+    return new Reader(header, sender, own.orElse(defaultSession), quiet);
   }
 
   private final class Reader implements ChangeReader {
-    private final Sender sender;
+    private final OperationHeader header;
+    private final ChangeSource sender;
     private final HeldToken ownSession;
     private final boolean quiet;
 
-    private Reader(Sender sender, HeldToken ownSession, boolean quiet) {
+    private Reader(
+        OperationHeader header, ChangeSource sender, HeldToken ownSession, boolean quiet) {
+      this.header = header;
       this.sender = sender;
       this.ownSession = ownSession;
       this.quiet = quiet;
@@ -68,13 +73,13 @@ final class WatchPolls {
       int seconds = 1 + waiting.getAndIncrement() / QUIET_PAGES_PER_SECOND;
       PendingPage pending =
           dispatcher.read(
-              sender.header,
+              header,
               quiet ? request.toBuilder().setWaitMillis(seconds * 1_000).build() : request,
               sender);
       CompletableFuture<T> read =
           pending.thenApply(
               page -> {
-                ownSession.merge(session.token());
+                ownSession.merge(session.current());
                 return result.apply(page);
               });
       Futures.onCompletion(
@@ -86,40 +91,6 @@ final class WatchPolls {
             }
           });
       return read;
-    }
-  }
-
-  /** The route to a keyspace. Those with equal headers are interchangeable. */
-  private record Sender(OperationHeader header, AsyncKeyspace keyspace) implements ChangeSource {
-    @Override
-    public CompletionStage<ChangesResult> send(ReadChanges request) {
-      ReadChanges poll =
-          request.toBuilder()
-              .setWaitMillis(Math.min(request.getWaitMillis(), Watch.WAIT_MILLIS))
-              .build();
-      int incarnation = header.getKeyspaceIncarnation();
-      return poll.hasFeed()
-          ? new Feed(keyspace, incarnation).read(poll)
-          : new ShardHistory(keyspace, incarnation, poll.getShard()).send(poll);
-    }
-
-    @Override
-    public SliceRange slicesOfShard(int slice) {
-      ClusterView view = keyspace.cachedView();
-      ShardLayout layout = view.layout();
-      return layout.hasChanged() && !ShardLayout.isPinned(keyspace.describedIn(view))
-          ? SliceRanges.of(layout.shardOf(keyspace.describedIn(view), slice))
-          : layout.initialSlices(layout.initialShardOf(slice).getId());
-    }
-
-    @Override
-    public boolean equals(@Nullable Object other) {
-      return other instanceof Sender that && header.equals(that.header);
-    }
-
-    @Override
-    public int hashCode() {
-      return header.hashCode();
     }
   }
 }

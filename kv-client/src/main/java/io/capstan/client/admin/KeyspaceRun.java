@@ -1,4 +1,4 @@
-package io.capstan.client;
+package io.capstan.client.admin;
 
 import io.capstan.client.routing.ClusterView;
 import io.capstan.client.transport.AdminCalls;
@@ -26,7 +26,7 @@ import java.util.stream.Collectors;
  * One call that ensures, lists or drops keyspaces. Each attempt surveys the cluster and sends only
  * the changes that are still needed, which resolves lost races and unknown outcomes alike.
  */
-final class KeyspaceRun {
+public final class KeyspaceRun {
   private static final Duration RETRY_DELAY = Duration.ofMillis(100);
   private static final Duration ATTEMPT_MIN = Duration.ofMillis(400);
 
@@ -37,13 +37,13 @@ final class KeyspaceRun {
   private final AdminCalls calls;
   private final long endNanos;
 
-  KeyspaceRun(MetadataSurvey survey, Duration limit) {
+  public KeyspaceRun(MetadataSurvey survey, Duration limit) {
     this.survey = survey;
     this.calls = survey.calls();
-    this.endNanos = survey.ticker().nanos() + RequestOptions.requirePositive(limit).toNanos();
+    this.endNanos = survey.ticker().nanos() + limit.toNanos();
   }
 
-  CompletableFuture<List<Keyspace>> list() {
+  public CompletableFuture<List<Keyspace>> list() {
     return attempt(
         0,
         Failure::retryable,
@@ -55,7 +55,7 @@ final class KeyspaceRun {
   }
 
   /** Creates the missing keyspaces, and fails if another one differs from its definition. */
-  CompletableFuture<List<Keyspace>> ensure(List<KeyspaceDefinition> required) {
+  public CompletableFuture<List<Keyspace>> ensure(List<KeyspaceDefinition> required) {
     return ensure(view -> required);
   }
 
@@ -95,7 +95,7 @@ final class KeyspaceRun {
       return finish(required, found);
     }
     if (required.stream().map(KeyspaceDefinition::options).anyMatch(RegionalQuorums::areIn)) {
-      Admin.requireRegions(view);
+      EarlierReleases.requireRegionalQuorums(view);
     }
     CompletableFuture<?> changes = CompletableFuture.allOf();
     for (KeyspaceDefinition definition : required) {
@@ -190,7 +190,7 @@ final class KeyspaceRun {
   }
 
   /** Never resends a drop of unknown outcome, which could later hit a recreated keyspace. */
-  CompletableFuture<Boolean> drop(String name) {
+  public CompletableFuture<Boolean> drop(String name) {
     return attempt(
         0,
         failure -> failure.retryable() && failure.definite(),

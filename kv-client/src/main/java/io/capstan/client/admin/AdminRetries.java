@@ -1,4 +1,4 @@
-package io.capstan.client;
+package io.capstan.client.admin;
 
 import io.capstan.client.routing.ClusterView;
 import io.capstan.client.routing.ClusterViews;
@@ -21,7 +21,7 @@ import java.util.function.Function;
 import java.util.function.Predicate;
 
 /** The retry loop of administrative calls, which tries one node after another. Thread-safe. */
-final class AdminRetries {
+public final class AdminRetries {
   /** Maximum number of view refreshes while waiting for a new keyspace to appear. */
   private static final int REFRESHES_MAX = 20;
 
@@ -33,7 +33,7 @@ final class AdminRetries {
   private final Ticker ticker;
   private final Duration deadline;
 
-  AdminRetries(
+  public AdminRetries(
       ClusterViews views,
       FreshViews freshViews,
       Executor delayed,
@@ -47,7 +47,7 @@ final class AdminRetries {
   }
 
   /** Reports a timeout or unknown outcome as UNAVAILABLE, because the call is safe to repeat. */
-  static <T> CompletionStage<T> asRead(CompletionStage<T> answer) {
+  public static <T> CompletionStage<T> asRead(CompletionStage<T> answer) {
     return answer.exceptionallyCompose(
         failure -> {
           CapstanException cause = GrpcErrors.fromStatus(failure);
@@ -72,12 +72,33 @@ final class AdminRetries {
   }
 
   /** Sends a read or an idempotent change, which may be repeated after any transient failure. */
-  <T> CompletionStage<T> idempotent(BiFunction<String, Duration, CompletableFuture<T>> call) {
+  public <T> CompletionStage<T> idempotent(
+      BiFunction<String, Duration, CompletableFuture<T>> call) {
     return change((address, limit) -> asRead(call.apply(address, limit)).toCompletableFuture());
   }
 
+  /** Sends a call that is safe to repeat to one member, once. */
+  public <T> CompletionStage<T> at(String nodeId, Function<String, CompletionStage<T>> call) {
+    return asRead(
+        freshViews.within(deadline).thenCompose(view -> call.apply(address(view, nodeId))));
+  }
+
+  /** Returns a member's address, or throws INVALID_ARGUMENT. */
+  public static String address(ClusterView view, String nodeId) {
+    return view.node(nodeId)
+        .map(Node::getAddress)
+        .orElseThrow(
+            () ->
+                CapstanException.of(
+                    Failure.INVALID_ARGUMENT,
+                    "no member has the id \""
+                        + nodeId
+                        + "\"; the members are "
+                        + view.nodes().stream().map(Node::getId).toList()));
+  }
+
   /** Sends a change, which is repeated only while it has definitely not been applied. */
-  <T> CompletionStage<T> change(BiFunction<String, Duration, CompletableFuture<T>> call) {
+  public <T> CompletionStage<T> change(BiFunction<String, Duration, CompletableFuture<T>> call) {
     return change(call, (view, result) -> true);
   }
 

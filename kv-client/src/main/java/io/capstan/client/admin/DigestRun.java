@@ -1,4 +1,4 @@
-package io.capstan.client;
+package io.capstan.client.admin;
 
 import io.capstan.client.routing.ClusterView;
 import io.capstan.client.transport.AdminCalls;
@@ -8,6 +8,8 @@ import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.runtime.Futures;
 import io.capstan.v1.Node;
+import io.capstan.v1.ShardDigest;
+import io.capstan.v1.SliceDigest;
 import java.time.Duration;
 import java.util.List;
 import java.util.Set;
@@ -22,19 +24,24 @@ import java.util.stream.IntStream;
  * The first failure cancels the digest on all nodes, so that abandoned digests do not occupy a
  * node's few digest slots.
  */
-final class DigestRun {
+public final class DigestRun {
   private final AdminCalls calls;
   private final ClusterView view;
   private final Duration deadline;
 
-  DigestRun(AdminCalls calls, ClusterView view, Duration deadline) {
+  /** The constructor of one node's result. */
+  public interface NodeResult<T> {
+    T of(String nodeId, List<ShardDigest> shards, List<SliceDigest> slices);
+  }
+
+  public DigestRun(AdminCalls calls, ClusterView view, Duration deadline) {
     this.calls = calls;
     this.view = view;
     this.deadline = deadline;
   }
 
   /** Starts the digest, which fails as soon as {@code abandoned} does. */
-  CompletableFuture<List<NodeDigest>> run(CompletableFuture<?> abandoned) {
+  public <T> CompletableFuture<List<T>> run(CompletableFuture<?> abandoned, NodeResult<T> result) {
     long nonce = calls.newNonce();
     List<DigestStream> streams =
         view.nodes().stream()
@@ -42,11 +49,11 @@ final class DigestRun {
             .toList();
     CompletableFuture<List<DigestStream.Digests>> digests =
         allOrFirstFailure(streams.stream().map(DigestStream::digests).toList());
-    CompletableFuture<List<NodeDigest>> run =
+    CompletableFuture<List<T>> run =
         allOrFirstFailure(streams.stream().map(DigestStream::armed).toList())
             .thenCompose(
                 armed -> digests.isDone() ? digests : markAll(nonce).thenCompose(marked -> digests))
-            .thenApply(this::byNode);
+            .thenApply(all -> byNode(all, result));
     forwardFailure(digests, run);
     forwardFailure(abandoned, run);
     return run.whenComplete((done, failure) -> streams.forEach(DigestStream::cancel));
@@ -90,13 +97,11 @@ final class DigestRun {
             });
   }
 
-  private List<NodeDigest> byNode(List<DigestStream.Digests> digests) {
+  private <T> List<T> byNode(List<DigestStream.Digests> digests, NodeResult<T> result) {
     List<Node> nodes = view.nodes();
     return IntStream.range(0, nodes.size())
         .mapToObj(
-            i ->
-                new NodeDigest(
-                    nodes.get(i).getId(), digests.get(i).shards(), digests.get(i).slices()))
+            i -> result.of(nodes.get(i).getId(), digests.get(i).shards(), digests.get(i).slices()))
         .toList();
   }
 }
