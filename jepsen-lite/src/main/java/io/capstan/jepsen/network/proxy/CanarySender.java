@@ -15,8 +15,8 @@ import org.jspecify.annotations.Nullable;
  * failure. Each canary contains the sender's number, a sequence number and the send time.
  *
  * <p>Once {@value #IN_FLIGHT_MAX} canaries are in flight, sending stops until one arrives or the
- * links heal. The limit is low because one thread carries all links: while it delivers what the cut
- * links have buffered, the healthy ones are silent, and leaders can lose their majority.
+ * links heal. The limit is low because a healed link must deliver its backlog before any new
+ * message.
  *
  * <p>Confined to the network's event loop, except for the constructor, {@link #link} and {@link
  * #close}.

@@ -26,6 +26,12 @@ final class LinkGate {
   /** The rate of a connection with latency, 1 Gbit/s. It only serves to bound memory. */
   private static final int NANOS_PER_BYTE = 8;
 
+  /**
+   * The most deliveries in one iteration of the event loop. All links share that thread, so without
+   * a limit, the backlog of a healed link would silence the healthy ones.
+   */
+  static final int BATCH_MAX = 32;
+
   private final EventLoop eventLoop;
   private final Ticker ticker;
   private final RandomGenerator random;
@@ -87,11 +93,12 @@ final class LinkGate {
   }
 
   private void deliver() {
-    while (open && !waiting.isEmpty()) {
+    for (int delivered = 0; open && !waiting.isEmpty(); delivered++) {
       Piece next = waiting.element();
       long early = next.arrivalNanos() + next.faultNanos() - ticker.nanos();
-      if (early > 0) {
-        deliverIn(early);
+      if (early > 0 || delivered == BATCH_MAX) {
+        // Unlike a task that is queued directly, a timer lets the loop serve its sockets first.
+        deliverIn(Math.max(0, early));
         return;
       }
       waiting.remove().delivery().run();
