@@ -1,6 +1,7 @@
 package io.capstan.jepsen.analyze;
 
 import io.capstan.client.shell.CommandFailed;
+import io.capstan.jepsen.checker.liveness.Noise;
 import io.capstan.jepsen.history.Format;
 import io.capstan.jepsen.history.History;
 import io.capstan.jepsen.history.HistoryReader;
@@ -8,6 +9,7 @@ import io.capstan.jepsen.nemesis.Faults;
 import io.capstan.jepsen.network.UnsupportedFaultException;
 import io.capstan.jepsen.run.Facts;
 import io.capstan.jepsen.run.FactsFile;
+import io.capstan.jepsen.run.NoiseFile;
 import io.capstan.jepsen.run.Plan;
 import io.capstan.jepsen.run.PlanFile;
 import io.capstan.jepsen.run.RunDirectory;
@@ -19,6 +21,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 
 /** A reader of the files that {@code kv jepsen run} writes to a run directory. */
 final class RunFiles {
@@ -61,7 +64,11 @@ final class RunFiles {
     History history =
         InputFile.read(
             directory.history(), "specify a complete, readable history", RunFiles::readHistory);
-    return new StoredRun(plan, facts, facts.recorded(history.events()));
+    Optional<Noise> noise =
+        Files.exists(directory.noise())
+            ? Optional.of(InputFile.read(directory.noise(), "restore the file", NoiseFile::read))
+            : Optional.empty();
+    return new StoredRun(plan, facts, facts.recorded(history.events()), noise);
   }
 
   /** Reads a history and pairs its events immediately, so that a pairing error names the file. */

@@ -57,4 +57,8 @@ public record LabFiles(String lab, Path results, Path work) {
   Path directory(long seed) {
     return work.resolve(lab).resolve("seed-" + seed);
   }
+
+  Path rerunDirectory(long seed) {
+    return work.resolve(lab).resolve("seed-" + seed + "-rerun");
+  }
 }

@@ -8,6 +8,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 
 /**
  * A foreground run that executes seeds sequentially and saves each result when its seed ends.
@@ -57,7 +58,18 @@ public record LabRun(SeedRunner attempt, LabFiles files, Terminal terminal, bool
   }
 
   private void run(long seed, ResultsFile results) {
-    Path directory = files.directory(seed);
+    var unused =
+        attempt.withOneRerun(
+            number ->
+                Optional.of(
+                    runOnce(
+                        seed,
+                        number == 1 ? files.directory(seed) : files.rerunDirectory(seed),
+                        results)),
+            this::say);
+  }
+
+  private ResultLine runOnce(long seed, Path directory, ResultsFile results) {
     try {
       Directories.makeEmpty(directory);
       LabContext context =
@@ -68,6 +80,7 @@ public record LabRun(SeedRunner attempt, LabFiles files, Terminal terminal, bool
       if (!attempt.lab().keepsFiles(line)) {
         Directories.remove(directory);
       }
+      return line;
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }

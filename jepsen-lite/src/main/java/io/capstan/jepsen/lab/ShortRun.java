@@ -9,6 +9,7 @@ import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.TimeoutException;
@@ -16,7 +17,7 @@ import java.util.concurrent.TimeoutException;
 /**
  * A foreground run of one brief seed whose result is not saved.
  *
- * @param limit the time after which the run fails
+ * @param limit the time after which an attempt fails
  */
 public record ShortRun(SeedRunner attempt, Terminal terminal, boolean json, Duration limit) {
   public static final Duration LIMIT = Duration.ofMinutes(3);
@@ -25,18 +26,27 @@ public record ShortRun(SeedRunner attempt, Terminal terminal, boolean json, Dura
   public boolean run(long seed) {
     String lab = attempt.lab().name();
     terminal.say("%s seed %d; rerun with: kv lab %1$s --short --seed %2$d".formatted(lab, seed));
+    return attempt.withOneRerun(number -> runOnce(seed), terminal::say);
+  }
+
+  /** Returns the result of one attempt, or empty if it timed out. */
+  private Optional<ResultLine> runOnce(long seed) {
+    String lab = attempt.lab().name();
     Path directory = createTempDirectory(lab);
     LabContext context = new LabContext(directory, text -> terminal.say("    " + text));
     CompletableFuture<ResultLine> result =
         CompletableFuture.supplyAsync(
             () -> attempt.run(seed, true, context), task -> Threads.start("lab-" + lab, task));
     try {
-      return finish(Timers.system().failAfter(limit, result).join(), directory);
+      ResultLine line = Timers.system().failAfter(limit, result).join();
+      finish(line, directory);
+      return Optional.of(line);
     } catch (CompletionException e) {
       if (!(e.getCause() instanceof TimeoutException)) {
         throw e;
       }
-      return abortAfterTimeout(seed, directory);
+      abortAfterTimeout(seed, directory);
+      return Optional.empty();
     }
   }
 
@@ -44,12 +54,11 @@ public record ShortRun(SeedRunner attempt, Terminal terminal, boolean json, Dura
    * Kills the processes of a seed that timed out. Unlike the seed's thread, they would outlive this
    * process, which is about to exit.
    */
-  private boolean abortAfterTimeout(long seed, Path directory) {
+  private void abortAfterTimeout(long seed, Path directory) {
     ProcessHandle.current().descendants().forEach(ProcessHandle::destroyForcibly);
     String lab = attempt.lab().name();
     terminal.say("%s seed %d: timed out after %d s".formatted(lab, seed, limit.toSeconds()));
     terminal.say("    files kept in " + directory);
-    return false;
   }
 
   private static Path createTempDirectory(String lab) {
@@ -60,7 +69,7 @@ public record ShortRun(SeedRunner attempt, Terminal terminal, boolean json, Dura
     }
   }
 
-  private boolean finish(ResultLine line, Path directory) {
+  private void finish(ResultLine line, Path directory) {
     terminal.out().println(json ? line.json() : line.summary());
     try {
       if (line.outcome().asExpected()) {
@@ -71,6 +80,5 @@ public record ShortRun(SeedRunner attempt, Terminal terminal, boolean json, Dura
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
-    return line.outcome().asExpected();
   }
 }

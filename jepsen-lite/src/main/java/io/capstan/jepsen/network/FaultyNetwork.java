@@ -5,7 +5,9 @@ import io.capstan.jepsen.cluster.NodePlan;
 import io.capstan.transport.ChannelFactory;
 import java.util.Collection;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.Executor;
 
 /**
  * A network that can inject faults into the links between nodes and observe whether they take
@@ -97,5 +99,10 @@ public interface FaultyNetwork extends Network {
    */
   default boolean isConnected(Link link) {
     throw new UnsupportedFaultException("the back-end " + name() + " cannot list connections");
+  }
+
+  /** Returns the thread that carries the proxied connections, so that its lag can be measured. */
+  default Optional<Executor> proxyLoop() {
+    return Optional.empty();
   }
 }

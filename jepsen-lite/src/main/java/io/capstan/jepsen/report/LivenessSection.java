@@ -3,11 +3,12 @@ package io.capstan.jepsen.report;
 import io.capstan.client.html.Markup;
 import io.capstan.jepsen.checker.Verdict;
 import io.capstan.jepsen.checker.liveness.Liveness;
+import io.capstan.jepsen.checker.liveness.Noise;
 import io.capstan.jepsen.run.LivenessResult;
 import java.util.List;
 
-/** The section with the liveness verdict of each lane, and the nodes that exited. */
-record LivenessSection(Markup html, LivenessResult liveness) {
+/** The section with the liveness verdict of each lane, the nodes that exited, and the stalls. */
+record LivenessSection(Markup html, LivenessResult liveness, RunClock clock) {
   void write() {
     html.open("section", "id", "liveness").element("h2", "Liveness");
     html.element(
@@ -21,7 +22,13 @@ record LivenessSection(Markup html, LivenessResult liveness) {
           .forEach((lane, result) -> table.row(() -> writeCells(lane, result.verdict())));
     }
     liveness.exits().forEach(exit -> html.element("p.note", exit));
+    liveness.noise().ifPresent(this::writeNoise);
     html.close().line();
+  }
+
+  private void writeNoise(Noise noise) {
+    html.element("p", "Noise: " + noise.summary() + ".");
+    noise.stalls().forEach(stall -> html.element("p.note", clock.describe(stall)));
   }
 
   private void writeCells(String lane, Verdict verdict) {

@@ -38,7 +38,7 @@ final class Page {
     writePatterns();
     new HeadlineSection(html, result, lanes).write();
     html.open("main");
-    new LivenessSection(html, result.liveness()).write();
+    new LivenessSection(html, result.liveness(), clock).write();
     new CardSection(html, lanes).write();
     new FaultSection(html, result, clock).write();
     List<FaultSpan> faults = FaultSpan.of(result, clock);

@@ -27,13 +27,13 @@ public final class Report {
    * @throws java.nio.file.FileAlreadyExistsException if either file exists; nothing is overwritten
    */
   public static void write(RunResult result, String replay, Path directory) throws IOException {
-    writeNew(directory.resolve(NUMBERS), json(result, replay));
+    writeNew(directory.resolve(NUMBERS), new ResultJson(result, replay).build() + "\n");
     writeNew(directory.resolve(PAGE), Page.of(result, replay));
   }
 
-  /** Returns the content of the {@link #NUMBERS} file. */
+  /** Returns the content of the {@link #NUMBERS} file, and the noise, which has its own file. */
   public static String json(RunResult result, String replay) {
-    return new ResultJson(result, replay).build() + "\n";
+    return new ResultJson(result, replay).buildWithNoise() + "\n";
   }
 
   private static void writeNew(Path file, String text) throws IOException {

@@ -5,6 +5,8 @@ import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.capstan.jepsen.checker.Verdict;
 import io.capstan.jepsen.checker.liveness.Liveness;
+import io.capstan.jepsen.checker.liveness.Noise;
+import io.capstan.jepsen.checker.liveness.Stall;
 import io.capstan.jepsen.nemesis.Injection;
 import io.capstan.jepsen.nemesis.Nemesis.LinkTimes;
 import io.capstan.jepsen.network.Link;
@@ -46,6 +48,29 @@ final class ResultJson {
     ArrayNode lanes = json.putArray("lanes");
     LaneFacts.of(result).forEach(lane -> new LaneJson(lane, clock).write(lanes.addObject()));
     return json;
+  }
+
+  /** Returns the object with the field {@code noise}, if the run measured it. */
+  ObjectNode buildWithNoise() {
+    ObjectNode json = build();
+    result.liveness().noise().ifPresent(noise -> putNoise(json.putObject("noise"), noise));
+    return json;
+  }
+
+  private void putNoise(ObjectNode json, Noise noise) {
+    json.put("deserves_rerun", result.deservesRerun())
+        .put("host_lag_ms", Numbers.millis(noise.hostLag()))
+        .put("proxy_lag_ms", noise.proxyLag().map(Numbers::millis).orElse(null))
+        .put("pressure_percent", noise.pressurePercent().orElse(null))
+        .put("steal_percent", noise.stealPercent().orElse(null));
+    ArrayNode stalls = json.putArray("stalls");
+    for (Stall stall : noise.stalls()) {
+      stalls
+          .addObject()
+          .put("source", stall.source().word())
+          .put("from_ms", millis(OptionalLong.of(stall.fromNanos())))
+          .put("until_ms", millis(OptionalLong.of(stall.untilNanos())));
+    }
   }
 
   static ObjectNode putVerdict(ObjectNode json, Verdict verdict) {

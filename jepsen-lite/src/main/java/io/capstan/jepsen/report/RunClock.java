@@ -1,5 +1,6 @@
 package io.capstan.jepsen.report;
 
+import io.capstan.jepsen.checker.liveness.Stall;
 import io.capstan.jepsen.history.Operation;
 import io.capstan.jepsen.nemesis.Injection;
 import io.capstan.jepsen.run.RunResult;
@@ -35,5 +36,12 @@ record RunClock(long originNanos, double seconds) {
 
   double seconds(long nanos) {
     return Numbers.inSeconds(nanos - originNanos);
+  }
+
+  /** Returns a phrase with the length of a stall and the time at which it began. */
+  String describe(Stall stall) {
+    double begun = seconds(stall.fromNanos());
+    return stall.describe()
+        + (begun < 0 ? " before the first request" : " at " + Numbers.seconds(begun));
   }
 }

@@ -4,6 +4,7 @@ import io.capstan.client.html.Markup;
 import io.capstan.client.shell.output.Table;
 import io.capstan.jepsen.checker.Verdict;
 import io.capstan.jepsen.checker.linear.KeyFinding;
+import io.capstan.jepsen.checker.liveness.Noise;
 import io.capstan.jepsen.checker.run.ServiceStats;
 import io.capstan.jepsen.checker.version.Staleness;
 import io.capstan.jepsen.nemesis.Injection;
@@ -61,7 +62,13 @@ public final class TextReport {
         .forEach(
             (lane, found) -> printLiveness("  " + PlainText.abbreviate(lane), found.verdict()));
     liveness.exits().forEach(exit -> out.println("  " + Markup.visible(exit)));
+    liveness.noise().ifPresent(this::printNoise);
     out.println();
+  }
+
+  private void printNoise(Noise noise) {
+    out.println("noise: " + noise.summary());
+    noise.stalls().forEach(stall -> out.println("  " + clock.describe(stall)));
   }
 
   private void printLiveness(String subject, Verdict verdict) {

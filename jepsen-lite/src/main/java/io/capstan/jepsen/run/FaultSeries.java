@@ -2,8 +2,11 @@ package io.capstan.jepsen.run;
 
 import io.capstan.jepsen.checker.Verdict;
 import io.capstan.jepsen.checker.liveness.Liveness;
+import io.capstan.jepsen.checker.liveness.LivenessVerdict;
+import io.capstan.jepsen.checker.liveness.Noise;
 import io.capstan.jepsen.checker.liveness.Phase;
 import io.capstan.jepsen.cluster.Node;
+import io.capstan.jepsen.cluster.NoiseMonitor;
 import io.capstan.jepsen.history.Operation;
 import io.capstan.jepsen.nemesis.Faults;
 import io.capstan.jepsen.nemesis.Injection;
@@ -34,6 +37,7 @@ public final class FaultSeries implements AutoCloseable {
   private final CapstanTarget target;
   private final Nemesis nemesis;
   private final ExitWatch exits;
+  private final NoiseMonitor monitor;
   private final List<Injection> injections = new ArrayList<>();
 
   /** Creates the cluster without starting it. The ticker must be that of the history. */
@@ -55,6 +59,8 @@ public final class FaultSeries implements AutoCloseable {
             ticker,
             progress);
     this.exits = new ExitWatch(target);
+    this.monitor = NoiseMonitor.start(ticker);
+    network.proxyLoop().ifPresent(monitor::watch);
   }
 
   /** Starts the cluster, and returns it once it serves. */
@@ -91,20 +97,26 @@ public final class FaultSeries implements AutoCloseable {
         : new Verdict(Verdict.Kind.UNKNOWN, String.join("; ", missing));
   }
 
+  /** Ends the measurement of stalls, and returns its result. */
+  public Noise noise() {
+    return monitor.stop();
+  }
+
   /** Checks that no node exited, and that the requests of colocated clients were served. */
-  public Verdict liveness(List<Operation> requests) {
+  public LivenessVerdict liveness(List<Operation> requests, Noise noise) {
     Set<String> nodes = target.nodes().stream().map(Node::id).collect(Collectors.toSet());
     long from = requests.stream().mapToLong(one -> one.invoke().nanos()).min().orElse(0);
     List<Phase> phases =
         new FaultPhases(nodes, /* failsOver= */ true, timeout).of(injections, from, ticker.nanos());
     List<String> exited = exits.finish();
     return exited.isEmpty()
-        ? Liveness.check(requests, phases).verdict()
-        : new Verdict(Verdict.Kind.INVALID, String.join("; ", exited));
+        ? Liveness.check(requests, phases, noise.stalls()).finding()
+        : LivenessVerdict.of(Verdict.Kind.INVALID, String.join("; ", exited));
   }
 
   @Override
   public void close() {
+    monitor.close();
     try (network) {
       target.close();
     }

@@ -3,8 +3,10 @@ package io.capstan.jepsen.run;
 import static io.capstan.jepsen.run.RefusedPlanException.preparing;
 
 import io.capstan.jepsen.checker.linear.Bounds;
+import io.capstan.jepsen.checker.liveness.Noise;
 import io.capstan.jepsen.checker.run.Sufficiency;
 import io.capstan.jepsen.cluster.Directories;
+import io.capstan.jepsen.cluster.NoiseMonitor;
 import io.capstan.jepsen.history.Recorder;
 import io.capstan.jepsen.nemesis.Faults;
 import io.capstan.jepsen.nemesis.Injection;
@@ -115,7 +117,14 @@ public record Harness(
     directory.writePlan(directory.plan(), plan);
     Nemesis nemesis = new Nemesis(faults, target, recorder::nanos, progress);
     Run run = new Run(plan, target, workload, lanes, nemesis, enough, recorder, progress);
-    Run.Recorded recorded = execute(run, directory, recorder);
+    Run.Recorded recorded;
+    Noise noise;
+    try (NoiseMonitor monitor = NoiseMonitor.start(recorder::nanos)) {
+      network.proxyLoop().ifPresent(monitor::watch);
+      recorded = execute(run, directory, recorder);
+      noise = monitor.stop();
+    }
+    directory.writeNoise(noise); // Before the facts, which mark the run as complete.
     Plan effectivePlan = run.effectivePlan();
     directory.writePlan(directory.plan(), effectivePlan);
     LivenessFacts liveness = new LivenessFacts(stores.timeout(), run.unexpectedExits());
@@ -123,7 +132,10 @@ public record Harness(
         lanes.stream().map(lane -> lane.withShardStarts(target.shardStarts())).toList();
     StoredRun stored =
         new StoredRun(
-            effectivePlan, Facts.of(version, begun, enough, judged, recorded, liveness), recorded);
+            effectivePlan,
+            Facts.of(version, begun, enough, judged, recorded, liveness),
+            recorded,
+            Optional.of(noise));
     directory.writeFacts(stored.facts());
     directory.writePlan(directory.executedPlan(), withActualTargets(effectivePlan, recorded));
     progress.accept("checking " + recorded.events().size() + " events");

@@ -2,6 +2,9 @@ package io.capstan.jepsen.run;
 
 import io.capstan.jepsen.checker.Verdict;
 import io.capstan.jepsen.checker.liveness.Liveness;
+import io.capstan.jepsen.checker.liveness.LivenessVerdict;
+import io.capstan.jepsen.checker.liveness.Noise;
+import io.capstan.jepsen.checker.liveness.Stall;
 import io.capstan.jepsen.history.Operation;
 import io.capstan.jepsen.nemesis.Injection;
 import io.capstan.jepsen.nemesis.StallFault;
@@ -20,26 +23,36 @@ import java.util.Set;
  *
  * @param lanes the results by lane name, in plan order
  * @param exits a description of each exit of a node that the harness did not cause
+ * @param noise empty for a run of release 4 or earlier
  */
 public record LivenessResult(
-    Verdict verdict, Map<String, Liveness.Result> lanes, List<String> exits) {
-  static LivenessResult of(Plan plan, Facts facts, List<RunResult.LaneResult> lanes) {
+    LivenessVerdict finding,
+    Map<String, Liveness.Result> lanes,
+    List<String> exits,
+    Optional<Noise> noise) {
+  static LivenessResult of(
+      Plan plan, Facts facts, Optional<Noise> noise, List<RunResult.LaneResult> lanes) {
+    List<Stall> stalls = noise.map(Noise::stalls).orElse(List.of());
     Map<String, Liveness.Result> results = new LinkedHashMap<>();
-    lanes.forEach(lane -> results.put(lane.lane().name(), check(plan, facts, lane)));
+    lanes.forEach(lane -> results.put(lane.lane().name(), check(plan, facts, stalls, lane)));
     List<String> exits = facts.liveness().map(LivenessFacts::exits).orElse(List.of());
-    List<Verdict> verdicts = new ArrayList<>();
-    verdicts.add(new Verdict(Verdict.Kind.VALID, summary(facts)));
-    exits.forEach(exit -> verdicts.add(new Verdict(Verdict.Kind.INVALID, exit)));
+    List<LivenessVerdict> verdicts = new ArrayList<>();
+    verdicts.add(LivenessVerdict.of(Verdict.Kind.VALID, summary(facts)));
+    exits.forEach(exit -> verdicts.add(LivenessVerdict.of(Verdict.Kind.INVALID, exit)));
     results.forEach(
-        (lane, result) ->
-            verdicts.add(
-                new Verdict(
-                    result.verdict().kind(), "lane " + lane + ": " + result.verdict().reason())));
-    missingEvidence(facts).ifPresent(why -> verdicts.add(new Verdict(Verdict.Kind.UNKNOWN, why)));
-    return new LivenessResult(Verdict.worst(verdicts), Collections.unmodifiableMap(results), exits);
+        (lane, result) -> verdicts.add(result.finding().prefixedWith("lane " + lane + ": ")));
+    missingEvidence(facts)
+        .ifPresent(why -> verdicts.add(LivenessVerdict.of(Verdict.Kind.UNKNOWN, why)));
+    return new LivenessResult(
+        LivenessVerdict.worst(verdicts), Collections.unmodifiableMap(results), exits, noise);
   }
 
-  private static Liveness.Result check(Plan plan, Facts facts, RunResult.LaneResult lane) {
+  public Verdict verdict() {
+    return finding.verdict();
+  }
+
+  private static Liveness.Result check(
+      Plan plan, Facts facts, List<Stall> stalls, RunResult.LaneResult lane) {
     List<Operation> load =
         lane.operations().stream()
             .filter(one -> one.invoke().nanos() < facts.quietNanos())
@@ -50,10 +63,10 @@ public record LivenessResult(
     Duration timeout = facts.liveness().map(LivenessFacts::timeout).orElse(Duration.ZERO);
     FaultPhases phases = new FaultPhases(Set.copyOf(facts.nodes()), failsOver, timeout);
     if (plan.regions().isPresent()) {
-      return new RegionalLiveness(plan.regions().get(), phases)
+      return new RegionalLiveness(plan.regions().get(), phases, stalls)
           .check(lane.lane(), load, facts.injections(), from, facts.quietNanos());
     }
-    return Liveness.check(load, phases.of(facts.injections(), from, facts.quietNanos()));
+    return Liveness.check(load, phases.of(facts.injections(), from, facts.quietNanos()), stalls);
   }
 
   private static String summary(Facts facts) {

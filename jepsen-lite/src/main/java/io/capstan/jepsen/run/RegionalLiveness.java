@@ -1,8 +1,9 @@
 package io.capstan.jepsen.run;
 
 import io.capstan.client.shell.local.RegionLayout;
-import io.capstan.jepsen.checker.Verdict;
 import io.capstan.jepsen.checker.liveness.Liveness;
+import io.capstan.jepsen.checker.liveness.LivenessVerdict;
+import io.capstan.jepsen.checker.liveness.Stall;
 import io.capstan.jepsen.history.Operation;
 import io.capstan.jepsen.nemesis.Injection;
 import io.capstan.jepsen.network.Link;
@@ -24,7 +25,7 @@ import java.util.stream.Stream;
  * The liveness check of a cluster with regions. A request must be served wherever its {@link Reach}
  * is met, which for a local quorum includes a region that is cut off.
  */
-record RegionalLiveness(RegionLayout layout, FaultPhases phases) {
+record RegionalLiveness(RegionLayout layout, FaultPhases phases, List<Stall> stalls) {
   Liveness.Result check(
       Lane lane, List<Operation> load, List<Injection> faults, long fromNanos, long untilNanos) {
     boolean roams = roams(load);
@@ -40,11 +41,12 @@ record RegionalLiveness(RegionLayout layout, FaultPhases phases) {
       results.add(
           Liveness.check(
               requests,
-              phases.of(faults, fromNanos, untilNanos, fault -> available(reach, fault))));
+              phases.of(faults, fromNanos, untilNanos, fault -> available(reach, fault)),
+              stalls));
     }
     results.sort(Comparator.comparing(Liveness.Result::longestOutage).reversed());
     return new Liveness.Result(
-        Verdict.worst(results.stream().map(Liveness.Result::verdict).toList()),
+        LivenessVerdict.worst(results.stream().map(Liveness.Result::finding).toList()),
         results.get(0).longestOutage());
   }
 

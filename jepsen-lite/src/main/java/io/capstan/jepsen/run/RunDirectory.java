@@ -1,5 +1,6 @@
 package io.capstan.jepsen.run;
 
+import io.capstan.jepsen.checker.liveness.Noise;
 import io.capstan.jepsen.history.Event;
 import io.capstan.jepsen.history.HistoryWriter;
 import java.io.IOException;
@@ -103,6 +104,11 @@ public record RunDirectory(Path root) {
     return root.resolve("facts.json");
   }
 
+  /** Returns the path of the measured stalls, which a run of release 4 or earlier lacks. */
+  public Path noise() {
+    return root.resolve("noise.json");
+  }
+
   public boolean isComplete() {
     return Files.exists(plan()) && Files.exists(facts()) && Files.exists(history());
   }
@@ -121,6 +127,12 @@ public record RunDirectory(Path root) {
   void writeFacts(Facts facts) throws IOException {
     try (var out = Files.newBufferedWriter(facts())) {
       FactsFile.write(facts, out);
+    }
+  }
+
+  void writeNoise(Noise noise) throws IOException {
+    try (var out = Files.newBufferedWriter(noise())) {
+      NoiseFile.write(noise, out);
     }
   }
 

@@ -41,6 +41,11 @@ public record RunResult(
     lanes = List.copyOf(lanes);
   }
 
+  /** Returns true if the run is safe, and only stalls keep its liveness from being VALID. */
+  public boolean deservesRerun() {
+    return verdict.isValid() && liveness.finding().stalled();
+  }
+
   /**
    * The result of one lane, which is one row of the report card.
    *

@@ -1,11 +1,17 @@
 package io.capstan.jepsen.run;
 
 import io.capstan.jepsen.checker.linear.Bounds;
+import io.capstan.jepsen.checker.liveness.Noise;
 import io.capstan.jepsen.workload.Workloads;
 import java.util.List;
+import java.util.Optional;
 
-/** A completed run, with all data needed to compute its verdicts. */
-public record StoredRun(Plan plan, Facts facts, Run.Recorded recorded) {
+/**
+ * A completed run, with all data needed to compute its verdicts.
+ *
+ * @param noise empty for a run of release 4 or earlier
+ */
+public record StoredRun(Plan plan, Facts facts, Run.Recorded recorded, Optional<Noise> noise) {
   public Judge judge(Bounds bounds) {
     return new Judge(plan, Workloads.named(plan.workload()), facts.lanes(), facts.enough(), bounds);
   }
@@ -14,7 +20,7 @@ public record StoredRun(Plan plan, Facts facts, Run.Recorded recorded) {
     List<RunResult.LaneResult> lanes = judge(bounds).judge(recorded);
     return new RunResult(
         Judge.overall(lanes),
-        LivenessResult.of(plan, facts, lanes),
+        LivenessResult.of(plan, facts, noise, lanes),
         plan,
         facts.version(),
         facts.begun(),

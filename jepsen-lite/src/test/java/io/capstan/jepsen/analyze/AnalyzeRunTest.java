@@ -1,9 +1,11 @@
 package io.capstan.jepsen.analyze;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.capstan.jepsen.checker.linear.Bounds;
+import io.capstan.jepsen.checker.liveness.Stall;
 import io.capstan.jepsen.report.Report;
 import io.capstan.jepsen.report.TextReport;
 import io.capstan.jepsen.run.RunDirectory;
@@ -23,6 +25,9 @@ import org.junit.jupiter.api.io.TempDir;
 /** Tests {@code kv jepsen analyze} on the output of {@code kv jepsen run}. */
 class AnalyzeRunTest {
   private static final StoredRun STALE = StoredRuns.run(Flaw.STALE);
+
+  private static final Stall STALL =
+      new Stall(Stall.Source.PROXY, 22_000_000_000L, 26_000_000_000L);
 
   private final Shell kv = new Shell();
 
@@ -141,5 +146,58 @@ class AnalyzeRunTest {
   void livenessCannotBeRequiredOfAHistoryWithoutItsRun() throws IOException {
     Path alone = Files.move(stored(STALE).history(), parent.resolve("alone.jsonl"));
     assertEquals(2, kv.run("jepsen", "analyze", alone, "--require-liveness"));
+  }
+
+  @Test
+  void aMissDuringAStoredStallIsUnknownAndDeservesARerun() throws IOException {
+    StoredRun stalled = StoredRuns.withOutage(false, STALL);
+    RunDirectory run = stored(stalled);
+    assertEquals(stalled.noise(), RunFiles.read(run).noise());
+    assertEquals(4, kv.run("jepsen", "analyze", run.root(), "--require-liveness"), kv::out);
+    assertTrue(
+        kv.out()
+            .contains(
+                "liveness: UNKNOWN, lane strong: a proxy stall of 4.0 s can explain that writes"),
+        kv::out);
+    assertTrue(
+        kv.out()
+            .contains(
+                "noise: 1 stall; longest lag 70 ms on the host and 90 ms in the proxies; CPU pressure 100%\n  a proxy stall of 4.0 s at 22"),
+        kv::out);
+    assertEquals(4, kv.run("jepsen", "analyze", run.root(), "--require-liveness", "--json"));
+    assertTrue(kv.out().contains("\"deserves_rerun\":true"), kv::out);
+  }
+
+  @Test
+  void theNoiseIsInThePageButNotInTheReleasedJsonFile() throws IOException {
+    Report.write(StoredRuns.withOutage(false, STALL).result(bounds()), "", parent);
+    assertTrue(Files.readString(parent.resolve(Report.PAGE)).contains("Noise: 1 stall"));
+    assertFalse(Files.readString(parent.resolve(Report.NUMBERS)).contains("noise"));
+  }
+
+  @Test
+  void aMissStaysInvalidUnderCpuPressureAloneAndInARunWithoutNoise() throws IOException {
+    RunDirectory run = stored(StoredRuns.withOutage(false));
+    assertEquals(1, kv.run("jepsen", "analyze", run.root(), "--require-liveness", "--json"));
+    assertTrue(kv.out().contains("\"deserves_rerun\":false"), kv::out);
+    Files.delete(run.noise());
+    assertEquals(1, kv.run("jepsen", "analyze", run.root(), "--require-liveness"));
+    assertTrue(kv.out().contains("liveness: INVALID"), kv::out);
+  }
+
+  @Test
+  void aSafetyViolationDuringAStallIsInvalidAndDeservesNoRerun() throws IOException {
+    RunDirectory run = stored(StoredRuns.withOutage(true, STALL));
+    assertEquals(1, kv.run("jepsen", "analyze", run.root(), "--require-liveness", "--json"));
+    assertTrue(kv.out().contains("\"liveness\":{\"verdict\":\"unknown\""), kv::out);
+    assertTrue(kv.out().contains("\"deserves_rerun\":false"), kv::out);
+  }
+
+  @Test
+  void aStallWithAnUnknownSourceIsRefused() throws IOException {
+    RunDirectory run = stored(StoredRuns.withOutage(false, STALL));
+    Files.writeString(run.noise(), Files.readString(run.noise()).replace("\"proxy\"", "\"moon\""));
+    assertEquals(2, kv.run("jepsen", "analyze", run.root()));
+    assertTrue(kv.err().contains(run.noise() + ": line "), kv::err);
   }
 }

@@ -7,15 +7,22 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.jepsen.checker.Verdict;
+import io.capstan.jepsen.checker.liveness.Noise;
+import io.capstan.jepsen.checker.liveness.Stall;
 import io.capstan.jepsen.cluster.LocalProcess;
 import io.capstan.jepsen.cluster.NodePlan;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 class LabLivenessTest {
   private static final Outcome SAFE = new Outcome(1, "reclaimed", true, Map.of());
@@ -60,5 +67,53 @@ class LabLivenessTest {
     crashed.kill();
     liveness.finish(List.of(killed, crashed));
     assertEquals(new Verdict(Verdict.Kind.INVALID, "n1 exited with code 3"), liveness.verdict());
+  }
+
+  private static long seconds(int count) {
+    return Duration.ofSeconds(count).toNanos();
+  }
+
+  private static Noise stalledFrom10To14() {
+    Stall stall = new Stall(Stall.Source.HOST, seconds(10), seconds(14));
+    return new Noise(
+        List.of(stall),
+        Duration.ofSeconds(4),
+        Optional.empty(),
+        Optional.empty(),
+        Optional.empty());
+  }
+
+  @Test
+  void failuresAreUnknownOnlyIfAStallOverlapsEachOfThem() {
+    AtomicLong now = new AtomicLong(seconds(9));
+    LabLiveness timed = new LabLiveness(now::get);
+    timed.measured(stalledFrom10To14());
+    CompletableFuture<String> request = new CompletableFuture<>();
+    timed.track(request);
+    now.set(seconds(20));
+    request.completeExceptionally(CapstanException.of(Failure.UNAVAILABLE, "late"));
+    assertEquals(
+        new Verdict(
+            Verdict.Kind.UNKNOWN,
+            "a host stall of 4.0 s can explain that requests failed: 1 UNAVAILABLE (load)"),
+        timed.verdict());
+    timed.track(request);
+    assertEquals(Verdict.Kind.INVALID, timed.verdict().kind());
+  }
+
+  @ParameterizedTest
+  @CsvSource({"15, VALID", "22, UNKNOWN", "23, INVALID"})
+  void anOutageIsJudgedWithoutTheTimeOfAStall(int until, Verdict.Kind expected) {
+    liveness.addOutage("writes", seconds(5), seconds(until));
+    liveness.measured(stalledFrom10To14());
+    assertEquals(expected, liveness.verdict().kind());
+  }
+
+  @Test
+  void noStallExcusesAWrongResponse() {
+    LabLiveness timed = new LabLiveness(() -> seconds(12));
+    timed.measured(stalledFrom10To14());
+    timed.track(CompletableFuture.failedFuture(new IllegalStateException("a stale read")));
+    assertEquals(Verdict.Kind.INVALID, timed.verdict().kind());
   }
 }

@@ -2,6 +2,7 @@ package io.capstan.jepsen.report;
 
 import io.capstan.jepsen.checker.Verdict;
 import io.capstan.jepsen.checker.liveness.Liveness;
+import io.capstan.jepsen.checker.liveness.LivenessVerdict;
 import io.capstan.jepsen.nemesis.Injection;
 import io.capstan.jepsen.nemesis.Nemesis.LinkTimes;
 import io.capstan.jepsen.network.Link;
@@ -207,9 +208,11 @@ final class SampleRun {
   }
 
   static LivenessResult liveness(Verdict verdict, String lane) {
+    LivenessVerdict finding = new LivenessVerdict(verdict, false);
     return new LivenessResult(
-        verdict,
-        Map.of(lane, new Liveness.Result(verdict, Duration.ofSeconds(1))),
-        verdict.isValid() ? List.of() : List.of(verdict.reason()));
+        finding,
+        Map.of(lane, new Liveness.Result(finding, Duration.ofSeconds(1))),
+        verdict.isValid() ? List.of() : List.of(verdict.reason()),
+        Optional.empty());
   }
 }

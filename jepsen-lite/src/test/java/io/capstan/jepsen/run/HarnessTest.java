@@ -82,6 +82,9 @@ class HarnessTest {
     RunResult result = run(plan("register", List.of(step("kill", 50, "n2"), step("pause", 300))));
     assertEquals(Verdict.Kind.VALID, result.verdict().kind(), result.verdict()::reason);
     assertEquals(0, store.clients.get());
+    try (var noise = Files.newBufferedReader(new RunDirectory(parent.resolve("latest")).noise())) {
+      assertEquals(Optional.of(NoiseFile.read(noise)), result.liveness().noise());
+    }
     assertTrue(progressText().contains(" took effect after "), this::progressText);
   }
 

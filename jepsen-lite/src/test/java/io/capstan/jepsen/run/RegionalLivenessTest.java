@@ -25,7 +25,8 @@ class RegionalLivenessTest {
   private static final RegionalLiveness LIVENESS =
       new RegionalLiveness(
           RegionLayout.parse("eu=3,us=2,ap=1"),
-          new FaultPhases(nodes("123456"), true, Duration.ofSeconds(3)));
+          new FaultPhases(nodes("123456"), true, Duration.ofSeconds(3)),
+          List.of());
 
   private static Set<String> nodes(String digits) {
     return digits.chars().mapToObj(digit -> "n" + (char) digit).collect(Collectors.toSet());

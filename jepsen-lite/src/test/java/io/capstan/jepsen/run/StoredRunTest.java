@@ -38,7 +38,7 @@ class StoredRunTest {
         var history = Files.newBufferedReader(directory.history())) {
       Facts known = FactsFile.read(facts);
       var events = HistoryReader.read(history, Format.CAPSTAN).events();
-      return new StoredRun(PlanFile.read(plan), known, known.recorded(events));
+      return new StoredRun(PlanFile.read(plan), known, known.recorded(events), Optional.empty());
     }
   }
 

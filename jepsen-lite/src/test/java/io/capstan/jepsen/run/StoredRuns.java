@@ -1,5 +1,7 @@
 package io.capstan.jepsen.run;
 
+import io.capstan.jepsen.checker.liveness.Noise;
+import io.capstan.jepsen.checker.liveness.Stall;
 import io.capstan.jepsen.checker.run.Sufficiency;
 import io.capstan.jepsen.history.Event;
 import io.capstan.jepsen.history.HistoryWriter;
@@ -29,6 +31,7 @@ public final class StoredRuns {
   /** The start of the quiescent phase, which contains only the final reads. */
   private static final long QUIET_NANOS = 1_000_000_000_000L;
 
+  private static final long SECOND = 1_000_000_000L;
   private static final int OPERATIONS = 300;
   private static final int PROCESSES_PER_LANE = 1_000;
 
@@ -95,7 +98,45 @@ public final class StoredRuns {
             List.of(STRONG, EVENTUAL),
             recorded,
             new LivenessFacts(Duration.ofSeconds(2), List.of()));
-    return new StoredRun(PLAN, facts, recorded);
+    return new StoredRun(PLAN, facts, recorded, Optional.empty());
+  }
+
+  /**
+   * Returns a minute without faults, in which the write that is sent after 20 s takes 15 s.
+   *
+   * @param stale whether the final read returns an overwritten value
+   */
+  public static StoredRun withOutage(boolean stale, Stall... stalls) {
+    List<Event> events = new ArrayList<>();
+    for (int second = 0; second < 60; second += second == 20 ? 16 : 1) {
+      Event write =
+          new Event(
+              Event.Type.INVOKE, 0, second * SECOND, "n1", "strong", "write", "k", "" + second);
+      events.add(write);
+      events.add(
+          write.end(
+              Event.Type.OK, write.nanos() + (second == 20 ? 15 * SECOND : 1), write.value()));
+    }
+    Event read = new Event(Event.Type.INVOKE, 1, 61 * SECOND, "n1", "strong", "read", "k", null);
+    events.add(read);
+    events.add(read.end(Event.Type.OK, 62 * SECOND, stale ? "58" : "59").answeredBy("n1", ""));
+    Run.Recorded recorded = new Run.Recorded(events, List.of(), 60 * SECOND, true, List.of("n1"));
+    Facts facts =
+        Facts.of(
+            "Capstan test",
+            Instant.EPOCH,
+            new Sufficiency(1, 0, 1),
+            List.of(STRONG),
+            recorded,
+            new LivenessFacts(Duration.ofSeconds(20), List.of()));
+    Noise noise =
+        new Noise(
+            List.of(stalls),
+            Duration.ofMillis(70),
+            Optional.of(Duration.ofMillis(90)),
+            Optional.of(100),
+            Optional.empty());
+    return new StoredRun(PLAN.with(List.of()), facts, recorded, Optional.of(noise));
   }
 
   private static List<Event> events(Lane lane, Flaw flaw, int firstProcess) {
@@ -157,10 +198,13 @@ public final class StoredRuns {
     return new Nemesis.Outcome(injection, List.of());
   }
 
-  /** Writes the run's plan, facts and history. */
+  /** Writes the run's plan, facts, noise and history. */
   public static RunDirectory write(StoredRun run, Path root) throws IOException {
     RunDirectory directory = new RunDirectory(Files.createDirectories(root));
     directory.writePlan(directory.plan(), run.plan());
+    if (run.noise().isPresent()) {
+      directory.writeNoise(run.noise().get());
+    }
     directory.writeFacts(run.facts());
     try (HistoryWriter out = new HistoryWriter(Files.newBufferedWriter(directory.history()))) {
       for (Event event : run.recorded().events()) {

@@ -10,6 +10,8 @@ import java.util.List;
 import java.util.Locale;
 import java.util.LongSummaryStatistics;
 import java.util.Map;
+import java.util.Set;
+import java.util.function.Function;
 
 /**
  * The liveness checker of one lane. While the clients beside a node can reach a healthy majority,
@@ -22,6 +24,9 @@ import java.util.Map;
  *       partial outage, such as that of one shard. A brief burst is subject only to the first rule.
  *   <li>If requests keep losing conflicts or waiting for locks, some client wins within the bound.
  * </ul>
+ *
+ * <p>A miss is UNKNOWN instead of INVALID if it disappears without the time that {@link Stall
+ * stalls} affected. So a short stall does not excuse a long outage.
  */
 public final class Liveness {
   /** The time that a store has to recover from a fault that leaves a healthy majority. */
@@ -39,10 +44,16 @@ public final class Liveness {
   private static final Duration PAUSE_MAX = BOUND.dividedBy(2);
 
   private final List<String> violations = new ArrayList<>();
+  private final List<LivenessVerdict> explained = new ArrayList<>();
+  private final List<Stall> stalls;
   private long longestOutageNanos;
 
   /** A lane's verdict, and the longest outage while a healthy majority was reachable. */
-  public record Result(Verdict verdict, Duration longestOutage) {}
+  public record Result(LivenessVerdict finding, Duration longestOutage) {
+    public Verdict verdict() {
+      return finding.verdict();
+    }
+  }
 
   private record Outage(long fromNanos, long untilNanos) {
     long nanos() {
@@ -50,15 +61,17 @@ public final class Liveness {
     }
   }
 
-  private Liveness() {}
+  private Liveness(List<Stall> stalls) {
+    this.stalls = stalls;
+  }
 
   /**
    * Checks a lane. The verdict is UNKNOWN if some kind of request could not have shown a violation.
    *
    * @param phases adjacent phases, in order
    */
-  public static Result check(List<Operation> operations, List<Phase> phases) {
-    Liveness check = new Liveness();
+  public static Result check(List<Operation> operations, List<Phase> phases, List<Stall> stalls) {
+    Liveness check = new Liveness(stalls);
     Map<String, List<Operation>> kinds = RequestKinds.group(operations);
     List<String> unjudged = new ArrayList<>(kinds.isEmpty() ? List.of("requests") : List.of());
     kinds.forEach(
@@ -77,17 +90,30 @@ public final class Liveness {
     return new Result(check.verdict(unjudged), Duration.ofNanos(check.longestOutageNanos));
   }
 
-  private Verdict verdict(List<String> unjudged) {
+  /** Checks a single outage that a test has timed by itself. */
+  public static LivenessVerdict checkOutage(
+      String subject, long fromNanos, long untilNanos, List<Stall> stalls) {
+    Liveness check = new Liveness(stalls);
+    Phase phase = new Phase("during a fault", fromNanos, untilNanos, Set.of(), BOUND);
+    var unused =
+        check.judgeOutages(
+            subject, List.of(new Outage(fromNanos, untilNanos)), new Window(List.of(phase)));
+    return check.verdict(List.of());
+  }
+
+  private LivenessVerdict verdict(List<String> unjudged) {
     if (!violations.isEmpty()) {
       String more = violations.size() == 1 ? "" : " (and %d more)".formatted(violations.size() - 1);
-      return new Verdict(Verdict.Kind.INVALID, violations.get(0) + more);
+      return LivenessVerdict.of(Verdict.Kind.INVALID, violations.get(0) + more);
     } else if (!unjudged.isEmpty()) {
-      return new Verdict(
+      return LivenessVerdict.of(
           Verdict.Kind.UNKNOWN,
           "no window with a healthy majority was long enough to judge "
               + String.join(", ", unjudged));
+    } else if (!explained.isEmpty()) {
+      return explained.get(0);
     }
-    return new Verdict(
+    return LivenessVerdict.of(
         Verdict.Kind.VALID, "the longest outage took " + seconds(longestOutageNanos));
   }
 
@@ -125,16 +151,18 @@ public final class Liveness {
                             || (one.invoke().node().equals(node) && RequestKinds.isContended(one)))
                 .sorted(Comparator.comparingLong(one -> one.end().nanos()))
                 .toList();
-        if (lacksWinner(winsAndLosses, window)) {
-          violations.add(
-              "%s beside %s kept losing conflicts or locks, and no client won within the bound"
-                  .formatted(kind, node));
-        }
+        judgeMisses(
+            periodsWithoutWinner(winsAndLosses, window),
+            window,
+            period ->
+                "%s beside %s kept losing conflicts or locks, and no client won within the bound"
+                    .formatted(kind, node));
       }
     }
   }
 
-  private static boolean lacksWinner(List<Operation> byCompletion, Window window) {
+  private static List<Outage> periodsWithoutWinner(List<Operation> byCompletion, Window window) {
+    List<Outage> periods = new ArrayList<>();
     int losses = 0;
     long firstLoss = 0;
     for (Operation request : byCompletion) {
@@ -142,11 +170,11 @@ public final class Liveness {
       losses = request.acknowledged() ? 0 : losses + 1;
       if (losses == 1) {
         firstLoss = end;
-      } else if (losses >= FAILURES_MIN && window.exceedsBound(firstLoss, end)) {
-        return true;
+      } else if (losses >= FAILURES_MIN) {
+        periods.add(new Outage(firstLoss, end));
       }
     }
-    return false;
+    return periods;
   }
 
   /** Returns the outage up to the completion of each request, clipped to the window. */
@@ -181,14 +209,34 @@ public final class Liveness {
 
   private boolean judgeOutages(String subject, List<Outage> outages, Window window) {
     outages.forEach(outage -> longestOutageNanos = Math.max(longestOutageNanos, outage.nanos()));
-    outages.stream()
-        .filter(outage -> window.exceedsBound(outage.fromNanos(), outage.untilNanos()))
-        .max(Comparator.comparingLong(Outage::nanos))
-        .ifPresent(outage -> violations.add(describe(subject, outage, window)));
+    judgeMisses(outages, window, outage -> describe(subject, outage, window));
     return !outages.isEmpty()
         && window.exceedsBound(
             outages.get(0).fromNanos(),
             outages.stream().mapToLong(Outage::untilNanos).max().orElseThrow());
+  }
+
+  /** Reports the longest period over the bound, and prefers one that no stall can explain. */
+  private void judgeMisses(List<Outage> periods, Window window, Function<Outage, String> miss) {
+    List<Outage> longestFirst =
+        periods.stream()
+            .filter(period -> window.exceedsBound(period.fromNanos(), period.untilNanos()))
+            .sorted(Comparator.comparingLong(Outage::nanos).reversed())
+            .toList();
+    for (Outage period : longestFirst) {
+      long affected = Stall.affectedNanos(stalls, period.fromNanos(), period.untilNanos());
+      if (period.nanos() - affected
+          > window.bound(period.fromNanos(), period.untilNanos()).toNanos()) {
+        violations.add(miss.apply(period));
+        return;
+      }
+    }
+    if (!longestFirst.isEmpty()) {
+      Outage longest = longestFirst.get(0);
+      explained.add(
+          LivenessVerdict.explained(
+              miss.apply(longest), stalls, longest.fromNanos(), longest.untilNanos()));
+    }
   }
 
   private static String describe(String subject, Outage outage, Window window) {
@@ -207,25 +255,41 @@ public final class Liveness {
             .filter(
                 one -> one.invoke().nanos() >= recovered && one.end().nanos() <= phase.untilNanos())
             .toList();
+    if (!failTooOften(late)) {
+      return;
+    }
+    String miss =
+        "%d of %d %s failed %s, after the first %d s: %s"
+            .formatted(
+                late.stream().filter(one -> !one.acknowledged()).count(),
+                late.size(),
+                subject,
+                phase.name(),
+                phase.bound().toSeconds(),
+                FailureCodes.of(late));
+    // A success during a stall still counts, so only failures can be explained away.
+    if (failTooOften(late.stream().filter(one -> one.acknowledged() || !isStalled(one)).toList())) {
+      violations.add(miss);
+    } else {
+      explained.add(LivenessVerdict.explained(miss, stalls, recovered, phase.untilNanos()));
+    }
+  }
+
+  private boolean isStalled(Operation request) {
+    return stalls.stream()
+        .anyMatch(stall -> stall.affects(request.invoke().nanos(), request.end().nanos()));
+  }
+
+  private static boolean failTooOften(List<Operation> requests) {
     LongSummaryStatistics starts =
-        late.stream()
+        requests.stream()
             .filter(one -> !one.acknowledged())
             .mapToLong(one -> one.invoke().nanos())
             .summaryStatistics();
     long failed = starts.getCount();
-    if (failed >= FAILURES_MIN
+    return failed >= FAILURES_MIN
         && starts.getMax() - starts.getMin() > BURST_MAX.toNanos()
-        && 100 * failed > (long) FAILED_PERCENT_MAX * late.size()) {
-      violations.add(
-          "%d of %d %s failed %s, after the first %d s: %s"
-              .formatted(
-                  failed,
-                  late.size(),
-                  subject,
-                  phase.name(),
-                  phase.bound().toSeconds(),
-                  FailureCodes.of(late)));
-    }
+        && 100 * failed > (long) FAILED_PERCENT_MAX * requests.size();
   }
 
   private static String seconds(long nanos) {

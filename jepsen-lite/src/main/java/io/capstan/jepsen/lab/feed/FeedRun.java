@@ -7,6 +7,7 @@ import io.capstan.jepsen.checker.feed.CacheChecker;
 import io.capstan.jepsen.checker.feed.Delivery;
 import io.capstan.jepsen.checker.feed.DeliveryChecker;
 import io.capstan.jepsen.checker.feed.TransferChecker;
+import io.capstan.jepsen.checker.liveness.Noise;
 import io.capstan.jepsen.checker.run.FailureCodes;
 import io.capstan.jepsen.cluster.Await;
 import io.capstan.jepsen.cluster.Keyspaces;
@@ -107,7 +108,8 @@ public final class FeedRun {
         verdicts.putAll(mirrors.judge(directory));
         judgeEvents(mirrors);
       }
-      context.liveness().add(faults.liveness(writes()));
+      Noise noise = faults.noise();
+      context.liveness().add(faults.liveness(writes(), noise), noise);
     }
     judgeCaches();
     return outcome();

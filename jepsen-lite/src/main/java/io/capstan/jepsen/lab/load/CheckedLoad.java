@@ -123,7 +123,7 @@ public final class CheckedLoad implements AutoCloseable {
   public List<String> problems() {
     List<String> problems = new ArrayList<>();
     SteadyLoad.Counts sent = load.currentWindow();
-    if (sent.served() < sent.due()) {
+    if (hasUnservedRequests()) {
       problems.add(
           "%s: %d requests failed, first with %s"
               .formatted(name, sent.due() - sent.served(), sent.firstFailure()));
@@ -133,6 +133,11 @@ public final class CheckedLoad implements AutoCloseable {
       problems.add("%s: %d writes were lost: %s".formatted(name, lost.size(), lost.get(0)));
     }
     return problems;
+  }
+
+  /** Returns true if one of the {@link #problems} is that requests failed. */
+  public boolean hasUnservedRequests() {
+    return load.currentWindow().served() < load.currentWindow().due();
   }
 
   /** Stops the load, and waits for the requests in flight. */

@@ -43,7 +43,7 @@ public final class PowerLab implements Lab {
 
   @Override
   public Duration typicalDuration() {
-    return Duration.ofMinutes(3);
+    return Duration.ofSeconds(400);
   }
 
   @Override

@@ -1,5 +1,6 @@
 package io.capstan.jepsen.lab.region;
 
+import io.capstan.jepsen.lab.LabLiveness;
 import io.capstan.runtime.Ticker;
 import java.util.ArrayList;
 import java.util.List;
@@ -9,10 +10,13 @@ import java.util.function.BiConsumer;
 public final class Findings {
   private final BiConsumer<String, Object> report;
   private final List<String> problems = new ArrayList<>();
+  private final LabLiveness liveness;
+  private int livenessMisses;
   private long requests;
 
   /** Creates findings that pass each measurement to {@code report}, one at a time. */
-  public Findings(BiConsumer<String, Object> report) {
+  public Findings(BiConsumer<String, Object> report, LabLiveness liveness) {
+    this.liveness = liveness;
     this.report = report;
   }
 
@@ -26,6 +30,21 @@ public final class Findings {
     if (!acceptable) {
       problems.add(name + " is " + value);
     }
+  }
+
+  /** Like {@link #check}, for failures or an outage that {@link #liveness} also knows of. */
+  synchronized void checkLiveness(String name, Object value, boolean acceptable) {
+    check(name, value, acceptable);
+    livenessMisses += acceptable ? 0 : 1;
+  }
+
+  LabLiveness liveness() {
+    return liveness;
+  }
+
+  /** Returns true if there are problems, and all of them come from {@link #checkLiveness}. */
+  public synchronized boolean hasOnlyLivenessMisses() {
+    return livenessMisses > 0 && livenessMisses == problems.size();
   }
 
   /** Records the number of violations, which must be zero, and the first one. */

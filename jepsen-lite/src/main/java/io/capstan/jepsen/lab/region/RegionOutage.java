@@ -37,8 +37,10 @@ public record RegionOutage(RegionalCluster cluster, Findings findings) {
       Ledger ledger = new Residents(cluster).start(traffic);
       Await.sleep(STAGE);
       cluster.cut(cluster.home());
+      long cut = Ticker.system().nanos();
       double seconds = secondsToWriteElsewhere();
-      findings.check(
+      findings.liveness().addOutage("STRONG writes", cut, cut + (long) (seconds * 1e9));
+      findings.checkLiveness(
           "strong_writes_resume_seconds", seconds, seconds <= Liveness.BOUND.toSeconds());
       roaming.writeIn(cluster.home());
       roaming.checkIn(cluster.second(), "roaming_during_outage", /* mayBeRefused= */ true);

@@ -10,6 +10,7 @@ import io.capstan.client.shell.local.RegionLayout;
 import io.capstan.jepsen.cluster.ClusterProbe;
 import io.capstan.jepsen.cluster.Retried;
 import io.capstan.jepsen.lab.LabCluster;
+import io.capstan.jepsen.lab.LabContext;
 import io.capstan.jepsen.network.Disturbance;
 import io.capstan.jepsen.network.proxy.ProxyNetwork;
 import io.capstan.jepsen.store.capstan.Regions;
@@ -119,6 +120,12 @@ public final class RegionalCluster implements AutoCloseable {
   /** Cuts off a region's nodes and clients, without closing a connection. */
   void cut(String region) {
     network.disturb(network.linksAround(region), new Disturbance.Cut());
+  }
+
+  /** Reports the stalls of the proxies and the exits of nodes to the seed's liveness verdict. */
+  public void reportTo(LabContext context) {
+    context.liveness().watch(network);
+    var unused = lab.watchedBy(context);
   }
 
   @Override

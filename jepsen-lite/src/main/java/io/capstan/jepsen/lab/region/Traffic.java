@@ -3,6 +3,7 @@ package io.capstan.jepsen.lab.region;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.capstan.client.Keyspace;
+import io.capstan.error.CapstanException;
 import io.capstan.jepsen.checker.run.ServiceStats;
 import io.capstan.jepsen.cluster.LoadDriver;
 import io.capstan.jepsen.lab.load.Ledger;
@@ -71,9 +72,11 @@ final class Traffic implements AutoCloseable {
     driver.stop();
   }
 
+  private record Failed(RuntimeException thrown, long fromNanos, long untilNanos) {}
+
   private static final class Counts {
     private final List<Duration> latencies = new ArrayList<>();
-    private final List<String> failures = new ArrayList<>();
+    private final List<Failed> failures = new ArrayList<>();
 
     void run(Runnable exchange) {
       long start = Ticker.system().nanos();
@@ -84,7 +87,7 @@ final class Traffic implements AutoCloseable {
         }
       } catch (RuntimeException e) {
         synchronized (this) {
-          failures.add(e.toString());
+          failures.add(new Failed(e, start, Ticker.system().nanos()));
         }
       }
     }
@@ -94,16 +97,27 @@ final class Traffic implements AutoCloseable {
           new ServiceStats(
               latencies.size(), failures.size(), 0, latencies.stream().sorted().toList());
       findings.addRequests(stats.requests());
-      findings.check(
-          kind,
+      findings.liveness().addServed(stats.ok());
+      for (Failed one : failures) {
+        findings
+            .liveness()
+            .addFailure(
+                kind, CapstanException.from(one.thrown()), one.fromNanos(), one.untilNanos());
+      }
+      String summary =
           "%d of %d failed, median %d ms, longest %d ms%s"
               .formatted(
                   stats.fail(),
                   stats.requests(),
                   stats.latency(0.5).toMillis(),
                   stats.latency(1).toMillis(),
-                  failures.isEmpty() ? "" : "; first: " + failures.get(0)),
-          stats.fail() == 0 && stats.ok() > 0);
+                  failures.isEmpty() ? "" : "; first: " + failures.get(0).thrown());
+      // A stale read counts as INTERNAL, which no stall excuses.
+      if (stats.ok() > 0) {
+        findings.checkLiveness(kind, summary, failures.isEmpty());
+      } else {
+        findings.check(kind, summary, false);
+      }
     }
   }
 }

@@ -28,7 +28,7 @@ public final class FeedLab implements LivenessLab {
 
   @Override
   public Duration typicalDuration() {
-    return Duration.ofMinutes(1);
+    return Duration.ofSeconds(80);
   }
 
   @Override

@@ -97,10 +97,13 @@ public final class HungDiskLab implements LivenessLab {
                 .getLeader());
       }
       load.currentWindow().awaitResponses(Liveness.BOUND);
+      report.time("equal_digests", cluster::awaitEqual);
       if (load.failures() > 0) {
+        if (problems.isEmpty()) {
+          report.liveness().markAsSoleObjection();
+        }
         problems.add(load.failures() + " writes failed");
       }
-      report.time("equal_digests", cluster::awaitEqual);
       return report.outcome(load.currentWindow().served(), problems);
     }
 

@@ -3,7 +3,9 @@ package io.capstan.jepsen.lab.scenario;
 import io.capstan.jepsen.lab.LabContext;
 import io.capstan.jepsen.lab.LabLiveness;
 import io.capstan.jepsen.lab.Outcome;
+import io.capstan.jepsen.lab.load.CheckedLoad;
 import io.capstan.runtime.Ticker;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -73,6 +75,18 @@ final class LabReport {
     long start = Ticker.system().nanos();
     step.run();
     put(name + "_seconds", (Ticker.system().nanos() - start) / 1e9);
+  }
+
+  /** Returns an outcome that is as expected if neither the loads nor the lab found a problem. */
+  Outcome outcome(List<CheckedLoad> loads, List<String> otherProblems) {
+    List<String> problems = new ArrayList<>();
+    loads.forEach(load -> problems.addAll(load.problems()));
+    problems.addAll(otherProblems);
+    long unserved = loads.stream().filter(CheckedLoad::hasUnservedRequests).count();
+    if (unserved > 0 && unserved == problems.size()) {
+      liveness().markAsSoleObjection();
+    }
+    return outcome(loads.stream().mapToLong(CheckedLoad::acknowledged).sum(), problems);
   }
 
   /** Returns an outcome that is as expected if there are no problems. */

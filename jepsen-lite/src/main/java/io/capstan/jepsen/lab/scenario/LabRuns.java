@@ -106,7 +106,7 @@ final class LabRuns {
     RunDirectory directory = RunDirectory.create(context.directory(), plan, now);
     RunResult result = harness.run(plan, directory, now);
     Report.write(result, "kv jepsen replay " + directory.plan(), directory.root());
-    context.liveness().add(result.liveness().verdict());
+    context.liveness().add(result.liveness().finding(), result.liveness().noise().orElseThrow());
     return result;
   }
 

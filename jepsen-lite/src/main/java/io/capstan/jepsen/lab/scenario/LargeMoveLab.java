@@ -88,6 +88,9 @@ public final class LargeMoveLab implements LivenessLab {
               .count();
       long failed = writes.due() - writes.served();
       boolean good = transfers == 1 && failed == 0;
+      if (transfers == 1 && failed > 0) {
+        context.liveness().markAsSoleObjection();
+      }
       return new Outcome(
           writes.served(),
           good ? "moved" : "disturbed",

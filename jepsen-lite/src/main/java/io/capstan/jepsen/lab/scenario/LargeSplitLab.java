@@ -18,7 +18,6 @@ import io.capstan.v1.SliceRange;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
-import java.util.stream.Stream;
 
 /**
  * A lab that splits a large shard under load, with default settings, and measures the longest write
@@ -72,11 +71,7 @@ public final class LargeSplitLab implements LivenessLab {
       recordPauses("split", migrating, staying, report);
       report.put("copied_bytes", cluster.total("capstan_migration_copied_bytes_total"));
       cluster.awaitEqual();
-      return report.outcome(
-          migrating.acknowledged() + staying.acknowledged(),
-          Stream.of(migrating.problems(), staying.problems(), missingBallast(cluster, bytes))
-              .flatMap(List::stream)
-              .toList());
+      return report.outcome(List.of(migrating, staying), missingBallast(cluster, bytes));
     }
   }
 

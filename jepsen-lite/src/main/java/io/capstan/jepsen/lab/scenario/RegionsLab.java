@@ -1,8 +1,8 @@
 package io.capstan.jepsen.lab.scenario;
 
 import io.capstan.client.shell.local.RegionLayout;
-import io.capstan.jepsen.lab.Lab;
 import io.capstan.jepsen.lab.LabContext;
+import io.capstan.jepsen.lab.LivenessLab;
 import io.capstan.jepsen.lab.Outcome;
 import io.capstan.jepsen.lab.region.Findings;
 import io.capstan.jepsen.lab.region.RegionChanges;
@@ -19,7 +19,7 @@ import java.util.List;
  * its hints, and retires the third region. A brief run has only the second step. The seed has no
  * effect.
  */
-public final class RegionsLab implements Lab {
+public final class RegionsLab implements LivenessLab {
   private static final List<String> STEPS = List.of("gain", "outage", "overflow", "retire");
 
   @Override
@@ -43,11 +43,12 @@ public final class RegionsLab implements Lab {
     RegionLayout layout = RegionLayout.parse(report.setting("KV_REGIONS_LAYOUT", "eu=3,us=2,ap=2"));
     List<String> steps =
         report.choices("KV_REGIONS_STEPS", STEPS, brief ? List.of("outage") : STEPS);
-    Findings findings = new Findings(report::put);
+    Findings findings = new Findings(report::put, context.liveness());
     try (ProxyNetwork network =
             new ProxyNetwork(Randoms.system(), Ticker.system(), false).withoutCanaries();
         RegionalCluster cluster =
             new RegionalCluster(context.directory(), network, layout, !steps.contains("gain"))) {
+      cluster.reportTo(context);
       for (String step : STEPS.stream().filter(steps::contains).toList()) {
         cluster.preferHome();
         switch (step) {
@@ -57,6 +58,9 @@ public final class RegionsLab implements Lab {
           default -> new RegionChanges(cluster, findings).retire();
         }
       }
+    }
+    if (findings.hasOnlyLivenessMisses()) {
+      context.liveness().markAsSoleObjection();
     }
     return report.outcome(findings.requests(), findings.problems());
   }

@@ -23,6 +23,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.Executor;
 import java.util.random.RandomGenerator;
 import java.util.stream.Collectors;
 
@@ -265,6 +266,11 @@ public final class DockerNetwork implements FaultyNetwork {
   }
 
   /** Saves the servers' console output, then removes all containers and networks of this run. */
+  @Override
+  public Optional<Executor> proxyLoop() {
+    return Optional.of(clientLinks.eventLoop());
+  }
+
   @Override
   public void close() {
     clientLinks.close();

@@ -20,6 +20,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.Executor;
 import java.util.random.RandomGenerator;
 import java.util.stream.Collectors;
 
@@ -218,6 +219,11 @@ public final class NetnsNetwork implements FaultyNetwork {
   }
 
   /** Releases all namespaces and interfaces. Nodes that are still running are left isolated. */
+  @Override
+  public Optional<Executor> proxyLoop() {
+    return Optional.of(clientLinks.eventLoop());
+  }
+
   @Override
   public void close() {
     clientLinks.close();

@@ -42,7 +42,7 @@ import java.util.random.RandomGenerator;
  * Traffic between a client and its own node is never cut or delayed.
  *
  * <p>All proxies run on one event loop thread. Buffering is bounded for each direction of each
- * connection.
+ * connection, and so is each link's work in one iteration of the loop.
  *
  * <p>Thread safety: {@link #attach}, {@link #open} and {@link #close} must not be called
  * concurrently. Other methods may be called from any thread except the event loop.
@@ -315,7 +315,7 @@ public final class LinkProxies implements AutoCloseable {
   }
 
   /** Returns the single-threaded event loop that runs all proxies. */
-  EventLoopGroup eventLoop() {
+  public EventLoopGroup eventLoop() {
     return eventLoop;
   }
 

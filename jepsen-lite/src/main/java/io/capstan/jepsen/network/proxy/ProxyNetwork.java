@@ -20,6 +20,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.Executor;
 import java.util.function.Predicate;
 import java.util.random.RandomGenerator;
 import java.util.stream.Collectors;
@@ -274,6 +275,11 @@ public final class ProxyNetwork implements FaultyNetwork {
   @Override
   public Map<Link, Long> messagesHit() {
     return links.messagesHit();
+  }
+
+  @Override
+  public Optional<Executor> proxyLoop() {
+    return Optional.of(links.eventLoop());
   }
 
   @Override

@@ -1,6 +1,7 @@
 package io.capstan.jepsen.checker.liveness;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.capstan.jepsen.checker.Verdict;
@@ -11,12 +12,15 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 class LivenessTest {
   private static final Set<String> ALL = Set.of("n1", "n2");
   private static final List<Phase> MINUTE = List.of(phase(0, 60, ALL));
 
   private final List<Operation> history = new ArrayList<>();
+  private final List<Stall> stalls = new ArrayList<>();
 
   private static long nanos(double seconds) {
     return (long) (seconds * 1e9);
@@ -45,7 +49,7 @@ class LivenessTest {
   }
 
   private void assertVerdict(Verdict.Kind kind, String reason, List<Phase> phases) {
-    Verdict verdict = Liveness.check(history, phases).verdict();
+    Verdict verdict = Liveness.check(history, phases, stalls).verdict();
     assertEquals(kind, verdict.kind(), verdict::reason);
     assertTrue(verdict.reason().contains(reason), verdict::reason);
   }
@@ -201,5 +205,85 @@ class LivenessTest {
     failing("n1", "read", 0, 0);
     add("n1", "write", 3, 4, "");
     assertVerdict(Verdict.Kind.UNKNOWN, "to judge writes", MINUTE);
+  }
+
+  private void stall(double from, double until) {
+    stalls.add(new Stall(Stall.Source.HOST, nanos(from), nanos(until)));
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "22, 24, UNKNOWN", // With the recovery, exactly the bound remains.
+    "22, 23.9, INVALID",
+    "10, 22, UNKNOWN",
+    "5, 17, INVALID",
+    "31, 50, INVALID"
+  })
+  void aStallExplainsOnlyItsPartOfAnOutage(double from, double until, Verdict.Kind expected) {
+    failing("n1", "write", 0, 0);
+    add("n1", "write", 20, 35, "");
+    stall(from, until);
+    assertVerdict(expected, "not served for 15.0 s", MINUTE);
+  }
+
+  @Test
+  void overlappingStallsCountOnceAndSeparateOnesAddUp() {
+    failing("n1", "write", 0, 0);
+    add("n1", "write", 20, 37, "");
+    stall(21, 23);
+    stall(21, 22.5);
+    assertVerdict(Verdict.Kind.INVALID, "17.0 s", MINUTE);
+    stall(30, 31);
+    assertVerdict(
+        Verdict.Kind.UNKNOWN, "a host stall of 2.0 s and 2 more can explain that writes", MINUTE);
+  }
+
+  @Test
+  void aStallWithoutAMissChangesNothing() {
+    failing("n1", "write", 0, 0);
+    stall(10, 50);
+    assertVerdict(Verdict.Kind.VALID, "1.0 s", MINUTE);
+  }
+
+  @Test
+  void anExplainedOutageDoesNotHideAShorterOne() {
+    failing("n1", "write", 0, 0);
+    add("n1", "write", 5, 25, "");
+    add("n1", "write", 40, 51, "");
+    stall(5, 25);
+    assertVerdict(Verdict.Kind.INVALID, "not served for 11.0 s", MINUTE);
+  }
+
+  @Test
+  void aStallExplainsOnlyTheFailuresThatItOverlaps() {
+    failing("n1", "write", 0, 0);
+    failing("n1", "write", 20, 40);
+    stall(20, 22);
+    assertVerdict(Verdict.Kind.INVALID, "20 of 100 writes", MINUTE);
+    stall(22, 30);
+    assertVerdict(Verdict.Kind.UNKNOWN, "can explain that 20 of 100 writes", MINUTE);
+  }
+
+  @Test
+  void aStallExplainsOnlyItsPartOfAWaitForAWinner() {
+    failing("n1", "read-holder", 0, 0);
+    failing("n1", "lock", 20, 40);
+    stall(22, 24);
+    assertVerdict(Verdict.Kind.INVALID, "no client won", MINUTE);
+    stall(24, 30);
+    assertVerdict(Verdict.Kind.UNKNOWN, "can explain that lock requests", MINUTE);
+  }
+
+  @Test
+  void aStallDoesNotHideAnUnknownWithAnotherCause() {
+    failing("n1", "write", 0, 0);
+    add("n1", "write", 20, 35, "");
+    stall(20, 35);
+    LivenessVerdict stalled = Liveness.check(history, MINUTE, stalls).finding();
+    assertTrue(stalled.stalled());
+    add("n1", "read", 3, 4, "");
+    LivenessVerdict unjudged = Liveness.check(history, MINUTE, stalls).finding();
+    assertFalse(unjudged.stalled());
+    assertEquals(unjudged, LivenessVerdict.worst(List.of(stalled, unjudged)));
   }
 }
