@@ -52,8 +52,6 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** Starts this build's nodes on the files that each release stored, one cluster per release. */
 @Timeout(value = 15, unit = TimeUnit.MINUTES)
-@Tag("slow")
-@Tag("compatibility")
 class StoredFormatIT {
   /** The key that was written to {@code strong} and {@code eventual} while n3 was down. */
   private static final String MISSED = "while-n3-was-away";
@@ -63,7 +61,21 @@ class StoredFormatIT {
 
   @RegisterExtension final Lab lab = new Lab();
 
+  /** The gate's only case, so it neither restarts the nodes nor restores a backup. */
   @Test
+  void theClusterOfTheLatestReleaseOpensWhole() throws IOException {
+    ProcessCluster cluster = StoredRelease4.CLUSTER.unpack(lab);
+    CapstanClient client = openRelease4(cluster);
+
+    StoredRelease4.assertFeatures(client);
+    if (Instant.now().isBefore(StoredRelease4.FEEDS_END)) {
+      StoredRelease4.assertFeed(cluster.addresses().get(0));
+    }
+  }
+
+  @Test
+  @Tag("slow")
+  @Tag("compatibility")
   void theClusterOfRelease1OpensAndCanBeUpgraded() throws IOException {
     ProcessCluster cluster = StoredRelease1.CLUSTER.unpack(lab);
     cluster.start();
@@ -77,6 +89,8 @@ class StoredFormatIT {
   }
 
   @Test
+  @Tag("slow")
+  @Tag("compatibility")
   void theDataOfRelease1SurvivesANodeSwapAndALogPurge() throws IOException {
     ProcessCluster cluster = StoredRelease1.CLUSTER.unpack(lab);
     cluster.start();
@@ -91,6 +105,8 @@ class StoredFormatIT {
   }
 
   @Test
+  @Tag("slow")
+  @Tag("compatibility")
   void theClusterOfRelease2OpensAndItsBackupIsRestored() throws IOException {
     ProcessCluster cluster = StoredRelease2.CLUSTER.unpack(lab);
     Path directory = lab.directory(StoredRelease2.CLUSTER.id());
@@ -119,6 +135,8 @@ class StoredFormatIT {
   }
 
   @Test
+  @Tag("slow")
+  @Tag("compatibility")
   void theClusterOfRelease3OpensAndItsBackupIsRestored() throws IOException {
     ProcessCluster cluster = StoredRelease3.CLUSTER.unpack(lab);
     Path directory = lab.directory(StoredRelease3.CLUSTER.id());
@@ -146,15 +164,13 @@ class StoredFormatIT {
   }
 
   @Test
+  @Tag("slow")
+  @Tag("compatibility")
   void theClusterOfRelease4OpensAndItsBackupAndArchiveAreRestored() throws Exception {
     ProcessCluster cluster = StoredRelease4.CLUSTER.unpack(lab);
     Path directory = lab.directory(StoredRelease4.CLUSTER.id());
-    cluster.start();
-    CapstanClient client = lab.client(cluster.addresses());
+    CapstanClient client = openRelease4(cluster);
     String server = cluster.addresses().get(0);
-    theSessionContinues(cluster, Files.readAllBytes(directory.resolve(StoredRelease4.SESSION)));
-    StoredRelease3.assertBank(client);
-    everyReplicaHas(StoredRelease4.ROWS, cluster, client);
     Map<String, Map<String, String>> backedUp = permanentRows(StoredRelease4.ROWS, client);
     backedUp.values().forEach(keyspace -> keyspace.remove(MISSED));
 
@@ -175,6 +191,17 @@ class StoredFormatIT {
     theArchiveOfRelease4IsRestored(cluster, directory.resolve("backup"));
   }
 
+  /** Starts the nodes, checks the session and the rows of every replica, and returns a client. */
+  private CapstanClient openRelease4(ProcessCluster cluster) throws IOException {
+    cluster.start();
+    CapstanClient client = lab.client(cluster.addresses());
+    Path session = lab.directory(StoredRelease4.CLUSTER.id()).resolve(StoredRelease4.SESSION);
+    theSessionContinues(cluster, Files.readAllBytes(session));
+    StoredRelease3.assertBank(client);
+    everyReplicaHas(StoredRelease4.ROWS, cluster, client);
+    return client;
+  }
+
   private void theArchiveOfRelease4IsRestored(ProcessCluster cluster, Path backup) {
     Shell kv = new Shell();
     Object[] restore = {
@@ -192,6 +219,8 @@ class StoredFormatIT {
   }
 
   @Test
+  @Tag("slow")
+  @Tag("compatibility")
   void theRegionsOfRelease4OpenAndItsRegionalSessionContinues() throws IOException {
     ProcessCluster cluster = StoredRelease4.REGIONS.unpack(lab);
     Map<String, String> regions = Map.of("n1", "eu", "n2", "us", "n3", "ap");
@@ -213,6 +242,8 @@ class StoredFormatIT {
   }
 
   @Test
+  @Tag("slow")
+  @Tag("compatibility")
   void theRowsOfRelease3AreIndexedAfterTheUpgradeDespiteAKill() throws IOException {
     ProcessCluster cluster = StoredRelease3.CLUSTER.unpack(lab);
     NodePlan unthrottled = cluster.node("n3").plan();
