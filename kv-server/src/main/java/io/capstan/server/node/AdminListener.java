@@ -1,6 +1,5 @@
 package io.capstan.server.node;
 
-import static java.util.concurrent.CompletableFuture.completedFuture;
 import static java.util.concurrent.CompletableFuture.supplyAsync;
 
 import io.capstan.runtime.Ticker;
@@ -21,8 +20,6 @@ import io.capstan.server.security.UserAccounts;
 import io.capstan.stopping.StopSurvey;
 import io.capstan.v1.GetClusterResponse;
 import io.capstan.v1.GetNodeStatusRequest;
-import io.capstan.v1.ReadMergesRequest;
-import io.capstan.v1.ReadMergesResponse;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
@@ -69,7 +66,6 @@ record AdminListener(AdminHttp http) implements AutoCloseable {
             requests.clients(),
             parts.view,
             parts.access,
-            (node, request) -> merges(parts, node, request),
             parts.runtime.clock(),
             ticker,
             parts.seams.timers());
@@ -119,17 +115,6 @@ record AdminListener(AdminHttp http) implements AutoCloseable {
                 ? local.probe(probe, workers)
                 : parts.cluster.peers().nodeStatus(node, probe),
         parts.seams.timers());
-  }
-
-  private static CompletionStage<ReadMergesResponse> merges(
-      NodeComponents parts, String node, ReadMergesRequest request) {
-    return node.equals(parts.self.getId())
-        ? completedFuture(request)
-            .thenComposeAsync(
-                read ->
-                    parts.management.administration().merges(read.getKeyspaceIncarnation(), read),
-                parts.threads.workers())
-        : parts.cluster.peers().readMerges(node, request);
   }
 
   /** Waits for the HTTP requests in flight, which may need the gRPC port to complete. */

@@ -1,5 +1,7 @@
 package io.capstan.server.node;
 
+import static java.util.concurrent.CompletableFuture.completedFuture;
+
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.server.config.ServerConfig;
@@ -8,6 +10,7 @@ import io.capstan.server.coordinator.admission.RequestAccounting;
 import io.capstan.server.coordinator.admission.SlowRequests;
 import io.capstan.server.coordinator.gateway.Dispatcher;
 import io.capstan.server.coordinator.gateway.Gateway;
+import io.capstan.server.coordinator.gateway.MergeReads;
 import io.capstan.server.frontend.grpc.CheckedOperations;
 import io.capstan.server.frontend.grpc.KeyValueService;
 import io.capstan.server.metadata.ClusterState;
@@ -18,7 +21,10 @@ import io.capstan.server.security.Access;
 import io.capstan.server.strong.log.ReplicaRuntime;
 import io.capstan.server.transport.Forwarder;
 import io.capstan.server.transport.ForwardingLinks;
+import io.capstan.v1.ReadMergesRequest;
+import io.capstan.v1.ReadMergesResponse;
 import io.capstan.v1.RequestContext;
+import java.util.concurrent.CompletionStage;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 
@@ -39,6 +45,7 @@ record RequestPath(
             coordinator(parts),
             parts.access,
             forwarder(parts),
+            (node, request) -> merges(parts, node, request),
             parts.transactions,
             parts.metrics.newClientMeters(name -> parts.view.get().hasKeyspace(name)),
             parts.runtime);
@@ -54,6 +61,7 @@ record RequestPath(
       Coordinator coordinator,
       Access access,
       Forwarder forwarder,
+      MergeReads merges,
       Transactions transactions,
       ClientMeters clients,
       ReplicaRuntime runtime) {
@@ -71,6 +79,7 @@ record RequestPath(
             cluster,
             nodes,
             transactions.leaders()::call,
+            merges,
             config.timeouts(),
             config.limits().inFlightBytes(),
             runtime.ticker(),
@@ -97,6 +106,17 @@ record RequestPath(
       throw CapstanException.of(Failure.UNAVAILABLE, "this node is starting; try again");
     }
     return parts.view.get();
+  }
+
+  private static CompletionStage<ReadMergesResponse> merges(
+      NodeComponents parts, String node, ReadMergesRequest request) {
+    return node.equals(parts.self.getId())
+        ? completedFuture(request)
+            .thenComposeAsync(
+                read ->
+                    parts.management.administration().merges(read.getKeyspaceIncarnation(), read),
+                parts.threads.workers())
+        : parts.cluster.peers().readMerges(node, request);
   }
 
   private static Forwarder forwarder(NodeComponents parts) {

@@ -63,6 +63,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
 import java.util.function.Function;
@@ -142,6 +143,10 @@ public final class StrongNode {
                 coordinator(config.limits(), machine, disk),
                 new Access(view, seams.clock()),
                 peers,
+                (node, read) ->
+                    CompletableFuture.failedFuture(
+                        CapstanException.of(
+                            Failure.UNAVAILABLE, "this node has no EVENTUAL replicas")),
                 transactions,
                 machine.metrics().newClientMeters(name -> false),
                 runtime)

@@ -17,6 +17,7 @@ import io.capstan.server.security.Caller;
 import io.capstan.server.strong.migration.ShardWriter;
 import io.capstan.session.SessionToken;
 import io.capstan.v1.Keyspace;
+import io.capstan.v1.Mode;
 import io.capstan.v1.Operation;
 import io.capstan.v1.OperationHeader;
 import io.capstan.v1.Outcome;
@@ -24,6 +25,7 @@ import io.capstan.v1.ReadChanges;
 import io.capstan.v1.RequestContext;
 import io.capstan.v1.Scan;
 import io.capstan.v1.ScanKeyspaceRequest;
+import io.capstan.v1.WatchPosition;
 import io.capstan.v1.WatchRequest;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
@@ -55,6 +57,7 @@ public final class Gateway {
   private final Duration timeoutMax;
   private final PendingBytes pending;
   private final Relay relay;
+  private final EventualWatch.Environment eventualWatches;
   private final LongAdder relayed = new LongAdder();
 
   /**
@@ -64,6 +67,7 @@ public final class Gateway {
       Supplier<ClusterState> cluster,
       Dispatcher nodes,
       ShardWriter shards,
+      MergeReads merges,
       Timeouts timeouts,
       long pendingBytesMax,
       Ticker ticker,
@@ -74,6 +78,7 @@ public final class Gateway {
     this.timeoutMax = timeouts.requestDeadlineMax();
     this.pending = new PendingBytes(pendingBytesMax);
     this.relay = new Relay(environment, shards, pending);
+    this.eventualWatches = new EventualWatch.Environment(cluster, merges, Timers.on(timers));
     this.changes = new ChangeDispatcher(ticker, Timers.on(timers), ChangeDispatcher.LOCAL);
   }
 
@@ -194,12 +199,16 @@ public final class Gateway {
   }
 
   /**
-   * Opens a watch. Unlike the other stages, this one fails with a {@link CapstanException}.
+   * Opens a watch of a keyspace in either mode. Unlike the other stages, this one fails with a
+   * {@link CapstanException}.
    *
-   * @param timeout the limit for each read, apart from its wait for changes
+   * @param timeout the limit for each read of a shard, apart from its wait for changes
    */
   public CompletionStage<KeyspaceWatch> watch(
-      Caller caller, WatchRequest request, Duration timeout) {
+      Caller caller,
+      WatchRequest request,
+      Duration timeout,
+      KeyspaceWatch.EventualOptions options) {
     try {
       check(
           caller,
@@ -209,8 +218,14 @@ public final class Gateway {
               .build());
       ClusterState state = formedCluster();
       Keyspace keyspace = state.keyspace(request.getKeyspace(), 0);
-      return KeyspaceWatch.open(
-          WatchSource.of(this, caller, keyspace, timeout), state, keyspace, request);
+      WatchSource source = WatchSource.of(this, caller, keyspace, timeout);
+      if (keyspace.getMode() != Mode.MODE_EVENTUAL || keyspace.getSiblings()) {
+        return StrongWatch.open(source, state, keyspace, request);
+      }
+      WatchPosition from = WatchStarts.ofEventual(request, WatchStarts.origin(state, keyspace));
+      return new EventualWatch(
+              eventualWatches, source::authorize, options, keyspace, request.getKeys(), from)
+          .open();
     } catch (RuntimeException refusal) {
       return CompletableFuture.failedFuture(refusal);
     }

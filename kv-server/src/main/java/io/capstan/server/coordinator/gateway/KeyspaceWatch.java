@@ -1,230 +1,70 @@
 package io.capstan.server.coordinator.gateway;
 
-import static java.util.concurrent.CompletableFuture.completedFuture;
-
-import io.capstan.error.CapstanException;
-import io.capstan.error.Failure;
-import io.capstan.history.PendingPage;
-import io.capstan.ring.SliceRanges;
-import io.capstan.ring.Token;
-import io.capstan.server.metadata.ClusterState;
 import io.capstan.v1.Change;
-import io.capstan.v1.ChangesResult;
-import io.capstan.v1.FeedBookmark;
-import io.capstan.v1.Keyspace;
-import io.capstan.v1.Position;
-import io.capstan.v1.ReadChanges;
-import io.capstan.v1.SliceRange;
 import io.capstan.v1.WatchPosition;
-import io.capstan.v1.WatchRequest;
-import io.capstan.watch.FeedBookmarks;
-import io.capstan.watch.WatchPositions;
-import java.util.ArrayList;
 import java.util.List;
-import java.util.Optional;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.function.LongSupplier;
 
 /**
- * A thin client's watch of a STRONG keyspace with history or a change feed. It has one part per
- * shard, and gains parts when shards split. The front end reads each part as fast as its client
- * accepts the pages. Thread-safe.
+ * A thin client's watch, which {@link Gateway#watch} opens. Its changes come from several readers:
+ * one per shard of a STRONG keyspace, or one per replica of an EVENTUAL one. The front end drives
+ * each reader as fast as its client accepts the pages. Thread-safe.
  */
-public final class KeyspaceWatch {
-  /** The interval at which an idle part reports its position, for the heartbeats. */
-  private static final int WAIT_MILLIS = 5_000;
+public interface KeyspaceWatch {
+  /**
+   * The front end's options for a watch, if its keyspace turns out to be EVENTUAL.
+   *
+   * @param region the caller's region, or an empty string to read the replicas of all regions
+   * @param rememberedBytesMax supplies the memory that the watch may use to suppress duplicates
+   */
+  record EventualOptions(String region, LongSupplier rememberedBytesMax) {}
 
-  private final WatchSource source;
-  private final List<Part> parts = new CopyOnWriteArrayList<>();
-  private volatile boolean closed;
+  /** Changes that the client receives together, and the position after them. */
+  record Group(List<Change> changes, WatchPosition next) {}
 
-  // Guarded by this.
-  private WatchPosition reached;
-  private int partsTaken;
-
-  /** Changes of one revision or transaction, and the position after them. */
-  public record Group(List<Change> changes, WatchPosition next) {}
-
-  private KeyspaceWatch(WatchSource source, WatchPosition origin) {
-    this.source = source;
-    this.reached = origin;
+  /** The changes of one shard or replica. Reads must not overlap. */
+  @FunctionalInterface
+  interface Reader {
+    /**
+     * Returns the page after the consumed ones, which is empty if no change arrives within seconds.
+     *
+     * @param maxBytes the size above which the page is withheld, or 0 to fetch a withheld page
+     */
+    CompletionStage<Page> read(int maxBytes);
   }
 
-  /** Opens a watch. It reads each shard once, so that a stale bookmark fails the request itself. */
-  static CompletionStage<KeyspaceWatch> open(
-      WatchSource source, ClusterState state, Keyspace keyspace, WatchRequest request) {
-    WatchPosition origin =
-        WatchPosition.newBuilder()
-            .setClusterIncarnation(state.incarnation())
-            .setKeyspaceIncarnation(keyspace.getIncarnation())
-            .build();
-    KeyspaceWatch watch = new KeyspaceWatch(source, origin);
-    return CompletableFuture.allOf(
-            WatchStarts.plan(state.layout(), keyspace, request, origin).stream()
-                .map(read -> watch.openPart(read, request.getStart()).toCompletableFuture())
-                .toArray(CompletableFuture[]::new))
-        .thenApply(all -> watch);
+  /** The result of a read. Consume it once, unless it is withheld, or else read it again. */
+  interface Page {
+    /** Returns the changes that were read, including duplicates that consuming will drop. */
+    List<Change> changes();
+
+    /** Returns true if the page has no changes because they exceed the requested size. */
+    boolean isWithheld();
+
+    /** Returns the shard that counts the revisions of a history, or 0 in other keyspaces. */
+    int shard();
+
+    /**
+     * Advances the watch past the page, and returns the changes to deliver.
+     *
+     * @throws io.capstan.error.CapstanException if the watch must end
+     */
+    List<Change> consume();
+
+    /** Works like {@link #consume}, but divides the changes where a client could resume. */
+    List<Group> consumeGroups();
   }
 
-  private CompletionStage<KeyspaceWatch> openPart(ReadChanges planned, WatchRequest.Start start) {
-    return source
-        .send(WatchStarts.probe(planned))
-        .thenCompose(
-            probe -> {
-              ReadChanges first = WatchStarts.resolve(planned, probe, start);
-              CompletionStage<KeyspaceWatch> others =
-                  uncovered(planned, probe)
-                      .map(rest -> openPart(rest, start))
-                      .orElse(completedFuture(this));
-              if (planned.getFeed().getNow() && start == WatchRequest.Start.START_OLDEST) {
-                // With the feed's id, a second probe finds the position of the oldest change.
-                return others.thenCompose(opened -> openPart(first, start));
-              }
-              add(first);
-              return others;
-            });
-  }
-
-  private synchronized void add(ReadChanges first) {
-    if (reached.hasFeed() && reached.getFeed().getId() != first.getFeed().getFrom().getId()) {
-      throw CapstanException.of(Failure.UNAVAILABLE, "the change feed is restarting; try again");
-    }
-    parts.add(new Part(first));
-    reached = positionAt(first);
-  }
-
-  /** Returns the watch's position with one part at the start of a read. */
-  private WatchPosition positionAt(ReadChanges read) {
-    return read.hasFeed()
-        ? WatchPositions.inFeed(
-            reached,
-            read.getKeys(),
-            FeedBookmarks.update(reached.getFeed(), read.getFeed().getFrom()))
-        : reached.toBuilder().putShards(read.getShard(), read.getFrom()).build();
-  }
-
-  /** Returns the read of the slices that a page omits, because their shard has split. */
-  private static Optional<ReadChanges> uncovered(ReadChanges read, ChangesResult page) {
-    int end = SliceRanges.end(FeedBookmarks.span(page.getFeed().getNext()));
-    FeedBookmark rest =
-        FeedBookmarks.within(read.getFeed().getFrom(), SliceRanges.between(end, Token.SLICES));
-    return rest.getCursorsCount() == 0 ? Optional.empty() : Optional.of(from(read, rest));
-  }
-
-  private static ReadChanges from(ReadChanges read, FeedBookmark bookmark) {
-    return read.toBuilder().setFeed(read.getFeed().toBuilder().setFrom(bookmark)).build();
-  }
+  /** Returns the readers that no earlier call has returned. Consuming a page can add one. */
+  List<Reader> newReaders();
 
   /** Returns the position after the consumed pages. */
-  public synchronized WatchPosition position() {
-    return reached;
-  }
+  WatchPosition position();
 
-  /** Returns the parts that no earlier call has returned. Consuming a page can add one. */
-  public synchronized List<Part> newParts() {
-    List<Part> added = List.copyOf(parts.subList(partsTaken, parts.size()));
-    partsTaken = parts.size();
-    return added;
-  }
+  /** Returns true if the watch reads the replicas of an EVENTUAL keyspace. */
+  boolean isEventual();
 
-  /** Cancels all reads, including later ones. */
-  public void close() {
-    closed = true;
-    parts.forEach(part -> part.pending.cancel(false));
-  }
-
-  /** The changes of one shard, or of some of its slices. Its calls must not overlap. */
-  public final class Part {
-    private volatile ReadChanges request;
-    private volatile CompletableFuture<?> pending = completedFuture(true);
-
-    private Part(ReadChanges first) {
-      this.request = first.toBuilder().setContinues(true).setWaitMillis(WAIT_MILLIS).build();
-    }
-
-    /** Returns the shard of a history. */
-    public int shard() {
-      return request.getShard();
-    }
-
-    /**
-     * Waits for the page after the consumed ones.
-     *
-     * @param maxBytes if positive, a larger page is withheld
-     */
-    public CompletionStage<ChangesResult> read(int maxBytes) {
-      PendingPage read = source.await(request.toBuilder().setMaxBytes(maxBytes).build());
-      pending = read;
-      if (closed) {
-        read.cancel(false);
-      }
-      return read.thenApply(
-          page -> {
-            if (page.getWithheld() && uncovered(request, page).isEmpty()) {
-              request = after(page); // The skipped positions may be discarded already.
-            }
-            return page;
-          });
-    }
-
-    /** Advances the watch past a page. */
-    public void consume(ChangesResult page) {
-      synchronized (KeyspaceWatch.this) {
-        uncovered(request, page).ifPresent(KeyspaceWatch.this::add);
-        request = after(page);
-        reached = positionAt(request);
-      }
-    }
-
-    /**
-     * Consumes a page, and returns its groups. During a scan, the page is one group, because
-     * positions then contain keys and can be large.
-     */
-    public List<Group> consumeGroups(ChangesResult page) {
-      synchronized (KeyspaceWatch.this) {
-        List<Change> changes = page.getChangesList();
-        List<Group> groups = new ArrayList<>();
-        boolean scanning = WatchPositions.isScanning(reached);
-        int first = 0;
-        for (int i = 1; i < changes.size() && !scanning; i++) {
-          if (!belongTogether(changes.get(i - 1), changes.get(i))) {
-            groups.add(
-                new Group(changes.subList(first, i), positionAt(after(page, changes.get(i - 1)))));
-            first = i;
-          }
-        }
-        consume(page);
-        if (!changes.isEmpty()) {
-          groups.add(new Group(changes.subList(first, changes.size()), reached));
-        }
-        return groups;
-      }
-    }
-
-    private ReadChanges after(ChangesResult page) {
-      return page.hasFeed()
-          ? from(request, page.getFeed().getNext())
-          : request.toBuilder().setFrom(page.getNext()).build();
-    }
-
-    private ReadChanges after(ChangesResult page, Change last) {
-      if (!page.hasFeed()) {
-        return request.toBuilder()
-            .setFrom(Position.newBuilder().setRevision(last.getRevision() + 1))
-            .build();
-      }
-      SliceRange covered = FeedBookmarks.span(page.getFeed().getNext());
-      return from(
-          request,
-          FeedBookmarks.after(FeedBookmarks.within(request.getFeed().getFrom(), covered), last));
-    }
-  }
-
-  private static boolean belongTogether(Change a, Change b) {
-    return a.hasEvent()
-        ? a.getEvent().hasTransaction()
-            && a.getEvent().getTransaction().equals(b.getEvent().getTransaction())
-        : a.getRevision() == b.getRevision();
-  }
+  /** Releases the reads that are waiting. Their pages may never arrive. */
+  void close();
 }

@@ -5,6 +5,7 @@ import io.capstan.error.Failure;
 import io.capstan.protocol.FeedOptions;
 import io.capstan.ring.KeyRanges;
 import io.capstan.ring.ShardLayout;
+import io.capstan.server.metadata.ClusterState;
 import io.capstan.v1.ChangesResult;
 import io.capstan.v1.FeedBookmark;
 import io.capstan.v1.FeedRead;
@@ -21,8 +22,11 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 
-/** The validation of a watch request, and its division into one first read per shard. */
+/** The validation of a watch request, and its first reads. */
 final class WatchStarts {
+  private static final String MALFORMED =
+      "the bookmark is malformed; send it exactly as it was received";
+
   private WatchStarts() {}
 
   /**
@@ -31,9 +35,7 @@ final class WatchStarts {
   static List<ReadChanges> plan(
       ShardLayout layout, Keyspace keyspace, WatchRequest request, WatchPosition origin) {
     KeyRange keys = request.getKeys();
-    require(KeyRanges.contains(keys, keys.getStart()), "start must be less than end");
-    require(request.getStart() != WatchRequest.Start.UNRECOGNIZED, "the start is unknown");
-    Optional<WatchPosition> resume = bookmark(request.getBookmark(), origin);
+    Optional<WatchPosition> resume = validate(request, origin);
     if (keyspace.hasHistory()) {
       return ofHistory(layout.initialShardsOf(keyspace, keys).boxed().toList(), request, resume);
     }
@@ -57,12 +59,40 @@ final class WatchStarts {
         .toList();
   }
 
+  /** Returns the position from which an EVENTUAL keyspace is watched. */
+  static WatchPosition ofEventual(WatchRequest request, WatchPosition origin) {
+    Optional<WatchPosition> resume = validate(request, origin);
+    require(
+        request.getStart() == WatchRequest.Start.START_NOW
+            && resume.filter(WatchPositions::isScanning).isEmpty(),
+        "an EVENTUAL keyspace has no change feed, so its watch cannot scan or start at the oldest change");
+    require(request.getRevision() == 0, "an EVENTUAL keyspace has no revisions; omit revision");
+    require(resume.isEmpty() || resume.get().getNodesCount() > 0, MALFORMED);
+    return resume.orElse(origin);
+  }
+
+  /** Returns a position that names only the cluster and the keyspace. */
+  static WatchPosition origin(ClusterState state, Keyspace keyspace) {
+    return WatchPosition.newBuilder()
+        .setClusterIncarnation(state.incarnation())
+        .setKeyspaceIncarnation(keyspace.getIncarnation())
+        .build();
+  }
+
+  /** Checks what all kinds of watch have in common, and returns the bookmark, if there is one. */
+  private static Optional<WatchPosition> validate(WatchRequest request, WatchPosition origin) {
+    KeyRange keys = request.getKeys();
+    require(KeyRanges.contains(keys, keys.getStart()), "start must be less than end");
+    require(request.getStart() != WatchRequest.Start.UNRECOGNIZED, "the start is unknown");
+    return bookmark(request.getBookmark(), origin);
+  }
+
   private static Optional<WatchPosition> bookmark(String text, WatchPosition origin) {
     if (text.isEmpty()) {
       return Optional.empty();
     }
     Optional<WatchPosition> position = WatchPositions.parse(text);
-    require(position.isPresent(), "the bookmark is malformed; send it exactly as it was received");
+    require(position.isPresent(), MALFORMED);
     WatchPositions.requireOrigin(position.get(), origin);
     require(
         position.get().getScansCount() == 0,
@@ -126,7 +156,7 @@ final class WatchStarts {
         keyspace.getMode() == Mode.MODE_STRONG
             ? "turn on its change feed: kv keyspace alter %s --feed 24h"
                 .formatted(keyspace.getName())
-            : "an EVENTUAL keyspace can be watched only without siblings, and with HTTP, Java or kv watch";
+            : "an EVENTUAL keyspace can be watched only without siblings";
     return CapstanException.of(
         Failure.OPERATION_UNSUPPORTED,
         "keyspace '%s' has neither a change feed nor history; %s"

@@ -472,7 +472,7 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
 
   @Override
   public void readMerges(ReadMergesRequest request, StreamObserver<ReadMergesResponse> answer) {
-    // A node reads the feed for its HTTP watchers, which it authorizes itself.
+    // A node reads the feed for its thin clients, which it authorizes itself.
     boolean fromNode = Caller.current().proof() == Caller.Proof.NODE;
     onWorker(
         fromNode ? Need.KNOWN : Need.of(Role.ROLE_READ, request.getKeyspace()),

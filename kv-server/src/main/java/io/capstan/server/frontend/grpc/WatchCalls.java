@@ -8,12 +8,16 @@ import io.capstan.error.Failure;
 import io.capstan.error.GrpcErrors;
 import io.capstan.runtime.Futures;
 import io.capstan.runtime.Ticker;
+import io.capstan.server.coordinator.admission.Permits;
 import io.capstan.server.coordinator.gateway.Gateway;
 import io.capstan.server.coordinator.gateway.KeyspaceWatch;
+import io.capstan.server.coordinator.gateway.KeyspaceWatch.EventualOptions;
+import io.capstan.server.coordinator.gateway.KeyspaceWatch.Page;
+import io.capstan.server.coordinator.gateway.KeyspaceWatch.Reader;
 import io.capstan.server.observability.metrics.CallOutcomes;
 import io.capstan.server.observability.metrics.ClientRequest;
 import io.capstan.server.security.Caller;
-import io.capstan.v1.ChangesResult;
+import io.capstan.v1.Change;
 import io.capstan.v1.Operation;
 import io.capstan.v1.OperationHeader;
 import io.capstan.v1.WatchPosition;
@@ -26,6 +30,7 @@ import java.util.ArrayDeque;
 import java.util.List;
 import java.util.Queue;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
@@ -35,8 +40,19 @@ import org.jspecify.annotations.Nullable;
 
 /** The calls of {@code KeyValue.Watch} on one node. Thread-safe. */
 final class WatchCalls {
-  /** The limit on the sum of all watches' shards, each of which needs about 1 KiB of heap. */
-  private static final int PARTS_MAX = 32_768;
+  /** The limit on the sum of all watches' readers, each of which needs about 1 KiB of heap. */
+  private static final int READERS_MAX = 32_768;
+
+  /**
+   * The limit on watches of EVENTUAL keyspaces, which share neither their polls nor their pages.
+   */
+  private static final int EVENTUAL_MAX = 256;
+
+  /** The number of large pages that those watches fetch at a time. */
+  private static final int LARGE_READS_MAX = 4;
+
+  /** The memory with which those watches together suppress duplicates. */
+  private static final long REMEMBERED_BYTES = 16 << 20;
 
   private static final int SMALL_PAGE_BYTES = 16 << 10;
   private static final Duration TIMEOUT = Duration.ofSeconds(10);
@@ -46,7 +62,14 @@ final class WatchCalls {
   private final Executor workers;
   private final Ticker ticker;
   private final Set<OpenCall> calls = ConcurrentHashMap.newKeySet();
-  private final AtomicInteger partsOfNode = new AtomicInteger();
+  private final AtomicInteger readersOfNode = new AtomicInteger();
+  private final AtomicInteger eventualCalls = new AtomicInteger();
+  private final Permits largeReads = new Permits(LARGE_READS_MAX, EVENTUAL_MAX);
+
+  /** Names no region, because the request has none and a node never assumes its own. */
+  private final EventualOptions options =
+      new EventualOptions("", () -> REMEMBERED_BYTES / Math.max(1, eventualCalls.get()));
+
   private volatile boolean stopping;
 
   WatchCalls(Gateway gateway, Executor workers, Ticker ticker) {
@@ -66,7 +89,7 @@ final class WatchCalls {
     if (stopping) {
       endAll();
     }
-    call.then(gateway.watch(Caller.current(), request, TIMEOUT), call::opened);
+    call.then(gateway.watch(Caller.current(), request, TIMEOUT, options), call::opened);
   }
 
   /** Ends all watches, for a graceful shutdown. */
@@ -78,17 +101,23 @@ final class WatchCalls {
     calls.forEach(call -> call.fail(cause));
   }
 
+  private static CapstanException overloaded() {
+    return CapstanException.of(
+        Failure.OVERLOADED, "this node serves too many watches; try another node");
+  }
+
   /**
    * One stream. It reads only while its client accepts data, so a stalled client holds at most a
-   * small page per shard and one large page. Guarded by its own monitor.
+   * small page per reader and one large page. Guarded by its own monitor.
    */
   private final class OpenCall {
     private final ServerCallStreamObserver<WatchResponse> answers;
     private final ClientRequest counted = CallOutcomes.current();
-    private final Queue<KeyspaceWatch.Part> unread = new ArrayDeque<>();
-    private final Queue<KeyspaceWatch.Part> withheld = new ArrayDeque<>();
+    private final Queue<Reader> unread = new ArrayDeque<>();
+    private final Queue<Reader> withheld = new ArrayDeque<>();
     private @Nullable KeyspaceWatch watch;
-    private int parts;
+    private CompletableFuture<Boolean> permit = completedFuture(false);
+    private int readers;
     private boolean readingLargePage;
     private boolean scanning;
     private long sentNanos;
@@ -99,52 +128,63 @@ final class WatchCalls {
 
     private void opened(KeyspaceWatch opened) {
       watch = opened;
-      if (addParts(opened) > PARTS_MAX) {
-        throw CapstanException.of(
-            Failure.OVERLOADED, "this node serves too many watches; try another node");
+      int eventual = opened.isEventual() ? eventualCalls.incrementAndGet() : 0;
+      if (addReaders(opened) > READERS_MAX || eventual > EVENTUAL_MAX) {
+        throw overloaded();
       }
       send(WatchResponse.newBuilder(), opened.position());
     }
 
-    /** Queues the watch's new parts, and returns the node's total. */
-    private int addParts(KeyspaceWatch open) {
-      List<KeyspaceWatch.Part> added = open.newParts();
+    /** Queues the watch's new readers, and returns the node's total. */
+    private int addReaders(KeyspaceWatch open) {
+      List<Reader> added = open.newReaders();
       unread.addAll(added);
-      parts += added.size();
-      return partsOfNode.addAndGet(added.size());
+      readers += added.size();
+      return readersOfNode.addAndGet(added.size());
     }
 
     private void read() {
       while (!unread.isEmpty()) {
-        KeyspaceWatch.Part part = unread.remove();
-        then(part.read(SMALL_PAGE_BYTES), page -> arrived(part, page));
+        Reader reader = unread.remove();
+        then(reader.read(SMALL_PAGE_BYTES), page -> arrived(reader, page));
       }
       if (!readingLargePage && !withheld.isEmpty()) {
         readingLargePage = true;
-        KeyspaceWatch.Part part = withheld.remove();
+        Reader reader = withheld.remove();
         then(
-            part.read(0),
+            requireNonNull(watch).isEventual() ? readWithPermit(reader) : reader.read(0),
             page -> {
               readingLargePage = false;
-              arrived(part, page);
+              arrived(reader, page);
             });
       }
     }
 
-    private void arrived(KeyspaceWatch.Part part, ChangesResult page) {
-      if (page.getWithheld()) {
-        withheld.add(part);
+    private CompletionStage<Page> readWithPermit(Reader reader) {
+      permit = largeReads.acquire();
+      return permit.thenCompose(
+          granted ->
+              granted
+                  ? completedFuture(0)
+                      .thenCompose(reader::read)
+                      .whenComplete((page, failure) -> largeReads.release())
+                  : CompletableFuture.failedFuture(overloaded()));
+    }
+
+    private void arrived(Reader reader, Page page) {
+      if (page.isWithheld()) {
+        withheld.add(reader);
         return;
       }
       KeyspaceWatch open = requireNonNull(watch);
-      part.consume(page);
-      unread.add(part);
-      addParts(open);
-      if (page.getChangesCount() > 0
+      List<Change> changes = page.consume();
+      unread.add(reader);
+      addReaders(open);
+      if (!changes.isEmpty()
           || scanning != WatchPositions.isScanning(open.position())
           || ticker.nanos() - sentNanos >= HEARTBEAT.toNanos()) {
         send(
-            WatchResponse.newBuilder().addAllChanges(page.getChangesList()).setShard(part.shard()),
+            WatchResponse.newBuilder().addAllChanges(changes).setShard(page.shard()),
             open.position());
       }
     }
@@ -195,7 +235,9 @@ final class WatchCalls {
     private synchronized boolean close() {
       boolean wasOpen = calls.remove(this);
       if (wasOpen && watch != null) {
-        partsOfNode.addAndGet(-parts);
+        readersOfNode.addAndGet(-readers);
+        eventualCalls.addAndGet(watch.isEventual() ? -1 : 0);
+        permit.complete(false);
         watch.close();
       }
       return wasOpen;

@@ -338,6 +338,7 @@ class GatewayTest {
         () -> state,
         dispatcher,
         Gateways.NO_MIGRATIONS,
+        Gateways.NO_FEEDS,
         Gateways.TIMEOUTS,
         50 << 10,
         nanos::get,

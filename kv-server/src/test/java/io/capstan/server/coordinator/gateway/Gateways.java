@@ -28,6 +28,7 @@ public final class Gateways {
         throw new AssertionError(command);
       };
 
+  static final MergeReads NO_FEEDS = (node, read) -> new CompletableFuture<>();
   static final Timeouts TIMEOUTS =
       ServerConfig.ofFlags(List.of("--node-id=n1", "--cluster-id=demo", "--initial-nodes=n1=h:1"))
           .timeouts();
@@ -46,7 +47,7 @@ public final class Gateways {
             new Unreachable(),
             new LeaderCache(shard -> "n1"),
             new MembershipView());
-    return new Gateway(cluster, nodes, NO_MIGRATIONS, TIMEOUTS, 64 << 20, ticker, TIMER);
+    return new Gateway(cluster, nodes, NO_MIGRATIONS, NO_FEEDS, TIMEOUTS, 64 << 20, ticker, TIMER);
   }
 
   /** Returns a cluster of two nodes and two shards, with the given metadata format. */

@@ -135,7 +135,14 @@ class RegionalGatewayTest implements LocalOperations, Forwarder {
     view.roundTrips().record("ap1", Duration.ofMillis(180).toNanos());
     var nodes = new Dispatcher("eu0", this, Runnable::run, this, leaders, view);
     return new Gateway(
-        view, nodes, Gateways.NO_MIGRATIONS, Gateways.TIMEOUTS, 1 << 20, () -> 0, Gateways.TIMER);
+        view,
+        nodes,
+        Gateways.NO_MIGRATIONS,
+        Gateways.NO_FEEDS,
+        Gateways.TIMEOUTS,
+        1 << 20,
+        () -> 0,
+        Gateways.TIMER);
   }
 
   @Override

@@ -217,7 +217,6 @@ class ErrorStatusTest implements LocalOperations {
             metrics.newClientMeters(keyspace -> true),
             cluster,
             new Access(cluster, InstantSource.system()),
-            (node, read) -> new CompletableFuture<>(),
             InstantSource.system(),
             ticker,
             Timers.system());

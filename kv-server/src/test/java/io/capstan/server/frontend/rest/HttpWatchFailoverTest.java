@@ -5,12 +5,14 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import io.capstan.server.frontend.rest.ApiClient.Watch;
 import io.capstan.server.testing.Await;
 import io.capstan.server.testing.ThreeNodes;
+import io.capstan.v1.WatchRequest;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -46,6 +48,32 @@ class HttpWatchFailoverTest {
           keys.addAll(watch.next("change").keys());
         }
         assertEquals(Set.of("a", "b"), keys);
+      }
+    }
+  }
+
+  @Test
+  void aGrpcWatchOfAnEventualKeyspaceContinuesStartsAndResumesWithANodeDown(@TempDir Path directory)
+      throws IOException {
+    try (ThreeNodes cluster =
+        ThreeNodes.serving(directory, "--http-api=true", "--timeout-drain=0")) {
+      ApiClient api = ApiClient.of(cluster.node(2));
+      var request = WatchRequest.newBuilder().setKeyspace("eventual");
+      String start;
+      try (GrpcWatch watch = new GrpcWatch(cluster.node(1), request)) {
+        start = watch.bookmark();
+        api.put("eventual/keys/a?quorum=all", "").expect(200);
+        assertEquals(List.of("a"), watch.nextKeys());
+        cluster.stop(3);
+        try (GrpcWatch later = new GrpcWatch(cluster.node(2), request)) {
+          api.put("eventual/keys/b?quorum=majority", "").expect(200);
+          assertEquals(
+              List.of("b"), watch.nextKeys(), "the other replicas' copies of a are dropped");
+          assertEquals(List.of("b"), later.nextKeys());
+        }
+      }
+      try (GrpcWatch watch = new GrpcWatch(cluster.node(2), request.setBookmark(start))) {
+        assertEquals(List.of("a", "b"), watch.nextKeys());
       }
     }
   }

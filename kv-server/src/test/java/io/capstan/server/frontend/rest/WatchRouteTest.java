@@ -1,21 +1,32 @@
 package io.capstan.server.frontend.rest;
 
+import static com.google.protobuf.ByteString.copyFromUtf8;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.capstan.error.Failure;
+import io.capstan.error.GrpcErrors;
+import io.capstan.ring.KeyRanges;
 import io.capstan.server.frontend.http.RawClients;
 import io.capstan.server.frontend.rest.ApiClient.Event;
 import io.capstan.server.frontend.rest.ApiClient.Watch;
 import io.capstan.server.testing.Await;
 import io.capstan.server.testing.TestNode;
+import io.capstan.v1.Change;
 import io.capstan.v1.DropKeyspaceRequest;
+import io.capstan.v1.KeyRange;
 import io.capstan.v1.ReadMergesRequest;
 import io.capstan.v1.ReadMergesResponse;
+import io.capstan.v1.WatchRequest;
+import io.grpc.StatusRuntimeException;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
@@ -102,6 +113,85 @@ class WatchRouteTest {
             ApiClient.column(watch.next("change").data(), "changes", "value").get(0).charAt(0));
       }
     }
+  }
+
+  @Test
+  void aGrpcWatchFollowsAnEventualKeyspaceAndSharesItsBookmarksWithHttp() throws IOException {
+    var request = eventual().setKeys(KeyRanges.prefix(copyFromUtf8("grpc/")));
+    api.put("eventual/keys/grpc/old", "").expect(200);
+    String bookmark;
+    try (GrpcWatch watch = new GrpcWatch(node, request)) {
+      for (int i = 0; i < 6; i++) { // more large pages than there are permits for them
+        api.put("eventual/keys/outside", "").expect(200);
+        api.put("eventual/keys/grpc/k", "x".repeat(20_000 + i)).expect(200);
+        Change put = watch.next().get(0);
+        assertEquals(20_000 + i, put.getAfter().getValue().size());
+        assertFalse(put.getVersion().isEmpty());
+      }
+      bookmark = watch.bookmark();
+    }
+    api.send("DELETE eventual/keys/grpc/k", "").expect(200);
+    try (Watch watch = api.watch("eventual/watch?prefix=grpc/&after=" + bookmark)) {
+      request.setBookmark(watch.next("ready").id());
+      assertEquals(List.of("grpc/k"), watch.next("change").keys());
+    }
+    try (GrpcWatch watch = new GrpcWatch(node, request)) {
+      assertFalse(watch.next().get(0).hasAfter());
+    }
+  }
+
+  @Test
+  void aGrpcWatchOfAnEventualKeyspaceRefusesWhatItCannotDeliver() {
+    KeyRange backward =
+        KeyRange.newBuilder().setStart(copyFromUtf8("b")).setEnd(copyFromUtf8("a")).build();
+    for (var request :
+        List.of(
+            eventual().setStart(WatchRequest.Start.START_SCAN),
+            eventual().setStart(WatchRequest.Start.START_OLDEST),
+            eventual().setRevision(1),
+            eventual().setKeys(backward),
+            eventual().setBookmark("?"))) {
+      assertEquals(Failure.INVALID_ARGUMENT, refusal(node, request));
+    }
+    api.ensure("siblings", "{'mode':'eventual','siblings':true}").expect(201);
+    assertEquals(Failure.OPERATION_UNSUPPORTED, refusal(node, eventual().setKeyspace("siblings")));
+  }
+
+  @Test
+  @Tag("slow")
+  void aNodeLimitsItsGrpcWatchesOfEventualKeyspaces(@TempDir Path directory) throws IOException {
+    List<GrpcWatch> open = new ArrayList<>();
+    try (TestNode own = new TestNode(directory)) {
+      own.start();
+      ApiClient.createWithHistory(own, "config", 1000);
+      for (int i = 0; i < 256; i++) {
+        open.add(new GrpcWatch(own, eventual()));
+      }
+      assertEquals(Failure.OVERLOADED, refusal(own, eventual()));
+      open.add(new GrpcWatch(own, eventual().setKeyspace("config")));
+      open.get(0).close();
+      Await.until("the closed watch makes room", () -> tryOpen(own, open));
+    } finally {
+      open.forEach(GrpcWatch::close);
+    }
+  }
+
+  private static boolean tryOpen(TestNode at, List<GrpcWatch> open) {
+    try {
+      return open.add(new GrpcWatch(at, eventual()));
+    } catch (StatusRuntimeException refused) {
+      return false;
+    }
+  }
+
+  private static WatchRequest.Builder eventual() {
+    return WatchRequest.newBuilder().setKeyspace("eventual");
+  }
+
+  private static Failure refusal(TestNode at, WatchRequest.Builder request) {
+    return GrpcErrors.fromStatus(
+            assertThrows(StatusRuntimeException.class, () -> new GrpcWatch(at, request).close()))
+        .failure();
   }
 
   @Test

@@ -8,24 +8,15 @@ import io.capstan.server.coordinator.gateway.Gateway;
 import io.capstan.server.metadata.ClusterState;
 import io.capstan.server.observability.metrics.ClientMeters;
 import io.capstan.server.security.Access;
-import io.capstan.v1.ReadMergesRequest;
-import io.capstan.v1.ReadMergesResponse;
 import java.time.InstantSource;
-import java.util.concurrent.CompletionStage;
-import java.util.function.BiFunction;
 import java.util.function.Supplier;
 
-/**
- * The parts of a node that the HTTP API uses.
- *
- * @param merges reads the merge feed of a member, given its id, without authorizing the caller
- */
+/** The parts of a node that the HTTP API uses. */
 public record Backend(
     Gateway gateway,
     ClientMeters clients,
     Supplier<ClusterState> cluster,
     Access access,
-    BiFunction<String, ReadMergesRequest, CompletionStage<ReadMergesResponse>> merges,
     InstantSource clock,
     Ticker ticker,
     Timers timers) {

@@ -7,6 +7,7 @@ import io.capstan.error.Failure;
 import io.capstan.limits.Limits;
 import io.capstan.runtime.Futures;
 import io.capstan.server.config.HttpConfig;
+import io.capstan.server.coordinator.admission.Permits;
 import io.capstan.server.frontend.http.BodyBuffer;
 import io.capstan.server.frontend.http.FairExecutor;
 import io.capstan.server.frontend.http.WebResponse;

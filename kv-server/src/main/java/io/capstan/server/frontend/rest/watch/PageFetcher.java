@@ -6,18 +6,16 @@ import io.capstan.error.Failure;
 import io.capstan.limits.Limits;
 import io.capstan.runtime.Futures;
 import io.capstan.runtime.Timers;
+import io.capstan.server.coordinator.gateway.KeyspaceWatch.Page;
+import io.capstan.server.coordinator.gateway.KeyspaceWatch.Reader;
 import io.capstan.server.frontend.http.BodyReservation;
-import io.capstan.server.frontend.rest.call.Json;
-import io.capstan.server.frontend.rest.call.KeyForm;
-import io.capstan.v1.Change;
 import java.time.Duration;
-import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 
 /**
- * The reader of a watch's pages within the memory budget. An idle watch reserves nothing, and its
+ * The fetcher of a watch's pages within the memory budget. An idle watch reserves nothing, and its
  * long polls return only small pages. A larger page is read only after its memory has been
  * reserved. Thread-safe.
  */
@@ -27,17 +25,19 @@ final class PageFetcher {
   /** The size of a full page whose last change has the largest value. */
   private static final long LARGE_PAGE_BYTES = 3L * Limits.SCAN_BYTES_MAX;
 
-  /** The estimated size of an event, apart from its id, keys and values. */
-  private static final int EVENT_BYTES = 200;
-
   private static final Duration RETRY_PAUSE = Duration.ofMillis(100);
 
-  /** A page, and the bytes that its consumer must release after sending it. */
-  record Arrival(ChangeFeed.Source source, ChangeFeed.Page page, long reservedBytes) {}
+  /**
+   * A page that has arrived.
+   *
+   * @param consume advances the watch and returns the page's events
+   * @param reservedBytes the bytes that the consumer must release after sending the events
+   */
+  record Arrival(Reader reader, Supplier<ByteString> consume, long reservedBytes) {}
 
   private final BodyReservation memory;
   private final long headroom;
-  private final KeyForm keyForm;
+  private final PageEvents events;
   private final Timers timers;
   private final Consumer<Arrival> arrivals;
   private volatile boolean stopped;
@@ -46,44 +46,44 @@ final class PageFetcher {
   PageFetcher(
       BodyReservation memory,
       long headroom,
-      KeyForm keyForm,
+      PageEvents events,
       Timers timers,
       Consumer<Arrival> arrivals) {
     this.memory = memory;
     this.headroom = headroom;
-    this.keyForm = keyForm;
+    this.events = events;
     this.timers = timers;
     this.arrivals = arrivals;
   }
 
   /** Fetches one page. A failure arrives as a page that throws when it is consumed. */
-  void fetch(ChangeFeed.Source source) {
-    fetch(source, 0);
+  void fetch(Reader reader) {
+    fetch(reader, 0);
   }
 
-  private void fetch(ChangeFeed.Source source, long bytes) {
+  private void fetch(Reader reader, long bytes) {
     if (stopped) {
       return;
     }
     if (!memory.tryAdd(bytes, headroom)) {
-      fetchLater(source, bytes);
+      fetchLater(reader, bytes);
       return;
     }
     var read =
         CompletableFuture.completedFuture(bytes == 0 ? SMALL_PAGE_BYTES : 0)
-            .thenCompose(source::read);
+            .thenCompose(reader::read);
     Futures.onCompletion(
         read,
         (page, failure) -> {
           if (failure != null) {
             memory.subtract(bytes);
-            failed(source, CapstanException.from(failure));
+            failed(reader, CapstanException.from(failure));
             return;
           }
           try {
-            arrived(source, page, bytes);
+            arrived(reader, page, bytes);
           } catch (RuntimeException bug) {
-            failed(source, CapstanException.from(bug));
+            failed(reader, CapstanException.from(bug));
             throw bug;
           }
         });
@@ -93,37 +93,30 @@ final class PageFetcher {
     stopped = true;
   }
 
-  private void fetchLater(ChangeFeed.Source source, long bytes) {
-    timers.schedule(RETRY_PAUSE, () -> fetch(source, bytes));
+  private void fetchLater(Reader reader, long bytes) {
+    timers.schedule(RETRY_PAUSE, () -> fetch(reader, bytes));
   }
 
-  private void arrived(ChangeFeed.Source source, ChangeFeed.Page page, long reserved) {
-    long needed =
-        page.changes().stream().mapToLong(change -> page.extraBytes() + encodedSize(change)).sum();
-    if (!page.withheld() && memory.tryAdd(Math.max(0, needed - reserved), headroom)) {
+  private void arrived(Reader reader, Page page, long reserved) {
+    long needed = events.size(page);
+    if (!page.isWithheld() && memory.tryAdd(Math.max(0, needed - reserved), headroom)) {
       memory.subtract(Math.max(0, reserved - needed));
-      arrivals.accept(new Arrival(source, page, needed));
+      arrivals.accept(new Arrival(reader, () -> events.consume(page), needed));
     } else {
       memory.subtract(reserved);
-      fetch(source, Math.max(LARGE_PAGE_BYTES, needed));
+      fetch(reader, Math.max(LARGE_PAGE_BYTES, needed));
     }
   }
 
-  private long encodedSize(Change change) {
-    return EVENT_BYTES
-        + keyForm.encodedSize(change.getKey())
-        + Json.encodedSize(change.getAfter().getValue());
-  }
-
-  private void failed(ChangeFeed.Source source, CapstanException cause) {
+  private void failed(Reader reader, CapstanException cause) {
     if (cause.failure() == Failure.OVERLOADED) {
-      fetchLater(source, 0);
+      fetchLater(reader, 0);
       return;
     }
     Supplier<ByteString> rethrow =
         () -> {
           throw cause;
         };
-    arrivals.accept(new Arrival(source, new ChangeFeed.Page(List.of(), false, 0, rethrow), 0));
+    arrivals.accept(new Arrival(reader, rethrow, 0));
   }
 }

@@ -8,6 +8,7 @@ import io.capstan.error.Failure;
 import io.capstan.limits.Limits;
 import io.capstan.ring.KeyRanges;
 import io.capstan.server.config.HttpConfig;
+import io.capstan.server.coordinator.gateway.KeyspaceWatch;
 import io.capstan.server.frontend.http.WebResponse;
 import io.capstan.server.frontend.rest.call.BulkWork;
 import io.capstan.server.frontend.rest.call.Call;
@@ -17,11 +18,9 @@ import io.capstan.server.frontend.rest.call.Scalars;
 import io.capstan.server.security.Need;
 import io.capstan.v1.KeyRange;
 import io.capstan.v1.Keyspace;
-import io.capstan.v1.Mode;
 import io.capstan.v1.Role;
 import io.capstan.v1.WatchPosition;
 import io.capstan.v1.WatchRequest;
-import io.capstan.watch.MergeCursor;
 import io.capstan.watch.WatchPositions;
 import java.util.Map;
 import java.util.Optional;
@@ -56,51 +55,30 @@ public final class WatchRoute {
     }
     long headroom = config.memoryBytes() / 4; // Stalled watchers must not block other requests.
     return completedFuture(call)
-        .thenCompose(it -> openFeed(it, keyspace))
-        .thenApply(feed -> new WatchStream(call, need, feed, work, headroom, open::decrementAndGet))
+        .thenCompose(it -> openWatch(it, keyspace))
+        .thenApply(
+            watch -> new WatchStream(call, need, watch, work, headroom, open::decrementAndGet))
         .whenComplete((stream, failure) -> open.addAndGet(failure == null ? 0 : -1))
         .thenApply(stream -> WebResponse.streaming(200, HEADERS, stream));
   }
 
-  private CompletionStage<ChangeFeed> openFeed(Call call, Keyspace keyspace) {
-    KeyRange keys = keys(call.query);
-    Optional<WatchPosition> resume = eventId(call).map(WatchRoute::position);
-    long revision = call.query.integer("revision", 1, Long.MAX_VALUE, 0);
-    WatchRequest.Start start = start(call.query);
-    if (keyspace.getMode() == Mode.MODE_STRONG || keyspace.getSiblings()) {
-      WatchRequest request =
-          WatchRequest.newBuilder()
-              .setKeyspace(keyspace.getName())
-              .setKeys(keys)
-              .setBookmark(resume.map(WatchPositions::format).orElse(""))
-              .setStart(start)
-              .setRevision(revision)
-              .build();
-      return call.backend
-          .gateway()
-          .watch(call.caller, request, call.timeout)
-          .thenApply(watch -> new StrongFeed(watch, call.keyForm));
-    }
-    WatchPosition origin =
-        WatchPosition.newBuilder()
-            .setClusterIncarnation(call.backend.state().incarnation())
-            .setKeyspaceIncarnation(keyspace.getIncarnation())
+  private CompletionStage<KeyspaceWatch> openWatch(Call call, Keyspace keyspace) {
+    WatchRequest request =
+        WatchRequest.newBuilder()
+            .setKeyspace(keyspace.getName())
+            .setKeys(keys(call.query))
+            .setBookmark(
+                eventId(call).map(WatchRoute::position).map(WatchPositions::format).orElse(""))
+            .setRevision(call.query.integer("revision", 1, Long.MAX_VALUE, 0))
+            .setStart(start(call.query))
             .build();
-    resume.ifPresent(position -> WatchPositions.requireOrigin(position, origin));
-    Errors.require(
-        start == WatchRequest.Start.START_NOW
-            && resume.filter(WatchPositions::isScanning).isEmpty(),
-        "an EVENTUAL keyspace has no change feed, so its watch cannot scan or start at the oldest change");
-    Errors.require(revision == 0, "an EVENTUAL keyspace has no revisions; omit revision");
-    return new EventualFeed(
-            call.backend, keyspace, keys, call.keyForm, origin, this::rememberedBytesMax)
-        .open(resume, call.region());
+    var options = new KeyspaceWatch.EventualOptions(call.region(), this::rememberedBytesMax);
+    return call.backend.gateway().watch(call.caller, request, call.timeout, options);
   }
 
   /** Returns one watch's share of the memory for suppressing duplicates. */
   private long rememberedBytesMax() {
-    return Math.min(
-        MergeCursor.REMEMBERED_BYTES_MAX, config.memoryBytes() / 2 / Math.max(1, open.get()));
+    return config.memoryBytes() / 2 / Math.max(1, open.get());
   }
 
   private static KeyRange keys(Query query) {

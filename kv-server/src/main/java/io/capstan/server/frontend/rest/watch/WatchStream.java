@@ -3,6 +3,7 @@ package io.capstan.server.frontend.rest.watch;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import com.google.protobuf.ByteString;
+import io.capstan.server.coordinator.gateway.KeyspaceWatch;
 import io.capstan.server.frontend.http.BodyStream;
 import io.capstan.server.frontend.rest.call.BulkWork;
 import io.capstan.server.frontend.rest.call.Call;
@@ -16,15 +17,15 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentLinkedQueue;
 
 /**
- * The event stream of one watch. A source is read again only after its page has been handed to the
- * connection, so a slow client holds at most one page per source. Thread-safe.
+ * The event stream of one watch. A reader is called again only after its page has been handed to
+ * the connection, so a slow client holds at most one page per reader. Thread-safe.
  */
 final class WatchStream implements BodyStream {
   private static final Duration HEARTBEAT = Duration.ofSeconds(10);
 
   private final Call call;
   private final Need need;
-  private final ChangeFeed feed;
+  private final KeyspaceWatch watch;
   private final BulkWork work;
   private final Runnable onClose;
   private final PageFetcher pages;
@@ -38,15 +39,19 @@ final class WatchStream implements BodyStream {
   private long lastEventNanos;
 
   WatchStream(
-      Call call, Need need, ChangeFeed feed, BulkWork work, long headroom, Runnable onClose) {
+      Call call, Need need, KeyspaceWatch watch, BulkWork work, long headroom, Runnable onClose) {
     this.call = call;
     this.need = need;
-    this.feed = feed;
+    this.watch = watch;
     this.work = work;
     this.onClose = onClose;
     this.pages =
         new PageFetcher(
-            call.request.memory(), headroom, call.keyForm, call.backend.timers(), this::offer);
+            call.request.memory(),
+            headroom,
+            new PageEvents(watch, call.keyForm),
+            call.backend.timers(),
+            this::offer);
   }
 
   @Override
@@ -59,8 +64,8 @@ final class WatchStream implements BodyStream {
     if (!started) {
       started = true;
       lastEventNanos = call.backend.ticker().nanos();
-      feed.newSources().forEach(pages::fetch);
-      return completedFuture(Optional.of(Events.ready(feed.position())));
+      watch.newReaders().forEach(pages::fetch);
+      return completedFuture(Optional.of(Events.ready(watch.position())));
     }
     return arrivalOrHeartbeat()
         .thenCompose(woken -> work.compute(call, this::chunk))
@@ -77,7 +82,7 @@ final class WatchStream implements BodyStream {
   public void close() {
     ended = true;
     pages.stop();
-    feed.close();
+    watch.close();
     arrivals.clear();
     arrived.cancel(false);
     onClose.run();
@@ -104,15 +109,15 @@ final class WatchStream implements BodyStream {
     Arrival arrival = arrivals.poll();
     if (arrival != null) {
       sendingBytes = arrival.reservedBytes();
-      events = arrival.page().consume().get();
-      pages.fetch(arrival.source());
-      feed.newSources().forEach(pages::fetch);
+      events = arrival.consume().get();
+      pages.fetch(arrival.reader());
+      watch.newReaders().forEach(pages::fetch);
     }
     if (events.isEmpty() && nanosUntilHeartbeat() > 0) {
       return events;
     }
     lastEventNanos = call.backend.ticker().nanos();
-    return events.isEmpty() ? Events.marker("progress", feed.position()) : events;
+    return events.isEmpty() ? Events.marker("progress", watch.position()) : events;
   }
 
   private ByteString fail(Throwable failure) {

@@ -22,7 +22,6 @@ import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import java.util.concurrent.CompletableFuture;
 
 /**
  * A playground in front of a coordinator over fake replicas, and requests as its page sends them.
@@ -85,7 +84,6 @@ public final class Playgrounds {
         new Metrics().newClientMeters(keyspace -> true),
         this::state,
         access,
-        (id, read) -> new CompletableFuture<>(),
         InstantSource.system(),
         Ticker.system(),
         Timers.system());

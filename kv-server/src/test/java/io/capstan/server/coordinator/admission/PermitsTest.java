@@ -1,4 +1,4 @@
-package io.capstan.server.frontend.rest.call;
+package io.capstan.server.coordinator.admission;
 
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;

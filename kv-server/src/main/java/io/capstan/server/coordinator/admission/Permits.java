@@ -1,4 +1,4 @@
-package io.capstan.server.frontend.rest.call;
+package io.capstan.server.coordinator.admission;
 
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
@@ -9,14 +9,14 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /** An asynchronous semaphore that serves its waiters in order. Thread-safe. */
-final class Permits {
+public final class Permits {
   private final Queue<Waiter> waiting = new ArrayDeque<>();
   private final int waitingMax;
   private long free;
 
   private record Waiter(CompletableFuture<Boolean> granted) {}
 
-  Permits(long count, int waitingMax) {
+  public Permits(long count, int waitingMax) {
     this.free = count;
     this.waitingMax = waitingMax;
   }
@@ -25,7 +25,7 @@ final class Permits {
    * Completes with true once the caller holds a permit, or with false if the queue is full. The
    * caller leaves the queue by completing the future with false.
    */
-  synchronized CompletableFuture<Boolean> acquire() {
+  public synchronized CompletableFuture<Boolean> acquire() {
     if (free > 0) {
       free--;
       return completedFuture(true);
@@ -39,7 +39,7 @@ final class Permits {
     return waiter.granted();
   }
 
-  void release() {
+  public void release() {
     Waiter next;
     do {
       next = nextOrFree();
