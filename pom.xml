@@ -49,14 +49,13 @@
     <errorprone.version>2.42.0</errorprone.version>
     <googlejavaformat.version>1.28.0</googlejavaformat.version>
     <grpc.version>1.85.1</grpc.version>
-    <grpc.generator.version>1.83.1</grpc.generator.version>
     <jackson.version>2.23.0</jackson.version>
     <jackson3.version>3.3.0</jackson3.version>
     <jackson.annotations.version>2.23</jackson.annotations.version>
     <japicmp.version>0.27.0</japicmp.version>
-    <jline.version>4.5.0</jline.version>
-    <jspecify.version>1.0.0</jspecify.version>
-    <junit.version>5.14.4</junit.version>
+    <jline.version>4.7.0</jline.version>
+    <jspecify.version>1.0.1</jspecify.version>
+    <junit.version>5.14.5</junit.version>
     <logback.version>1.6.8</logback.version>
     <concurrency-limits.version>0.5.4</concurrency-limits.version>
     <hdrhistogram.version>2.2.2</hdrhistogram.version>
@@ -71,27 +70,27 @@
     <ratis.version>3.3.0</ratis.version>
     <reactor.version>3.8.0</reactor.version>
     <rocksdb.version>11.8.1</rocksdb.version>
-    <slf4j.version>2.0.17</slf4j.version>
+    <slf4j.version>2.0.20</slf4j.version>
     <spring-boot.version>4.2.0</spring-boot.version>
     <spring-boot-3.version>3.5.16</spring-boot-3.version>
     <spring-session-3.version>3.5.7</spring-session-3.version>
     <testcontainers.version>2.0.5</testcontainers.version>
 
-    <plugin.assembly.version>3.7.1</plugin.assembly.version>
-    <plugin.clean.version>3.2.0</plugin.clean.version>
-    <plugin.compiler.version>3.14.0</plugin.compiler.version>
+    <plugin.assembly.version>3.8.0</plugin.assembly.version>
+    <plugin.clean.version>3.5.0</plugin.clean.version>
+    <plugin.compiler.version>3.16.0</plugin.compiler.version>
     <plugin.cyclonedx.version>2.9.3</plugin.cyclonedx.version>
-    <plugin.dependency.version>3.8.1</plugin.dependency.version>
-    <plugin.enforcer.version>3.6.1</plugin.enforcer.version>
-    <plugin.exec.version>3.5.1</plugin.exec.version>
-    <plugin.jar.version>3.4.2</plugin.jar.version>
-    <plugin.javadoc.version>3.11.2</plugin.javadoc.version>
+    <plugin.dependency.version>3.11.0</plugin.dependency.version>
+    <plugin.enforcer.version>3.8.0</plugin.enforcer.version>
+    <plugin.exec.version>3.8.0</plugin.exec.version>
+    <plugin.jar.version>3.5.1</plugin.jar.version>
+    <plugin.javadoc.version>3.12.0</plugin.javadoc.version>
     <plugin.protobuf.version>3.10.3</plugin.protobuf.version>
-    <plugin.resources.version>3.3.1</plugin.resources.version>
-    <plugin.shade.version>3.6.0</plugin.shade.version>
-    <plugin.source.version>3.3.1</plugin.source.version>
-    <plugin.spotless.version>3.11.0</plugin.spotless.version>
-    <plugin.surefire.version>3.6.1</plugin.surefire.version>
+    <plugin.resources.version>3.5.0</plugin.resources.version>
+    <plugin.shade.version>3.6.2</plugin.shade.version>
+    <plugin.source.version>3.5.0</plugin.source.version>
+    <plugin.spotless.version>3.12.0</plugin.spotless.version>
+    <plugin.surefire.version>3.7.0</plugin.surefire.version>
 
     <!-- The options of every test JVM; -Dtest.jvm=… replaces them all. These JVMs are too short-lived
          to benefit from the C2 compiler. With the default sizes, class loading triggers full

@@ -118,7 +118,7 @@ fetch_libraries() {
     mkdir -p "$cache"
     staged=$(mktemp -d "$cache/partial.XXXXXX")
     "$home/mvnw" -q -B -f "$pom" -DincludeScope=runtime -DoutputDirectory="$staged" \
-      org.apache.maven.plugins:maven-dependency-plugin:3.8.1:copy-dependencies >&2 ||
+      org.apache.maven.plugins:maven-dependency-plugin:3.11.0:copy-dependencies >&2 ||
       fail 3 "cannot download the libraries of $1; see above"
     publish "$staged" "$entry"
   fi
