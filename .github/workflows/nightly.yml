@@ -22,7 +22,6 @@ jobs:
     needs: list
     name: ${{ matrix.part }} ${{ matrix.java }}
     runs-on: ubuntu-24.04
-    timeout-minutes: 30
     strategy:
       fail-fast: false
       matrix:
@@ -30,6 +29,7 @@ jobs:
         java: [""] # the part's own choice
         include:
           - { part: unit, java: "17" }
+          - { part: shards, java: "17" }
     steps:
       - uses: actions/checkout@v7
         with:
@@ -40,9 +40,18 @@ jobs:
           java-version: |
             25
             17
+      - name: Cache the libraries and the builds of earlier releases
+        uses: actions/cache@v5
+        with:
+          path: |
+            ~/.m2/repository
+            !~/.m2/repository/.capstan-full
+            ~/.cache/capstan/releases
+          key: full-${{ matrix.part }}-${{ hashFiles('**/pom.xml', '.ci/support/old-release') }}
+          restore-keys: full-${{ matrix.part }}-
       - if: contains(fromJSON('["operations", "kubernetes", "etcd", "scripts"]'), matrix.part)
         uses: mamba-org/setup-micromamba@v3
-      - name: Run the part as root, with the next three broken servers
+      - name: Run the part as root, with the next seeds and broken servers
         env:
           PART: ${{ matrix.part }}
           UNIT_JDK: ${{ matrix.java }}
@@ -50,7 +59,8 @@ jobs:
         run: |
           first=$((GITHUB_RUN_NUMBER * 3))
           sudo env PATH="$PATH" JAVA_17_HOME="$JAVA_HOME_17_X64" JAVA_25_HOME="$JAVA_HOME_25_X64" \
-            UNIT_JDK="$UNIT_JDK" CHROMIUM="$CHROMIUM" \
+            XDG_CACHE_HOME="$HOME/.cache" MAVEN_OPTS="-Dmaven.repo.local=$HOME/.m2/repository" \
+            UNIT_JDK="$UNIT_JDK" CHROMIUM="$CHROMIUM" SEED_OFFSET=$((GITHUB_RUN_NUMBER * 100000)) \
             BROKEN_SEEDS="$first $((first + 1)) $((first + 2))" .ci/full "$PART"
       - if: failure()
         uses: actions/upload-artifact@v7
