@@ -82,22 +82,23 @@ public final class Nemesis {
    */
   public Outcome run(
       int number, String fault, List<String> on, long untilNanos, BooleanSupplier enough) {
+    long length = untilNanos - ticker.nanos(); // Finding the leader can take seconds.
     Watch watch = new Watch(number, fault, faults.action(fault, on));
     if (on.isEmpty() && watch.missesLeader()) {
       // Leader balancing can transfer leadership while the targets are chosen.
       watch = new Watch(number, fault, faults.action(fault, on));
     }
-    return run(watch, untilNanos, enough);
+    return run(watch, untilNanos, length, enough);
   }
 
   /** Runs a fault whose targets are already chosen. */
   Outcome run(int number, String fault, Action action, long untilNanos, BooleanSupplier enough) {
-    return run(new Watch(number, fault, action), untilNanos, enough);
+    long length = untilNanos - ticker.nanos();
+    return run(new Watch(number, fault, action), untilNanos, length, enough);
   }
 
-  private Outcome run(Watch watch, long untilNanos, BooleanSupplier enough) {
+  private Outcome run(Watch watch, long untilNanos, long length, BooleanSupplier enough) {
     progress.accept(watch.fault + ": " + watch.action.what());
-    long length = untilNanos - ticker.nanos();
     watch.inject();
     long end = Math.max(untilNanos, ticker.nanos() + length / 2);
     watch.watchUntil(end, end + length, enough);

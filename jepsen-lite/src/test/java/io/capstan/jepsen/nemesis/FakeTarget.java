@@ -18,6 +18,9 @@ final class FakeTarget implements Target {
 
   private final Deque<String> leaders;
 
+  /** Runs during each probe for the leader. */
+  Runnable duringProbe = () -> {};
+
   /**
    * @param leaders the results of successive probes; the last one repeats
    */
@@ -27,6 +30,7 @@ final class FakeTarget implements Target {
 
   @Override
   public Optional<String> leader() {
+    duringProbe.run();
     return Optional.ofNullable(leaders.size() > 1 ? leaders.remove() : leaders.peek())
         .filter(leader -> !leader.equals(NOBODY));
   }

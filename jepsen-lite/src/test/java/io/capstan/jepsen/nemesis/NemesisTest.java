@@ -125,6 +125,17 @@ class NemesisTest {
   }
 
   @Test
+  void aSlowSearchForTheLeaderLeavesAFaultHalfItsPlannedTime() {
+    FakeTarget target = new FakeTarget("n1");
+    target.duringProbe = () -> nanos = Math.max(nanos, END);
+    Injection injection =
+        nemesis(target)
+            .run(0, "fault", new Timed(SECOND, Timed.NEVER, 0), END, () -> true)
+            .injection();
+    assertEquals(END + END / 2, injection.endedNanos());
+  }
+
+  @Test
   void aFaultIsExtendedForEvidenceUpToTwiceItsLength() {
     assertEquals(END + 2 * SECOND, endsWhen(() -> nanos >= END + 2 * SECOND));
     assertEquals(2 * END, endsWhen(() -> false));
