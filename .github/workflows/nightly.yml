@@ -60,7 +60,7 @@ jobs:
           first=$((GITHUB_RUN_NUMBER * 3))
           sudo env PATH="$PATH" JAVA_17_HOME="$JAVA_HOME_17_X64" JAVA_25_HOME="$JAVA_HOME_25_X64" \
             XDG_CACHE_HOME="$HOME/.cache" MAVEN_OPTS="-Dmaven.repo.local=$HOME/.m2/repository" \
-            UNIT_JDK="$UNIT_JDK" CHROMIUM="$CHROMIUM" SEED_OFFSET=$((GITHUB_RUN_NUMBER * 100000)) \
+            UNIT_JDK="$UNIT_JDK" CHROMIUM="$CHROMIUM" SEED_OFFSET=$((GITHUB_RUN_NUMBER * 10000)) \
             BROKEN_SEEDS="$first $((first + 1)) $((first + 2))" .ci/full "$PART"
       - if: failure()
         uses: actions/upload-artifact@v7
