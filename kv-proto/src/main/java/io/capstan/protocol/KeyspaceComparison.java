@@ -1,18 +1,13 @@
 package io.capstan.protocol;
 
-import io.capstan.limits.Limits;
 import io.capstan.v1.AlterKeyspaceRequest;
-import io.capstan.v1.CreateKeyspaceRequest;
 import io.capstan.v1.Keyspace;
 import io.capstan.v1.Level;
 import io.capstan.v1.Quorum;
-import io.capstan.v1.Retention;
 import java.util.List;
-import java.util.Locale;
 import java.util.Optional;
-import java.util.function.Function;
-import java.util.function.Predicate;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * The comparison of a required keyspace with an existing one.
@@ -23,113 +18,71 @@ import java.util.stream.Collectors;
  * required.
  */
 public final class KeyspaceComparison {
-  private static final String PINNED = "pinned";
-  private static final String FEED = "feed";
-  private static final String FEED_BYTES = "feed-bytes";
-
-  /**
-   * A property whose existing value is not the requested one.
-   *
-   * @param option the flag of {@code kv keyspace create}, without the leading dashes
-   */
-  public record Difference(String option, String existing, String requested, boolean alterable) {}
-
-  /** A property. Its function returns equal values for a default and for its explicit form. */
-  private record Property(
-      String option,
-      boolean alterable,
-      Predicate<KeyspaceDefinition> isSet,
-      Function<KeyspaceDefinition, Object> value) {
-    String in(KeyspaceDefinition definition) {
-      return value.apply(definition).toString();
+  /** An option whose existing value is not the requested one. The values are formatted. */
+  public record Difference(KeyspaceOption option, String existing, String requested) {
+    boolean alterable() {
+      return isAlterable(option);
     }
   }
 
-  private static final List<Property> PROPERTIES =
-      List.of(
-          permanent("mode", k -> true, k -> text(k.getMode())),
-          permanent("hash-tags", k -> k.getHashTags(), k -> k.getHashTags()),
-          permanent(
-              "history", k -> k.hasHistory(), k -> k.hasHistory() ? text(k.getHistory()) : "none"),
-          permanent("siblings", k -> k.getSiblings(), k -> k.getSiblings()),
-          permanent(
-              "linearizable-register",
-              k -> k.getLinearizableRegister(),
-              k -> k.getLinearizableRegister()),
-          new Property(
-              PINNED,
-              true,
-              d -> d.permanent().getPinned(),
-              d -> d.permanent().getPinned() || d.permanent().hasHistory()),
-          alterable("default-level", o -> o.hasDefaultLevel(), o -> level(o.getDefaultLevel())),
-          alterable(
-              "max-value-bytes",
-              o -> o.hasMaxValueBytes(),
-              o -> o.getMaxValueBytes() == 0 ? Limits.VALUE_BYTES_MAX : o.getMaxValueBytes()),
-          alterable("read-quorum", o -> o.hasReadQuorum(), o -> quorum(o.getReadQuorum())),
-          alterable("write-quorum", o -> o.hasWriteQuorum(), o -> quorum(o.getWriteQuorum())),
-          alterable("min-write", o -> o.hasMinWrite(), o -> Math.max(1, o.getMinWrite())),
-          alterable(
-              "sync-interval", o -> o.hasSyncIntervalMillis(), o -> o.getSyncIntervalMillis()),
-          alterable("conflict-journal", o -> o.hasConflictJournal(), o -> o.getConflictJournal()),
-          alterable(
-              FEED,
-              o -> o.hasFeedRetentionMillis(),
-              o -> FeedOptions.retentionText(o.getFeedRetentionMillis())),
-          alterable(
-              FEED_BYTES,
-              o -> o.hasFeedMaxBytes(),
-              o -> FeedOptions.bytesText(o.getFeedMaxBytes())));
-
   private KeyspaceComparison() {}
 
-  private static Property permanent(
-      String option,
-      Predicate<CreateKeyspaceRequest> isSet,
-      Function<CreateKeyspaceRequest, Object> value) {
-    return new Property(
-        option, false, d -> isSet.test(d.permanent()), d -> value.apply(d.permanent()));
+  private static boolean isAlterable(KeyspaceOption option) {
+    return !option.isPermanent() || option == KeyspaceOption.PINNED;
   }
 
-  private static Property alterable(
-      String option,
-      Predicate<AlterKeyspaceRequest> isSet,
-      Function<AlterKeyspaceRequest, Object> value) {
-    return new Property(option, true, d -> isSet.test(d.options()), d -> value.apply(d.options()));
+  private static boolean isSet(KeyspaceOption option, KeyspaceDefinition definition) {
+    return option == KeyspaceOption.MODE
+        || OptionValues.isSet(option, OptionValues.part(option, definition));
   }
 
   /** Returns the differences, permanent ones first. There are none if the keyspace is suitable. */
   public static List<Difference> differences(KeyspaceDefinition requested, Keyspace existing) {
     KeyspaceDefinition actual = KeyspaceDefinition.of(existing);
-    return PROPERTIES.stream()
-        .filter(property -> !property.alterable() || property.isSet().test(requested))
-        .filter(property -> !exceeds(existing, requested.options(), property))
-        .map(p -> new Difference(p.option(), p.in(actual), p.in(requested), p.alterable()))
+    return Stream.of(KeyspaceOption.values())
+        .filter(option -> !isAlterable(option) || isSet(option, requested))
+        .filter(option -> !exceeds(existing, requested.options(), option))
+        .map(o -> new Difference(o, OptionValues.text(o, actual), OptionValues.text(o, requested)))
         .filter(difference -> !difference.existing().equals(difference.requested()))
         .toList();
   }
 
   /** Returns true if an option gives less consistency or durability than the requested value. */
   public static boolean isWeaker(KeyspaceDefinition requested, Keyspace existing) {
-    return differences(requested, existing).stream().anyMatch(KeyspaceComparison::isWeaker);
+    KeyspaceDefinition actual = KeyspaceDefinition.of(existing);
+    return differences(requested, existing).stream()
+        .map(Difference::option)
+        .anyMatch(
+            o ->
+                isWeaker(
+                    o, OptionValues.effective(o, actual), OptionValues.effective(o, requested)));
   }
 
-  private static boolean isWeaker(Difference difference) {
-    String has = difference.existing();
-    String needs = difference.requested();
-    return switch (difference.option()) {
-      case "default-level" -> !has.equals("strong") && !needs.equals("eventual");
-      case "read-quorum", "write-quorum" ->
-          needs.equals("all")
-              || !(needs.equals("one") || has.equals("all") || has.equals("each-majority"));
-      case "min-write" -> Long.parseLong(has) < Long.parseLong(needs);
-      case "sync-interval" -> Long.parseLong(has) > Long.parseLong(needs);
-      default -> false;
+  /** Compares two different values. */
+  private static boolean isWeaker(KeyspaceOption option, long has, long needs) {
+    return switch (option.guarantee()) {
+      case UNAFFECTED -> false;
+      case RISES -> isLess(option.type(), has, needs);
+      case FALLS -> isLess(option.type(), needs, has);
     };
   }
 
-  private static boolean exceeds(Keyspace existing, AlterKeyspaceRequest asked, Property property) {
-    return switch (property.option()) {
+  /** Compares two different values. Of two quorums that do not imply each other, each is less. */
+  private static boolean isLess(OptionType type, long a, long b) {
+    return switch (type) {
+      case LEVEL -> a != Level.LEVEL_STRONG_VALUE && b != Level.LEVEL_EVENTUAL_VALUE;
+      case QUORUM ->
+          b == Quorum.QUORUM_ALL_VALUE
+              || !(b == Quorum.QUORUM_ONE_VALUE
+                  || a == Quorum.QUORUM_ALL_VALUE
+                  || a == Quorum.QUORUM_EACH_MAJORITY_VALUE);
+      default -> a < b;
+    };
+  }
+
+  private static boolean exceeds(
+      Keyspace existing, AlterKeyspaceRequest asked, KeyspaceOption option) {
+    return switch (option) {
       case FEED ->
           asked.getFeedRetentionMillis() > 0
               && existing.getFeed().getRetentionMillis() > asked.getFeedRetentionMillis();
@@ -141,13 +94,13 @@ public final class KeyspaceComparison {
   }
 
   /**
-   * Returns the request that gives a keyspace at least the requested change feed, or turns on the
-   * requested conflict journal. It is empty if the keyspace lacks neither.
+   * Returns the request that gives a keyspace at least the requested change feed, and the requested
+   * options that are set after a creation. It is empty if the keyspace lacks none of these.
    */
   public static Optional<AlterKeyspaceRequest> extension(
       KeyspaceDefinition requested, Keyspace existing) {
     AlterKeyspaceRequest asked = requested.options();
-    var change = AlterKeyspaceRequest.newBuilder();
+    AlterKeyspaceRequest.Builder change = missingAfterCreation(requested, existing);
     if (asked.getFeedRetentionMillis() > existing.getFeed().getRetentionMillis()) {
       change.setFeedRetentionMillis(asked.getFeedRetentionMillis());
     }
@@ -155,30 +108,48 @@ public final class KeyspaceComparison {
         && (FeedOptions.isOn(existing) || change.hasFeedRetentionMillis())) {
       change.setFeedMaxBytes(asked.getFeedMaxBytes());
     }
-    if (asked.getConflictJournal() != 0 && existing.getOptions().getConflictJournal() == 0) {
-      change.setConflictJournal(asked.getConflictJournal());
-    }
     return change.build().equals(AlterKeyspaceRequest.getDefaultInstance())
         ? Optional.empty()
         : Optional.of(change.setName(requested.name()).build());
   }
 
   /**
-   * Returns the request that completes a creation, if the keyspace lacks only its conflict journal.
-   * The creator enables the journal in a second step, and may be slow or have crashed.
+   * Returns the request that completes a creation, if the keyspace lacks only options that are
+   * {@linkplain KeyspaceOption#isSetAfterCreation set in a second step}. Its creator may be slow or
+   * have crashed.
    */
   public static Optional<AlterKeyspaceRequest> completion(
       KeyspaceDefinition requested, Keyspace existing) {
-    int journal = requested.options().getConflictJournal();
-    return journal != 0
-            && existing.getOptions().getConflictJournal() == 0
-            && differences(requested, existing).size() == 1
-        ? Optional.of(
-            AlterKeyspaceRequest.newBuilder()
-                .setName(requested.name())
-                .setConflictJournal(journal)
-                .build())
+    AlterKeyspaceRequest.Builder change = missingAfterCreation(requested, existing);
+    List<KeyspaceOption> missing = OptionValues.setIn(change);
+    return !missing.isEmpty()
+            && differences(requested, existing).stream().allMatch(d -> missing.contains(d.option()))
+        ? Optional.of(change.setName(requested.name()).build())
         : Optional.empty();
+  }
+
+  /** Returns the requested options of a creation's second step that the keyspace lacks. */
+  public static AlterKeyspaceRequest.Builder missingAfterCreation(
+      KeyspaceDefinition requested, Keyspace existing) {
+    var change = AlterKeyspaceRequest.newBuilder();
+    for (KeyspaceOption option : KeyspaceOption.where(KeyspaceOption::isSetAfterCreation)) {
+      long value = OptionValues.get(option, requested.options());
+      if (value != 0 && OptionValues.stored(option, existing) == 0) {
+        OptionValues.set(option, change, value);
+      }
+    }
+    return change;
+  }
+
+  /**
+   * Returns the options of a creation's second step that an alteration set, but its result lacks. A
+   * node of an earlier release ignores them.
+   */
+  public static List<KeyspaceOption> ignored(AlterKeyspaceRequest request, Keyspace changed) {
+    return OptionValues.setIn(request).stream()
+        .filter(KeyspaceOption::isSetAfterCreation)
+        .filter(o -> OptionValues.get(o, request) != OptionValues.stored(o, changed))
+        .toList();
   }
 
   /** Returns a message with each difference and the remedy, or empty if there is no difference. */
@@ -188,12 +159,10 @@ public final class KeyspaceComparison {
 
   /** Like {@link #mismatch}, but for only the permanent properties that the definition sets. */
   public static Optional<String> unalterable(KeyspaceDefinition requested, Keyspace existing) {
-    List<String> set =
-        PROPERTIES.stream().filter(p -> p.isSet().test(requested)).map(Property::option).toList();
     return message(
         requested,
         differences(requested, existing).stream()
-            .filter(difference -> !difference.alterable() && set.contains(difference.option()))
+            .filter(difference -> !difference.alterable() && isSet(difference.option(), requested))
             .toList());
   }
 
@@ -208,7 +177,7 @@ public final class KeyspaceComparison {
                 d ->
                     "%s is %s instead of %s%s"
                         .formatted(
-                            d.option(),
+                            d.option().flag(),
                             d.existing(),
                             d.requested(),
                             d.alterable() ? "" : " (not alterable)"))
@@ -223,37 +192,14 @@ public final class KeyspaceComparison {
       return "use another name and copy the rows";
     }
     return differences.stream()
-        .map(d -> d.option().equals(PINNED) ? "--pin" : "--" + d.option() + " " + d.requested())
+        .map(d -> OptionValues.arguments(d.option(), d.requested()))
         .collect(Collectors.joining(" ", "run: kv keyspace alter " + name + " ", ""));
   }
 
   /** Returns the name and the properties that are set, such as {@code logins (mode=strong)}. */
   public static String describe(KeyspaceDefinition definition) {
-    return PROPERTIES.stream()
-        .filter(property -> property.isSet().test(definition))
-        .map(property -> property.option() + "=" + property.in(definition))
+    return KeyspaceOption.where(option -> isSet(option, definition)).stream()
+        .map(option -> option.flag() + "=" + OptionValues.text(option, definition))
         .collect(Collectors.joining(", ", definition.name() + " (", ")"));
-  }
-
-  /** Formats a retention as an argument of {@code --history}. */
-  public static String text(Retention retention) {
-    long millis = retention.getMillis();
-    if (millis > 0) {
-      return millis % 1000 == 0 ? millis / 1000 + "s" : millis + "ms";
-    }
-    return retention.getRevisions() > 0 ? Long.toString(retention.getRevisions()) : "all";
-  }
-
-  private static String text(Enum<?> constant) {
-    return constant.name().substring(constant.name().indexOf('_') + 1).toLowerCase(Locale.ROOT);
-  }
-
-  private static String level(Level level) {
-    return text(level == Level.LEVEL_UNSPECIFIED ? Level.LEVEL_SESSION : level);
-  }
-
-  private static String quorum(Quorum quorum) {
-    return text(quorum == Quorum.QUORUM_UNSPECIFIED ? Quorum.QUORUM_MAJORITY : quorum)
-        .replace('_', '-');
   }
 }

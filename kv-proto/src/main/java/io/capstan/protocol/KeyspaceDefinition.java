@@ -25,29 +25,14 @@ public record KeyspaceDefinition(CreateKeyspaceRequest permanent, AlterKeyspaceR
 
   /** Returns the definition of an existing keyspace, with the options that have been set. */
   public static KeyspaceDefinition of(Keyspace keyspace) {
-    var permanent =
-        CreateKeyspaceRequest.newBuilder()
-            .setName(keyspace.getName())
-            .setModeValue(keyspace.getModeValue())
-            .setHashTags(keyspace.getHashTags())
-            .setPinned(keyspace.getPinned())
-            .setLinearizableRegister(keyspace.getLinearizableRegister())
-            .setSiblings(keyspace.getSiblings());
-    if (keyspace.hasHistory()) {
-      permanent.setHistory(keyspace.getHistory());
-    }
+    var permanent = CreateKeyspaceRequest.newBuilder().setName(keyspace.getName());
     var options = AlterKeyspaceRequest.newBuilder();
-    keyspace
-        .getOptions()
-        .getAllFields()
-        .forEach(
-            (field, value) ->
-                options.setField(
-                    options.getDescriptorForType().findFieldByName(field.getName()), value));
+    OptionValues.copy(keyspace, permanent);
+    OptionValues.copy(keyspace.getOptions(), options);
     if (FeedOptions.isOn(keyspace)) {
-      options.setFeedRetentionMillis(keyspace.getFeed().getRetentionMillis());
-      if (keyspace.getFeed().getMaxBytes() != FeedOptions.BYTES_DEFAULT) {
-        options.setFeedMaxBytes(keyspace.getFeed().getMaxBytes());
+      OptionValues.copy(keyspace.getFeed(), options);
+      if (options.getFeedMaxBytes() == FeedOptions.BYTES_DEFAULT) {
+        options.clearFeedMaxBytes();
       }
     }
     return new KeyspaceDefinition(permanent.build(), options.build());
@@ -57,21 +42,18 @@ public record KeyspaceDefinition(CreateKeyspaceRequest permanent, AlterKeyspaceR
     return permanent.getName();
   }
 
-  /** Returns the request that creates the keyspace. A conflict journal needs a second request. */
+  /**
+   * Returns the request that creates the keyspace. Some options, such as a conflict journal, need a
+   * second request.
+   */
   public CreateKeyspaceRequest creation() {
-    return permanent.toBuilder()
+    KeyspaceOptions.Builder initial = OptionValues.copy(options, KeyspaceOptions.newBuilder());
+    KeyspaceOption.where(KeyspaceOption::isSetAfterCreation)
+        .forEach(option -> OptionValues.clear(option, initial));
+    return OptionValues.copy(options, permanent.toBuilder())
         // History implies pinning, also in releases that would refuse the flag.
         .setPinned(permanent.getPinned() && !permanent.hasHistory())
-        .setFeedRetentionMillis(options.getFeedRetentionMillis())
-        .setFeedMaxBytes(options.getFeedMaxBytes())
-        .setOptions(
-            KeyspaceOptions.newBuilder()
-                .setDefaultLevel(options.getDefaultLevel())
-                .setMaxValueBytes(options.getMaxValueBytes())
-                .setReadQuorum(options.getReadQuorum())
-                .setWriteQuorum(options.getWriteQuorum())
-                .setMinWrite(options.getMinWrite())
-                .setSyncIntervalMillis(options.getSyncIntervalMillis()))
+        .setOptions(initial)
         .build();
   }
 }

@@ -84,10 +84,8 @@ final class SettingsRestore {
     String staging = TargetKeyspaces.stagingName(name);
     try {
       var created =
-          client
-              .admin()
-              .createPinnedKeyspace(
-                  staging, keyspace.getHashTags(), KeyspaceOptions.getDefaultInstance());
+          TargetKeyspaces.create(
+              client.admin(), keyspace, staging, KeyspaceOptions.getDefaultInstance());
       if (refusalOf(created).isPresent()) {
         return false;
       }

@@ -14,6 +14,8 @@ import io.capstan.client.shell.Terminal;
 import io.capstan.error.CapstanException;
 import io.capstan.protocol.FeedOptions;
 import io.capstan.protocol.KeyspaceDefinition;
+import io.capstan.protocol.KeyspaceOption;
+import io.capstan.protocol.OptionValues;
 import io.capstan.protocol.RegionalQuorums;
 import io.capstan.runtime.Randoms;
 import io.capstan.util.Sha256;
@@ -37,11 +39,9 @@ final class TargetKeyspaces {
 
   /** Returns whether rows of one keyspace have the same meaning in the other. */
   static boolean areCompatible(Keyspace a, Keyspace b) {
-    return a.getMode() == b.getMode()
-        && a.getHashTags() == b.getHashTags()
-        && a.getLinearizableRegister() == b.getLinearizableRegister()
-        && a.hasHistory() == b.hasHistory()
-        && a.getSiblings() == b.getSiblings();
+    return KeyspaceOption.where(KeyspaceOption::isPermanent).stream()
+        .filter(option -> option != KeyspaceOption.PINNED)
+        .allMatch(option -> OptionValues.stored(option, a) == OptionValues.stored(option, b));
   }
 
   static boolean hasRows(CapstanClient client, String name) {
@@ -55,12 +55,14 @@ final class TargetKeyspaces {
 
   /**
    * Creates a keyspace like the one in the backup, unless it exists. The value size limit is left
-   * unset, because it may have been lowered after the rows were written. So is the conflict
-   * journal, which a new keyspace never has, and the change feed, which would record every row.
+   * unset, because it may have been lowered after the rows were written. So are the options that a
+   * new keyspace never has, and the change feed, which would record every row.
    */
   static void make(CapstanClient client, Keyspace keyspace, String name) {
-    KeyspaceOptions unlimited =
-        keyspace.getOptions().toBuilder().clearMaxValueBytes().clearConflictJournal().build();
+    KeyspaceOptions.Builder initial = keyspace.getOptions().toBuilder().clearMaxValueBytes();
+    KeyspaceOption.where(KeyspaceOption::isSetAfterCreation)
+        .forEach(option -> OptionValues.clear(option, initial));
+    KeyspaceOptions unlimited = initial.build();
     ClusterView cluster = client.cluster().toCompletableFuture().join();
     if (cluster.keyspace(name).isPresent()) {
       alter(client, name, unlimited);
@@ -166,10 +168,7 @@ final class TargetKeyspaces {
       return;
     }
     var request =
-        AlterKeyspaceRequest.newBuilder()
-            .setName(name)
-            .setFeedRetentionMillis(model.getFeed().getRetentionMillis())
-            .setFeedMaxBytes(model.getFeed().getMaxBytes());
+        OptionValues.copy(model.getFeed(), AlterKeyspaceRequest.newBuilder()).setName(name);
     SettingsRestore.refusalOf(client.admin().alterKeyspace(request.build()))
         .ifPresent(
             reason ->
@@ -198,7 +197,8 @@ final class TargetKeyspaces {
     }
   }
 
-  private static CompletionStage<Keyspace> create(
+  /** Creates a keyspace with the permanent options of another. */
+  static CompletionStage<Keyspace> create(
       Admin admin, Keyspace like, String name, KeyspaceOptions options) {
     return admin.createKeyspace(
         KeyspaceDefinition.of(like.toBuilder().clearFeed().build()).creation().toBuilder()
@@ -213,26 +213,10 @@ final class TargetKeyspaces {
     KeyspaceOptions wanted = supportedBy(cluster, options);
     KeyspaceOptions now = cluster.keyspace(name).orElseThrow(() -> overtaken(name)).getOptions();
     AlterKeyspaceRequest.Builder request = AlterKeyspaceRequest.newBuilder().setName(name);
-    if (now.getDefaultLevel() != wanted.getDefaultLevel()) {
-      request.setDefaultLevel(wanted.getDefaultLevel());
-    }
-    if (now.getMaxValueBytes() != wanted.getMaxValueBytes()) {
-      request.setMaxValueBytes(wanted.getMaxValueBytes());
-    }
-    if (now.getReadQuorum() != wanted.getReadQuorum()) {
-      request.setReadQuorum(wanted.getReadQuorum());
-    }
-    if (now.getWriteQuorum() != wanted.getWriteQuorum()) {
-      request.setWriteQuorum(wanted.getWriteQuorum());
-    }
-    if (now.getMinWrite() != wanted.getMinWrite()) {
-      request.setMinWrite(wanted.getMinWrite());
-    }
-    if (now.getSyncIntervalMillis() != wanted.getSyncIntervalMillis()) {
-      request.setSyncIntervalMillis(wanted.getSyncIntervalMillis());
-    }
-    if (now.getConflictJournal() != wanted.getConflictJournal()) {
-      request.setConflictJournal(wanted.getConflictJournal());
+    for (KeyspaceOption option : KeyspaceOption.values()) {
+      if (OptionValues.get(option, now) != OptionValues.get(option, wanted)) {
+        OptionValues.set(option, request, OptionValues.get(option, wanted));
+      }
     }
     if (!now.equals(wanted)) {
       var unused = client.admin().alterKeyspace(request.build()).toCompletableFuture().join();

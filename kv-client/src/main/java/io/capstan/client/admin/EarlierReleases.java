@@ -4,6 +4,9 @@ import io.capstan.client.routing.ClusterView;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.protocol.FeedOptions;
+import io.capstan.protocol.KeyspaceComparison;
+import io.capstan.protocol.KeyspaceOption;
+import io.capstan.protocol.OptionValues;
 import io.capstan.protocol.RegionalQuorums;
 import io.capstan.ring.ShardLayout;
 import io.capstan.v1.AlterKeyspaceRequest;
@@ -44,12 +47,13 @@ final class EarlierReleases {
   static Keyspace requireApplied(AlterKeyspaceRequest request, Keyspace changed) {
     if (ignoredFeed(request, changed)
         || (request.getPin() && !changed.getPinned() && !changed.hasHistory())
-        || (request.hasConflictJournal()
-            && request.getConflictJournal() != changed.getOptions().getConflictJournal())) {
+        || !KeyspaceComparison.ignored(request, changed).isEmpty()) {
       throw CapstanException.of(
           Failure.VERSION_UNSUPPORTED,
-          "a node of an earlier release ignored the feed, pin or conflict journal of keyspace '%s', and applied any other option; upgrade all nodes, run kv admin upgrade --finish, then try again"
-              .formatted(request.getName()));
+          "a node of an earlier release ignored the feed, pin or %s of keyspace '%s', and applied any other option; upgrade all nodes, run kv admin upgrade --finish, then try again"
+              .formatted(
+                  OptionValues.nouns(KeyspaceOption.where(KeyspaceOption::isSetAfterCreation)),
+                  request.getName()));
     }
     return changed;
   }

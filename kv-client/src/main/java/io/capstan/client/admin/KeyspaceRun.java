@@ -146,8 +146,7 @@ public final class KeyspaceRun {
             keyspace ->
                 KeyspaceComparison.completion(definition, keyspace)
                     .map(
-                        journal ->
-                            calls.alterKeyspace(address, journal, limit).thenAccept(altered -> {}))
+                        rest -> calls.alterKeyspace(address, rest, limit).thenAccept(altered -> {}))
                     .orElseGet(CompletableFuture::allOf))
         .exceptionallyCompose(
             thrown -> refused(definition, existing, GrpcErrors.fromStatus(thrown)));

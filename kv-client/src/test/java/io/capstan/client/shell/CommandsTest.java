@@ -294,6 +294,7 @@ final class CommandsTest {
             3,
             "(?s).*default-level is strong instead of session.*alter orders --default-level session.*"),
         fails("keyspace create other --if-not-exists --siblings", 2, "(?s)kv: --siblings is for.*"),
+        fails("keyspace create other --pinned=false --siblings=true", 2, "(?s)kv: --siblings is.*"),
         prints("keyspace create other --if-not-exists", 0, "(?s)KEYSPACE.*other .*"),
         prints("keyspace drop other --if-exists --yes", 0, "dropped other"),
         prints("keyspace drop other --if-exists --yes", 0, "there is no keyspace other"),

@@ -1,12 +1,16 @@
 package io.capstan.server.metadata;
 
+import com.google.protobuf.Message;
 import io.capstan.log.v1.MetadataCommand;
 import io.capstan.log.v1.UserChange;
 import io.capstan.protocol.Feature;
-import io.capstan.protocol.FeedOptions;
-import io.capstan.v1.AlterKeyspaceRequest;
+import io.capstan.protocol.KeyspaceOption;
+import io.capstan.protocol.OptionValues;
 import io.capstan.v1.CreateKeyspaceRequest;
 import io.capstan.v1.Mode;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -24,19 +28,12 @@ final class MetadataFormats {
 
   /** Returns the feature of a command that needs the cluster-wide format, or else null. */
   static @Nullable Feature clusterWide(MetadataCommand command) {
-    if (command.getAlterKeyspace().getFeedAtLeast()) {
-      return Feature.FEED_MINIMUMS;
+    if (command.hasCreateKeyspace() || command.hasAlterKeyspace()) {
+      Feature feature = keyspaceFeature(command);
+      return feature != null && Feature.CLUSTER_FORMAT.isIn(feature.format()) ? feature : null;
     }
     if (usesRegions(command)) {
       return Feature.REGIONS;
-    }
-    CreateKeyspaceRequest created = command.getCreateKeyspace();
-    if (created.getHashTags() && created.getMode() == Mode.MODE_EVENTUAL) {
-      return Feature.EVENTUAL_HASH_TAGS;
-    }
-    if (FeedOptions.areIn(FeedOptions.of(created))
-        || FeedOptions.areIn(command.getAlterKeyspace())) {
-      return Feature.CHANGE_FEEDS;
     }
     if (command.hasReplaceKeyspaces()) {
       return Feature.FENCED_REPLACEMENT;
@@ -44,15 +41,11 @@ final class MetadataFormats {
     if (command.hasChangeShards()) {
       return Feature.RESHARDING;
     }
-    if (created.getPinned() || command.getAlterKeyspace().getPin()) {
-      return Feature.PINS;
-    }
     return command.getPlanReplicas().getReplication() == 0 ? null : Feature.REPLICATION_CHANGES;
   }
 
   private static boolean usesRegions(MetadataCommand command) {
-    return QuorumOptions.areRegional(QuorumOptions.in(command))
-        || command.hasSetLeaderRegions()
+    return command.hasSetLeaderRegions()
         || !command.getAddNode().getRegion().isEmpty()
         || command.getPlanReplicas().getRegionsCount() > 0
         || command.getPlanReplicas().getNodesList().stream()
@@ -74,9 +67,7 @@ final class MetadataFormats {
           command.getPurgeDeleted().getPartialCount() == 0
               ? Feature.TOMBSTONE_GC
               : Feature.PARTIAL_TOMBSTONE_GC;
-      case CREATE_KEYSPACE -> featureOf(command.getCreateKeyspace());
-      case ALTER_KEYSPACE ->
-          command.getAlterKeyspace().hasConflictJournal() ? Feature.CONFLICT_JOURNALS : null;
+      case CREATE_KEYSPACE, ALTER_KEYSPACE -> keyspaceFeature(command);
       case RAISE_FORMAT -> Feature.CLUSTER_FORMAT;
       case REPLACE_KEYSPACE -> Feature.KEYSPACE_REPLACEMENT;
       case REPLACE_KEYSPACES, FINISH_REPLACEMENT -> Feature.FENCED_REPLACEMENT;
@@ -95,25 +86,30 @@ final class MetadataFormats {
     return overlaps ? Feature.TOKEN_OVERLAP : Feature.USERS;
   }
 
-  private static @Nullable Feature featureOf(CreateKeyspaceRequest request) {
-    if (request.hasHistory()) {
-      return Feature.HISTORY;
+  /** Returns the newest feature that a creation or alteration uses, and the first of equals. */
+  private static @Nullable Feature keyspaceFeature(MetadataCommand command) {
+    CreateKeyspaceRequest created = command.getCreateKeyspace();
+    List<Feature> used = new ArrayList<>();
+    if (command.getAlterKeyspace().getFeedAtLeast()) {
+      used.add(Feature.FEED_MINIMUMS);
     }
-    if (request.getSiblings()) {
-      return Feature.SIBLINGS;
+    if (QuorumOptions.areRegional(QuorumOptions.in(command))) {
+      used.add(Feature.REGIONS);
     }
-    if (request.getLinearizableRegister()) {
-      return Feature.REGISTERS;
+    if (created.getHashTags() && created.getMode() == Mode.MODE_EVENTUAL) {
+      used.add(Feature.EVENTUAL_HASH_TAGS);
     }
-    if (request.getOptions().getConflictJournal() != 0) {
-      return Feature.CONFLICT_JOURNALS;
-    }
-    return request.getHashTags() ? Feature.HASH_TAGS : null;
+    Stream.of(created, created.getOptions(), command.getAlterKeyspace())
+        .flatMap(message -> OptionValues.setIn(message).stream())
+        .flatMap(option -> Stream.ofNullable(option.feature()))
+        .forEach(used::add);
+    return used.stream().reduce((a, b) -> b.format() > a.format() ? b : a).orElse(null);
   }
 
   /**
    * Removes the options that an entry's format lacks. An earlier release may have logged them as
-   * unknown fields, and ignored them.
+   * unknown fields, and ignored them. The {@code KeyspaceOptions} of a creation are kept, because
+   * every release stores them whole.
    */
   static MetadataCommand asOf(byte format, MetadataCommand command) {
     MetadataCommand.Builder known = command.toBuilder();
@@ -121,43 +117,19 @@ final class MetadataFormats {
       removeNewerOptions(format, known.getCreateKeyspaceBuilder());
     } else if (command.hasAlterKeyspace()) {
       removeNewerOptions(format, known.getAlterKeyspaceBuilder());
+      if (!Feature.FEED_MINIMUMS.isIn(format)) {
+        known.getAlterKeyspaceBuilder().clearFeedAtLeast();
+      }
     }
     return known.build();
   }
 
-  private static void removeNewerOptions(byte format, CreateKeyspaceRequest.Builder request) {
-    if (!Feature.HASH_TAGS.isIn(format)) {
-      request.clearHashTags();
-    }
-    if (!Feature.REGISTERS.isIn(format)) {
-      request.clearLinearizableRegister();
-    }
-    if (!Feature.SIBLINGS.isIn(format)) {
-      request.clearSiblings();
-    }
-    if (!Feature.HISTORY.isIn(format)) {
-      request.clearHistory();
-    }
-    if (!Feature.PINS.isIn(format)) {
-      request.clearPinned();
-    }
-    if (!Feature.CHANGE_FEEDS.isIn(format)) {
-      request.clearFeedRetentionMillis().clearFeedMaxBytes();
-    }
-  }
-
-  private static void removeNewerOptions(byte format, AlterKeyspaceRequest.Builder request) {
-    if (!Feature.CONFLICT_JOURNALS.isIn(format)) {
-      request.clearConflictJournal();
-    }
-    if (!Feature.PINS.isIn(format)) {
-      request.clearPin();
-    }
-    if (!Feature.FEED_MINIMUMS.isIn(format)) {
-      request.clearFeedAtLeast();
-    }
-    if (!Feature.CHANGE_FEEDS.isIn(format)) {
-      request.clearFeedRetentionMillis().clearFeedMaxBytes();
+  private static void removeNewerOptions(byte format, Message.Builder request) {
+    for (KeyspaceOption option : KeyspaceOption.values()) {
+      Feature feature = option.feature();
+      if (feature != null && !feature.isIn(format)) {
+        OptionValues.clear(option, request);
+      }
     }
   }
 }

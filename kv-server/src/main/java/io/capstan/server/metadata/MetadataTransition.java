@@ -1,5 +1,6 @@
 package io.capstan.server.metadata;
 
+import com.google.protobuf.MessageOrBuilder;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.log.v1.Bootstrap;
@@ -10,6 +11,8 @@ import io.capstan.log.v1.MetadataResult;
 import io.capstan.protocol.EventualTags;
 import io.capstan.protocol.Feature;
 import io.capstan.protocol.FeedOptions;
+import io.capstan.protocol.KeyspaceOption;
+import io.capstan.protocol.OptionValues;
 import io.capstan.ring.KeyspaceIncarnations;
 import io.capstan.ring.Token;
 import io.capstan.session.ClusterIncarnation;
@@ -21,10 +24,11 @@ import io.capstan.v1.KeyspaceOptions;
 import io.capstan.v1.Level;
 import io.capstan.v1.Mode;
 import io.capstan.v1.Node;
-import io.capstan.v1.Quorum;
 import java.nio.charset.StandardCharsets;
+import java.util.EnumSet;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 
 /**
  * The transition function of the cluster metadata, which applies a command to a state.
@@ -41,6 +45,10 @@ public final class MetadataTransition {
   public static final String FIRST_EVENTUAL_KEYSPACE = "eventual";
 
   private static final KeyspaceOptions NO_OPTIONS = KeyspaceOptions.getDefaultInstance();
+
+  /** The options that share one error message in a STRONG keyspace. */
+  private static final Set<KeyspaceOption> QUORUM_SETTINGS =
+      EnumSet.range(KeyspaceOption.READ_QUORUM, KeyspaceOption.CONFLICT_JOURNAL);
 
   private MetadataTransition() {}
 
@@ -203,15 +211,11 @@ public final class MetadataTransition {
     }
     int incarnation = KeyspaceIncarnations.of(state.getNextIncarnation(), request);
     Keyspace.Builder created =
-        keyspace(name, incarnation, request.getMode(), request.getOptions()).toBuilder()
-            .setHashTags(request.getHashTags())
-            .setPinned(request.getPinned())
-            .setLinearizableRegister(registers)
-            .setSiblings(request.getSiblings());
-    if (request.hasHistory()) {
-      created.setHistory(request.getHistory());
-    }
-    problem = FeedTransition.validationError(created, FeedOptions.of(request));
+        keyspace(name, incarnation, request.getMode(), request.getOptions()).toBuilder();
+    OptionValues.copy(request, created);
+    problem =
+        FeedTransition.validationError(created, FeedOptions.of(request))
+            .or(() -> modeError(request.getMode(), created));
     if (problem.isPresent()) {
       return refused(state, Failure.INVALID_ARGUMENT, problem.get());
     }
@@ -227,13 +231,7 @@ public final class MetadataTransition {
       return unknown(state, request.getName());
     }
     KeyspaceOptions.Builder options = state.getKeyspaces(index).getOptions().toBuilder();
-    if (request.hasDefaultLevel()) {
-      options.setDefaultLevel(request.getDefaultLevel());
-    }
-    if (request.hasMaxValueBytes()) {
-      options.setMaxValueBytes(request.getMaxValueBytes());
-    }
-    alterQuorums(request, options);
+    OptionValues.copy(request, options);
     Mode mode = state.getKeyspaces(index).getMode();
     boolean registers = state.getKeyspaces(index).getLinearizableRegister();
     Optional<String> problem =
@@ -256,39 +254,24 @@ public final class MetadataTransition {
     return MetadataResult.newBuilder().setMetadata(after).setKeyspace(altered).build();
   }
 
-  private static void alterQuorums(AlterKeyspaceRequest request, KeyspaceOptions.Builder options) {
-    if (request.hasReadQuorum()) {
-      options.setReadQuorum(request.getReadQuorum());
-    }
-    if (request.hasWriteQuorum()) {
-      options.setWriteQuorum(request.getWriteQuorum());
-    }
-    if (request.hasMinWrite()) {
-      options.setMinWrite(request.getMinWrite());
-    }
-    if (request.hasSyncIntervalMillis()) {
-      options.setSyncIntervalMillis(request.getSyncIntervalMillis());
-    }
-    if (request.hasConflictJournal()) {
-      options.setConflictJournal(request.getConflictJournal());
-    }
+  /** Returns an error if a message sets an option of the other mode. */
+  private static Optional<String> modeError(Mode mode, MessageOrBuilder options) {
+    return OptionValues.setIn(options).stream()
+        .filter(option -> !option.appliesTo(mode))
+        .findFirst()
+        .map(
+            option ->
+                QUORUM_SETTINGS.contains(option)
+                    ? "quorums, min_write, sync_interval and conflict_journal are for EVENTUAL keyspaces; a STRONG one writes to a majority, always syncs, and has no conflicts"
+                    : option.modeRule(option.jsonName()));
   }
 
   /** Returns why the options are invalid for a keyspace of this mode, or empty if valid. */
   private static Optional<String> validationError(
       ClusterMetadata state, Mode mode, boolean registers, KeyspaceOptions options) {
-    if (mode == Mode.MODE_STRONG) {
-      boolean quorums =
-          options.getReadQuorum() != Quorum.QUORUM_UNSPECIFIED
-              || options.getWriteQuorum() != Quorum.QUORUM_UNSPECIFIED
-              || options.getMinWrite() != 0
-              || options.getSyncIntervalMillis() != 0
-              || options.getConflictJournal() != 0;
-      return quorums
-          ? Optional.of(
-              "quorums, min_write, sync_interval and conflict_journal are for EVENTUAL keyspaces; a"
-                  + " STRONG one writes to a majority, always syncs, and has no conflicts")
-          : Optional.empty();
+    Optional<String> otherMode = modeError(mode, options);
+    if (otherMode.isPresent() || mode == Mode.MODE_STRONG) {
+      return otherMode;
     }
     if (EventualTags.isMarked(options)) {
       return Optional.of(

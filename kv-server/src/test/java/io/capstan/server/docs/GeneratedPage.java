@@ -24,16 +24,22 @@ public final class GeneratedPage {
    * @param test the calling test, which the regeneration command names
    */
   public static void check(String name, String text, Class<?> test) {
-    String command =
-        "./mvnw -q -pl kv-server -am test -Dtest=%s -Dcapstan.regenerate=true"
-                .formatted(test.getSimpleName())
-            + " -Dsurefire.failIfNoSpecifiedTests=false";
     Path page = repository().resolve("docs/reference").resolve(name);
-    String expected = NOTE.formatted(command) + text;
+    checkFile(page, NOTE.formatted(command(test)) + text, test);
+  }
+
+  /** Compares or writes a file of any kind, and adds no note to it. */
+  static void checkFile(Path page, String expected, Class<?> test) {
     if (Boolean.getBoolean("capstan.regenerate")) {
       write(page, expected);
     }
-    assertEquals(expected, read(page), () -> page + " is out of date; run: " + command);
+    assertEquals(expected, read(page), () -> page + " is out of date; run: " + command(test));
+  }
+
+  private static String command(Class<?> test) {
+    return "./mvnw -q -pl kv-server -am test -Dtest=%s -Dcapstan.regenerate=true"
+            .formatted(test.getSimpleName())
+        + " -Dsurefire.failIfNoSpecifiedTests=false";
   }
 
   private static Path repository() {

@@ -38,6 +38,7 @@ final class KeyspacesJson {
 
   private static void keyspace(JsonWriter json, Keyspace keyspace, List<KeyspaceSpace> sizes) {
     KeyspaceJson.write(json, keyspace);
+    OptionNotes.write(json, keyspace);
     json.field("live_bytes", sizes.stream().mapToLong(KeyspaceSpace::getLiveBytes).sum())
         .field(
             "reclaimable_bytes", sizes.stream().mapToLong(KeyspaceSpace::getReclaimableBytes).sum())

@@ -9,6 +9,8 @@ import io.capstan.log.v1.MetadataCommand;
 import io.capstan.log.v1.MetadataResult;
 import io.capstan.protocol.Feature;
 import io.capstan.protocol.FeedOptions;
+import io.capstan.protocol.KeyspaceOption;
+import io.capstan.protocol.OptionValues;
 import io.capstan.server.metadata.ClusterState;
 import io.capstan.server.metadata.KeyspaceRollout;
 import io.capstan.server.metadata.MetadataGroup;
@@ -126,6 +128,7 @@ public record KeyspaceChanges(
     }
     checkOptions(request.getDefaultLevel(), request.getMaxValueBytes());
     Limits.checkConflicts(request.getConflictJournal());
+    checkRanges(request);
     MetadataCommand alter = MetadataCommand.newBuilder().setAlterKeyspace(request).build();
     return metadata.propose(alter).thenCompose(rollout::configureFeed);
   }
@@ -174,5 +177,21 @@ public record KeyspaceChanges(
           Failure.INVALID_ARGUMENT, "max_value_bytes is above 2^31; 0 means the cluster's limit");
     }
     Limits.checkValue(maxValueBytes);
+  }
+
+  /** Checks the options that only an alteration can set. */
+  private static void checkRanges(AlterKeyspaceRequest request) {
+    for (KeyspaceOption option : KeyspaceOption.where(KeyspaceOption::isSetAfterCreation)) {
+      long value = OptionValues.get(option, request);
+      if (value < 0 || value > option.max()) {
+        throw CapstanException.of(
+            Failure.INVALID_ARGUMENT,
+            "%s is %s; it must be at most %s"
+                .formatted(
+                    option.jsonName(),
+                    option.type().text(value),
+                    option.type().text(option.max())));
+      }
+    }
   }
 }

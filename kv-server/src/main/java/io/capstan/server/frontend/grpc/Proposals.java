@@ -5,6 +5,8 @@ import io.capstan.error.Failure;
 import io.capstan.limits.Limits;
 import io.capstan.log.v1.MetadataCommand;
 import io.capstan.protocol.Feature;
+import io.capstan.protocol.KeyspaceOption;
+import io.capstan.protocol.OptionValues;
 import io.capstan.ring.Member;
 import io.capstan.server.config.HostPort;
 import io.capstan.server.security.UserAccounts;
@@ -76,8 +78,8 @@ final class Proposals {
   }
 
   /**
-   * Validates a new keyspace. It must not have a conflict journal, because earlier releases would
-   * store that option without understanding it.
+   * Validates a new keyspace. It must have no option that {@linkplain
+   * KeyspaceOption#isSetAfterCreation is set after the creation}.
    *
    * @throws CapstanException LIMIT_EXCEEDED or INVALID_ARGUMENT
    */
@@ -85,13 +87,16 @@ final class Proposals {
     HistoryValidation.check(request.getHistory());
     Limits.checkKeyspaceName(request.getName());
     size("keyspace", request.getSerializedSize());
-    if (request.getOptions().getConflictJournal() != 0) {
-      throw invalid(
-          "a keyspace cannot be created with a conflict journal; create '%s' without one, then run: kv keyspace alter %s --conflict-journal %d"
-              .formatted(
-                  request.getName(),
-                  request.getName(),
-                  Integer.toUnsignedLong(request.getOptions().getConflictJournal())));
+    for (KeyspaceOption option : OptionValues.setIn(request.getOptions())) {
+      if (option.isSetAfterCreation()) {
+        throw invalid(
+            "a keyspace cannot be created with a %s; create '%s' without one, then run: kv keyspace alter %s %s"
+                .formatted(
+                    option.noun(),
+                    request.getName(),
+                    request.getName(),
+                    OptionValues.arguments(option, request.getOptions())));
+      }
     }
   }
 

@@ -23,8 +23,8 @@ public final class KeyspaceCommand extends CommandGroup {
     return new CommandLine(new KeyspaceCommand())
         .addSubcommand(new KeyspaceListCommand(terminal))
         .addSubcommand(new KeyspaceDescribeCommand(terminal))
-        .addSubcommand(new KeyspaceCreateCommand(terminal))
-        .addSubcommand(new KeyspaceAlterCommand(terminal))
+        .addSubcommand(KeyspaceCreateCommand.parser(terminal))
+        .addSubcommand(KeyspaceAlterCommand.parser(terminal))
         .addSubcommand(new KeyspaceDropCommand(terminal));
   }
 }

@@ -1,18 +1,25 @@
 package io.capstan.client.shell.admin.keyspace;
 
+import static io.capstan.protocol.KeyspaceOption.HASH_TAGS;
+import static io.capstan.protocol.KeyspaceOption.HISTORY;
+import static io.capstan.protocol.KeyspaceOption.LINEARIZABLE_REGISTER;
+import static io.capstan.protocol.KeyspaceOption.PINNED;
+
 import io.capstan.client.shell.CommandFailed;
 import io.capstan.client.shell.Exit;
 import io.capstan.client.shell.Terminal;
 import io.capstan.client.shell.admin.AdminFlags;
+import io.capstan.protocol.KeyspaceComparison;
 import io.capstan.protocol.KeyspaceDefinition;
+import io.capstan.protocol.KeyspaceOption;
+import io.capstan.protocol.OptionValues;
 import io.capstan.v1.AlterKeyspaceRequest;
 import io.capstan.v1.CreateKeyspaceRequest;
 import io.capstan.v1.Keyspace;
 import io.capstan.v1.Mode;
-import io.capstan.v1.Retention;
 import java.util.List;
 import java.util.concurrent.Callable;
-import org.jspecify.annotations.Nullable;
+import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -38,57 +45,10 @@ import picocli.CommandLine.Parameters;
 final class KeyspaceCreateCommand implements Callable<Integer> {
   @Mixin private AdminFlags flags = new AdminFlags();
 
-  @Mixin private KeyspaceFlags options = new KeyspaceFlags();
-
   @Parameters(
       paramLabel = "NAME",
       description = "Lower-case letters, digits, - and _; a letter first.")
   private String name = "";
-
-  @Option(
-      names = "--mode",
-      paramLabel = "MODE",
-      defaultValue = "strong",
-      description = "Replication mode, permanent: ${COMPLETION-CANDIDATES}.")
-  private Replication mode = Replication.strong;
-
-  @Option(
-      names = "--hash-tags",
-      description =
-          "Permanent: keys with the same {tag} are stored together, which makes their scans"
-              + " faster, and in a STRONG keyspace their batches and transactions.")
-  private boolean hashTags;
-
-  @Option(
-      names = "--pinned",
-      description =
-          "STRONG, permanent: the rows stay in the initial shards when those are split."
-              + " Implied by --history.")
-  private boolean pinned;
-
-  @Option(
-      names = "--linearizable-register",
-      description =
-          "EVENTUAL, permanent: puts, deletes and gets at level strong are linearizable per key,"
-              + " without a leader. Writes need two round trips and a majority.")
-  private boolean linearizableRegister;
-
-  @Option(
-      names = "--siblings",
-      description =
-          "EVENTUAL, permanent: a put replaces the values its writer has seen and keeps concurrent"
-              + " writes as siblings. Also enables CRDT sets, maps and counters.")
-  private boolean siblings;
-
-  @Option(
-      names = "--history",
-      paramLabel = "TIME|N|all",
-      converter = RetentionText.class,
-      description =
-          "STRONG, permanent: retains changes for a duration, for N revisions, or forever. Enables"
-              + " watches, leases, locks and queues. Rules out TTLs, splits, and transactions"
-              + " with begin or client.transact. For watches alone, use --feed.")
-  private @Nullable Retention history;
 
   @Option(
       names = "--if-not-exists",
@@ -98,50 +58,66 @@ final class KeyspaceCreateCommand implements Callable<Integer> {
   private boolean ifNotExists;
 
   private final Terminal terminal;
+  private final KeyspaceFlags options = new KeyspaceFlags(List.of(KeyspaceOption.values()));
 
-  /** Replication modes, spelled as on the command line. */
-  private enum Replication {
-    strong(Mode.MODE_STRONG),
-    eventual(Mode.MODE_EVENTUAL);
-
-    private final Mode proto;
-
-    Replication(Mode proto) {
-      this.proto = proto;
-    }
-  }
-
-  KeyspaceCreateCommand(Terminal terminal) {
+  private KeyspaceCreateCommand(Terminal terminal) {
     this.terminal = terminal;
   }
 
-  private void checkCombination() {
-    if (pinned && mode != Replication.strong) {
+  static CommandLine parser(Terminal terminal) {
+    var command = new KeyspaceCreateCommand(terminal);
+    return command.options.addedTo(command);
+  }
+
+  /** Checks the options of the second request now, so that a mistake creates no keyspace. */
+  private static void checkSecondStep(KeyspaceDefinition definition) {
+    for (KeyspaceOption option : KeyspaceOption.where(KeyspaceOption::isSetAfterCreation)) {
+      boolean isJournal = option == KeyspaceOption.CONFLICT_JOURNAL;
+      String flag = "--" + option.flag();
+      long value = OptionValues.get(option, definition.options());
+      CommandFailed.requireRange(
+          flag,
+          value,
+          0,
+          option.max(),
+          "0 disables the " + (isJournal ? "journal" : option.noun()));
+      if (value != 0 && !option.appliesTo(definition.permanent().getMode())) {
+        throw CommandFailed.usage(
+            option.modeRule(flag) + (isJournal ? "; STRONG ones have no conflicts" : ""),
+            "give --mode %s, or leave it out"
+                .formatted(option.appliesTo(Mode.MODE_STRONG) ? "strong" : "eventual"));
+      }
+    }
+  }
+
+  /** Explains the invalid combinations of options. The cluster would refuse them too. */
+  private static void checkCombination(KeyspaceDefinition definition) {
+    CreateKeyspaceRequest request = definition.permanent();
+    boolean strong = request.getMode() == Mode.MODE_STRONG;
+    boolean linearizableRegister = request.getLinearizableRegister();
+    boolean siblings = request.getSiblings();
+    if (request.getPinned() && !strong) {
       throw CommandFailed.usage(
           "--pinned keeps rows in their shards, which EVENTUAL keyspaces do not have",
           "leave it out, or give --mode strong");
     }
-    if (options.journal(name).isPresent() && mode != Replication.eventual) {
-      throw CommandFailed.usage(
-          "--conflict-journal is for EVENTUAL keyspaces; STRONG ones have no conflicts",
-          "give --mode eventual, or leave it out");
-    }
+    checkSecondStep(definition);
     if (linearizableRegister && siblings) {
       throw CommandFailed.usage(
           "--linearizable-register and --siblings are mutually exclusive", "choose one of the two");
     }
-    if (history != null && (mode != Replication.strong || linearizableRegister || siblings)) {
+    if (request.hasHistory() && (!strong || linearizableRegister || siblings)) {
       throw CommandFailed.usage(
           "--history requires ordered writes, which EVENTUAL keyspaces do not have",
           "leave it out, or give --mode strong");
     }
-    if (linearizableRegister && mode != Replication.eventual) {
+    if (linearizableRegister && strong) {
       throw CommandFailed.usage(
           "--linearizable-register is for EVENTUAL keyspaces; the rows of STRONG ones are"
               + " linearizable",
           "give --mode eventual, or leave it out");
     }
-    if (siblings && mode != Replication.eventual) {
+    if (siblings && strong) {
       throw CommandFailed.usage(
           "--siblings is for EVENTUAL keyspaces; STRONG keyspaces have no concurrent writes",
           "give --mode eventual, or leave it out");
@@ -150,26 +126,11 @@ final class KeyspaceCreateCommand implements Callable<Integer> {
 
   @Override
   public Integer call() {
-    KeyspaceDefinition definition = definition();
-    checkCombination();
+    KeyspaceDefinition definition = options.definition(name);
+    checkCombination(definition);
     Keyspace keyspace = ifNotExists ? ensure(definition) : create(definition);
     KeyspaceText.print(terminal, flags.json(), List.of(keyspace));
     return Exit.OK.code();
-  }
-
-  private KeyspaceDefinition definition() {
-    var permanent =
-        CreateKeyspaceRequest.newBuilder()
-            .setName(name)
-            .setMode(mode.proto)
-            .setHashTags(hashTags)
-            .setPinned(pinned)
-            .setLinearizableRegister(linearizableRegister)
-            .setSiblings(siblings);
-    if (history != null) {
-      permanent.setHistory(history);
-    }
-    return new KeyspaceDefinition(permanent.build(), options.change(name));
   }
 
   private Keyspace ensure(KeyspaceDefinition definition) {
@@ -184,33 +145,39 @@ final class KeyspaceCreateCommand implements Callable<Integer> {
   private Keyspace create(KeyspaceDefinition definition) {
     Keyspace created =
         flags.ask(terminal, client -> client.admin().createKeyspace(definition.creation()));
-    requireCreatedWith("history", history == null || created.hasHistory());
-    requireCreatedWith("hash tags", !hashTags || created.getHashTags());
-    requireCreatedWith("registers", !linearizableRegister || created.getLinearizableRegister());
-    requireCreatedWith("siblings", !siblings || created.getSiblings());
-    return options.journal(name).map(this::alter).orElse(created);
+    requirePermanentOptions(definition, created);
+    AlterKeyspaceRequest.Builder rest =
+        KeyspaceComparison.missingAfterCreation(definition, created);
+    return OptionValues.setIn(rest).isEmpty() ? created : complete(rest.setName(name).build());
   }
 
-  private void requireCreatedWith(String property, boolean satisfied) {
-    if (!satisfied) {
-      throw CommandFailed.unavailable(
-          "keyspace '%s' was created without %s: a node runs an earlier release"
-              .formatted(name, property),
-          "upgrade all nodes, drop the keyspace, and create it again");
+  /** Throws if a node ignored an option. {@code Admin} has already checked the pin. */
+  private void requirePermanentOptions(KeyspaceDefinition definition, Keyspace created) {
+    for (KeyspaceOption option :
+        KeyspaceOption.startingWith(HISTORY, HASH_TAGS, LINEARIZABLE_REGISTER)) {
+      if (option.feature() != null
+          && option != PINNED
+          && OptionValues.isSet(option, definition.permanent())
+          && !OptionValues.isSet(option, created)) {
+        throw CommandFailed.unavailable(
+            "keyspace '%s' was created without %s: a node runs an earlier release"
+                .formatted(name, option.noun()),
+            "upgrade all nodes, drop the keyspace, and create it again");
+      }
     }
   }
 
-  private Keyspace alter(AlterKeyspaceRequest journal) {
+  private Keyspace complete(AlterKeyspaceRequest rest) {
     Keyspace changed;
     try {
-      changed = flags.ask(terminal, client -> client.admin().alterKeyspace(journal));
+      changed = flags.ask(terminal, client -> client.admin().alterKeyspace(rest));
     } catch (RuntimeException e) {
       terminal.warn(
-          "keyspace '%s' was created, but its conflict journal may not be enabled; see: kv keyspace describe %s"
-              .formatted(name, name));
+          "keyspace '%s' was created, but its %s may not be enabled; see: kv keyspace describe %s"
+              .formatted(name, OptionValues.nouns(OptionValues.setIn(rest)), name));
       throw e;
     }
-    KeyspaceFlags.requireJournal(journal, changed);
+    KeyspaceAlterCommand.requireApplied(rest, changed);
     return changed;
   }
 }

@@ -1,5 +1,21 @@
 package io.capstan.client.shell.admin.keyspace;
 
+import static io.capstan.protocol.KeyspaceOption.CONFLICT_JOURNAL;
+import static io.capstan.protocol.KeyspaceOption.DEFAULT_LEVEL;
+import static io.capstan.protocol.KeyspaceOption.FEED;
+import static io.capstan.protocol.KeyspaceOption.FEED_BYTES;
+import static io.capstan.protocol.KeyspaceOption.HASH_TAGS;
+import static io.capstan.protocol.KeyspaceOption.HISTORY;
+import static io.capstan.protocol.KeyspaceOption.LINEARIZABLE_REGISTER;
+import static io.capstan.protocol.KeyspaceOption.MAX_VALUE_BYTES;
+import static io.capstan.protocol.KeyspaceOption.MIN_WRITE;
+import static io.capstan.protocol.KeyspaceOption.MODE;
+import static io.capstan.protocol.KeyspaceOption.PINNED;
+import static io.capstan.protocol.KeyspaceOption.READ_QUORUM;
+import static io.capstan.protocol.KeyspaceOption.SIBLINGS;
+import static io.capstan.protocol.KeyspaceOption.SYNC_INTERVAL;
+import static io.capstan.protocol.KeyspaceOption.WRITE_QUORUM;
+
 import io.capstan.client.routing.ClusterView;
 import io.capstan.client.shell.Terminal;
 import io.capstan.client.shell.output.ByteSizes;
@@ -8,24 +24,39 @@ import io.capstan.client.shell.output.Table;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.protocol.FeedOptions;
-import io.capstan.protocol.KeyspaceComparison;
-import io.capstan.ring.ShardLayout;
+import io.capstan.protocol.KeyspaceDefinition;
+import io.capstan.protocol.KeyspaceOption;
+import io.capstan.protocol.OptionValues;
 import io.capstan.util.JsonWriter;
 import io.capstan.util.Spelling;
-import io.capstan.v1.FeedSettings;
 import io.capstan.v1.Keyspace;
 import io.capstan.v1.KeyspaceSpace;
-import io.capstan.v1.Level;
 import io.capstan.v1.Mode;
-import io.capstan.v1.Quorum;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /** Table and JSON formatting of keyspaces. */
 final class KeyspaceText {
+  private static final List<KeyspaceOption> NOTES =
+      KeyspaceOption.startingWith(
+          HASH_TAGS, PINNED, LINEARIZABLE_REGISTER, SIBLINGS, HISTORY, FEED);
+  private static final List<KeyspaceOption> JSON_FIELDS =
+      KeyspaceOption.startingWith(
+          MODE,
+          DEFAULT_LEVEL,
+          MAX_VALUE_BYTES,
+          READ_QUORUM,
+          WRITE_QUORUM,
+          MIN_WRITE,
+          SYNC_INTERVAL,
+          LINEARIZABLE_REGISTER,
+          SIBLINGS,
+          CONFLICT_JOURNAL,
+          HASH_TAGS,
+          PINNED);
+
   private KeyspaceText() {}
 
   static void print(Terminal terminal, boolean json, List<Keyspace> keyspaces) {
@@ -66,22 +97,30 @@ final class KeyspaceText {
   }
 
   private static List<Object> settings(Keyspace keyspace) {
+    KeyspaceDefinition definition = KeyspaceDefinition.of(keyspace);
     return List.of(
         keyspace.getName(),
-        mode(keyspace.getMode())
-            + (keyspace.getHashTags() ? ", tags" : "")
-            + (keyspace.getPinned() ? ", pinned" : "")
-            + (keyspace.getLinearizableRegister() ? ", registers" : "")
-            + (keyspace.getSiblings() ? ", siblings" : "")
-            + (keyspace.hasHistory()
-                ? ", history " + KeyspaceComparison.text(keyspace.getHistory())
-                : "")
-            + feed(keyspace)
-            + journal(keyspace.getOptions().getConflictJournal()),
-        level(keyspace.getOptions().getDefaultLevel()),
+        OptionValues.text(MODE, definition) + notes(keyspace, definition),
+        OptionValues.text(DEFAULT_LEVEL, definition),
         maxValueBytes(keyspace),
-        quorums(keyspace),
+        keyspace.getMode() == Mode.MODE_EVENTUAL ? quorums(definition) : "-",
         keyspace.getIncarnation());
+  }
+
+  /** Lists the options that are set and have no column, each after a comma. */
+  private static String notes(Keyspace keyspace, KeyspaceDefinition definition) {
+    var notes = new StringBuilder();
+    for (KeyspaceOption option : NOTES) {
+      if (!option.shortLabel().isEmpty() && OptionValues.stored(option, keyspace) != 0) {
+        notes
+            .append(", ")
+            .append(option.shortLabel().formatted(OptionValues.text(option, definition)));
+        if (option == FEED) {
+          notes.append(" up to ").append(OptionValues.text(FEED_BYTES, definition));
+        }
+      }
+    }
+    return notes.toString();
   }
 
   /** Returns the named keyspace, or throws KEYSPACE_UNKNOWN and suggests a similar name. */
@@ -99,49 +138,13 @@ final class KeyspaceText {
             });
   }
 
-  private static String feed(Keyspace keyspace) {
-    FeedSettings feed = keyspace.getFeed();
-    return FeedOptions.isOn(keyspace)
-        ? ", feed %s up to %s"
-            .formatted(
-                FeedOptions.retentionText(feed.getRetentionMillis()),
-                FeedOptions.bytesText(feed.getMaxBytes()))
-        : "";
-  }
-
-  private static String journal(int conflicts) {
-    return conflicts == 0 ? "" : ", journal of " + conflicts;
-  }
-
   private static void printJson(
       Terminal terminal, Keyspace keyspace, @Nullable KeyspaceSpace size) {
     JsonWriter.print(
         terminal.out(),
         json -> {
-          json.field("keyspace", keyspace.getName())
-              .field("mode", mode(keyspace.getMode()))
-              .field("default_level", level(keyspace.getOptions().getDefaultLevel()))
-              .field("max_value_bytes", keyspace.getOptions().getMaxValueBytes());
-          if (keyspace.getMode() == Mode.MODE_EVENTUAL) {
-            json.field("read_quorum", quorum(keyspace.getOptions().getReadQuorum()))
-                .field("write_quorum", quorum(keyspace.getOptions().getWriteQuorum()))
-                .field("min_write", Math.max(1, keyspace.getOptions().getMinWrite()))
-                .field("sync_interval_millis", keyspace.getOptions().getSyncIntervalMillis())
-                .field("linearizable_register", keyspace.getLinearizableRegister())
-                .field("siblings", keyspace.getSiblings())
-                .field("conflict_journal", keyspace.getOptions().getConflictJournal());
-          }
-          json.field("hash_tags", keyspace.getHashTags());
-          if (keyspace.getMode() == Mode.MODE_STRONG) {
-            json.field("pinned", ShardLayout.isPinned(keyspace));
-          }
-          if (keyspace.hasHistory()) {
-            json.field("history", KeyspaceComparison.text(keyspace.getHistory()));
-          }
-          if (FeedOptions.isOn(keyspace)) {
-            json.field("feed_millis", keyspace.getFeed().getRetentionMillis())
-                .field("feed_max_bytes", keyspace.getFeed().getMaxBytes());
-          }
+          json.field("keyspace", keyspace.getName());
+          writeOptions(json, keyspace);
           if (keyspace.hasLoad()) {
             json.field("restoring_from", keyspace.getLoad().getSource());
           }
@@ -154,29 +157,25 @@ final class KeyspaceText {
         });
   }
 
-  private static String quorums(Keyspace keyspace) {
-    return keyspace.getMode() == Mode.MODE_EVENTUAL
-        ? "R "
-            + quorum(keyspace.getOptions().getReadQuorum())
-            + ", W "
-            + quorum(keyspace.getOptions().getWriteQuorum())
-        : "-";
+  private static void writeOptions(JsonWriter json, Keyspace keyspace) {
+    KeyspaceDefinition definition = KeyspaceDefinition.of(keyspace);
+    for (KeyspaceOption option : JSON_FIELDS) {
+      if (option == HISTORY) {
+        json.fieldIf(keyspace.hasHistory(), "history", OptionValues.text(option, definition));
+      } else if (option == MAX_VALUE_BYTES) {
+        json.field(option.jsonName(), OptionValues.stored(option, keyspace));
+      } else if (option.appliesTo(keyspace)) {
+        json.scalar(
+            option.jsonName(), option.type().json(OptionValues.effective(option, definition)));
+      }
+    }
   }
 
-  private static String quorum(Quorum quorum) {
-    return quorum == Quorum.QUORUM_UNSPECIFIED
-        ? "majority"
-        : quorum.name().replace("QUORUM_", "").replace('_', '-').toLowerCase(Locale.ROOT);
-  }
-
-  private static String mode(Mode mode) {
-    return mode.name().replace("MODE_", "").toLowerCase(Locale.ROOT);
-  }
-
-  private static String level(Level level) {
-    return level == Level.LEVEL_UNSPECIFIED
-        ? "session"
-        : level.name().replace("LEVEL_", "").toLowerCase(Locale.ROOT);
+  private static String quorums(KeyspaceDefinition definition) {
+    return "R %s, W %s"
+        .formatted(
+            OptionValues.text(READ_QUORUM, definition),
+            OptionValues.text(WRITE_QUORUM, definition));
   }
 
   private static String maxValueBytes(Keyspace keyspace) {

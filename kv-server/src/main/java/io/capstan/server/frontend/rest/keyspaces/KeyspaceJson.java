@@ -1,48 +1,43 @@
 package io.capstan.server.frontend.rest.keyspaces;
 
-import io.capstan.limits.Limits;
-import io.capstan.protocol.FeedOptions;
-import io.capstan.ring.ShardLayout;
-import io.capstan.server.frontend.rest.call.Json;
+import static io.capstan.protocol.KeyspaceOption.DEFAULT_LEVEL;
+import static io.capstan.protocol.KeyspaceOption.HASH_TAGS;
+import static io.capstan.protocol.KeyspaceOption.HISTORY;
+import static io.capstan.protocol.KeyspaceOption.MAX_VALUE_BYTES;
+import static io.capstan.protocol.KeyspaceOption.MODE;
+import static io.capstan.protocol.KeyspaceOption.PINNED;
+import static io.capstan.protocol.KeyspaceOption.SIBLINGS;
+
+import io.capstan.protocol.KeyspaceDefinition;
+import io.capstan.protocol.KeyspaceOption;
+import io.capstan.protocol.OptionValues;
 import io.capstan.util.JsonWriter;
 import io.capstan.v1.Keyspace;
-import io.capstan.v1.KeyspaceOptions;
-import io.capstan.v1.Mode;
 import io.capstan.v1.Retention;
+import java.util.List;
 
 /** The JSON form of a keyspace, with its effective options. It is also a valid specification. */
 public final class KeyspaceJson {
+  private static final List<KeyspaceOption> ORDER =
+      KeyspaceOption.startingWith(
+          MODE, HISTORY, HASH_TAGS, SIBLINGS, DEFAULT_LEVEL, MAX_VALUE_BYTES);
+
   private KeyspaceJson() {}
 
   public static void write(JsonWriter json, Keyspace keyspace) {
-    KeyspaceOptions options = keyspace.getOptions();
+    KeyspaceDefinition definition = KeyspaceDefinition.of(keyspace);
     Retention history = keyspace.getHistory();
-    int valueBytes = options.getMaxValueBytes();
-    json.field("name", keyspace.getName())
-        .field("mode", Json.word(keyspace.getMode()))
-        .field("history", keyspace.hasHistory())
-        .field("hash_tags", keyspace.getHashTags())
-        .field("siblings", keyspace.getSiblings())
-        .field("default_level", word(options.getDefaultLevel(), "session"))
-        .field("max_value_bytes", valueBytes == 0 ? Limits.VALUE_BYTES_MAX : valueBytes);
-    if (keyspace.getMode() == Mode.MODE_EVENTUAL) {
-      json.field("linearizable_register", keyspace.getLinearizableRegister())
-          .field("read_quorum", word(options.getReadQuorum(), "majority"))
-          .field("write_quorum", word(options.getWriteQuorum(), "majority"))
-          .field("min_write", Math.max(1, options.getMinWrite()))
-          .field("sync_interval_millis", options.getSyncIntervalMillis())
-          .field("conflict_journal", options.getConflictJournal());
-    } else {
-      json.field("pinned", ShardLayout.isPinned(keyspace))
-          .fieldIf(history.getMillis() > 0, "history_millis", history.getMillis())
-          .fieldIf(history.getRevisions() > 0, "history_revisions", history.getRevisions())
-          .fieldIf(
-              FeedOptions.isOn(keyspace), "feed_millis", keyspace.getFeed().getRetentionMillis())
-          .fieldIf(FeedOptions.isOn(keyspace), "feed_max_bytes", keyspace.getFeed().getMaxBytes());
+    json.field("name", keyspace.getName());
+    for (KeyspaceOption option : ORDER) {
+      // The OpenAPI document requires history and siblings in both modes.
+      if (option.appliesTo(keyspace) || option == HISTORY || option == SIBLINGS) {
+        json.scalar(
+            option.jsonName(), option.type().json(OptionValues.effective(option, definition)));
+      }
+      if (option == PINNED) {
+        json.fieldIf(history.getMillis() > 0, "history_millis", history.getMillis())
+            .fieldIf(history.getRevisions() > 0, "history_revisions", history.getRevisions());
+      }
     }
-  }
-
-  private static String word(Enum<?> constant, String unspecified) {
-    return Json.word(constant).isEmpty() ? unspecified : Json.word(constant);
   }
 }

@@ -1,56 +1,43 @@
 package io.capstan.server.frontend.rest.keyspaces;
 
+import static io.capstan.protocol.KeyspaceOption.FEED;
+import static io.capstan.protocol.KeyspaceOption.FEED_BYTES;
+import static io.capstan.protocol.KeyspaceOption.HASH_TAGS;
+import static io.capstan.protocol.KeyspaceOption.PINNED;
+
 import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonToken;
 import com.google.protobuf.ByteString;
 import io.capstan.limits.Limits;
-import io.capstan.protocol.FeedOptions;
 import io.capstan.protocol.KeyspaceDefinition;
+import io.capstan.protocol.KeyspaceOption;
+import io.capstan.protocol.KeyspaceOption.Place;
+import io.capstan.protocol.OptionType;
+import io.capstan.protocol.OptionValues;
 import io.capstan.server.frontend.rest.call.Errors;
 import io.capstan.server.frontend.rest.call.Scalars;
 import io.capstan.util.JsonWriter;
 import io.capstan.v1.AlterKeyspaceRequest;
 import io.capstan.v1.CreateKeyspaceRequest;
-import io.capstan.v1.Level;
-import io.capstan.v1.Mode;
-import io.capstan.v1.Quorum;
 import io.capstan.v1.Retention;
 import java.io.IOException;
-import java.util.EnumSet;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.stream.Stream;
 
 /** The parser of a keyspace's specification: a JSON object of scalars. */
 public final class KeyspaceParser {
   public static final List<String> FIELDS =
-      List.of(
-          "name",
-          "mode",
-          "history",
-          "history_millis",
-          "history_revisions",
-          "feed_millis",
-          "feed_max_bytes",
-          "hash_tags",
-          "pinned",
-          "siblings",
-          "linearizable_register",
-          "default_level",
-          "max_value_bytes",
-          "read_quorum",
-          "write_quorum",
-          "min_write",
-          "sync_interval_millis",
-          "conflict_journal");
+      Stream.concat(
+              Stream.of("name", "mode", "history", "history_millis", "history_revisions"),
+              KeyspaceOption.startingWith(FEED, FEED_BYTES, HASH_TAGS, PINNED).stream()
+                  .map(KeyspaceOption::jsonName))
+          .distinct()
+          .toList();
 
   private static final String SHAPE =
       "a specification is a JSON object with a mode, such as {\"mode\":\"strong\"}";
-  private static final Set<Mode> MODES = EnumSet.of(Mode.MODE_STRONG, Mode.MODE_EVENTUAL);
-  private static final Set<Quorum> QUORUMS =
-      EnumSet.range(Quorum.QUORUM_ONE, Quorum.QUORUM_EACH_MAJORITY);
-  private static final Set<Level> LEVELS =
-      EnumSet.of(Level.LEVEL_STRONG, Level.LEVEL_SESSION, Level.LEVEL_EVENTUAL);
 
   private final JsonParser json;
   private final CreateKeyspaceRequest.Builder permanent = CreateKeyspaceRequest.newBuilder();
@@ -83,7 +70,7 @@ public final class KeyspaceParser {
     }
     Errors.require(json.nextToken() == null, "the body continues after the JSON object");
     Errors.require(given.contains("mode"), SHAPE);
-    checkEventualOptions();
+    checkMode();
     if (history || retention.getMillis() > 0 || retention.getRevisions() > 0) {
       Errors.require(history || !given.contains("history"), "history is false, but has a limit");
       Errors.require(
@@ -98,39 +85,40 @@ public final class KeyspaceParser {
     switch (field) {
       case "name" ->
           Errors.require(text().equals(permanent.getName()), "name differs from the path");
-      case "mode" -> permanent.setMode(Scalars.choice(field, text(), MODES));
       case "history" -> history = flag();
       case "history_millis" -> retention.setMillis(integer(1, Limits.TTL_MILLIS_MAX));
       case "history_revisions" -> retention.setRevisions(integer(1, Long.MAX_VALUE));
-      case "feed_millis" ->
-          options.setFeedRetentionMillis(integer(0, FeedOptions.RETENTION_MILLIS_MAX));
-      case "feed_max_bytes" -> options.setFeedMaxBytes(integer(0, FeedOptions.BYTES_MAX));
-      case "hash_tags" -> permanent.setHashTags(flag());
-      case "pinned" -> permanent.setPinned(flag());
-      case "siblings" -> permanent.setSiblings(flag());
-      case "linearizable_register" -> permanent.setLinearizableRegister(flag());
-      case "default_level" -> options.setDefaultLevel(Scalars.choice(field, text(), LEVELS));
-      case "max_value_bytes" -> options.setMaxValueBytes(count(Limits.VALUE_BYTES_MAX));
-      case "read_quorum" -> options.setReadQuorum(Scalars.choice(field, text(), QUORUMS));
-      case "write_quorum" -> options.setWriteQuorum(Scalars.choice(field, text(), QUORUMS));
-      case "min_write" -> options.setMinWrite(count(Integer.MAX_VALUE));
-      case "sync_interval_millis" -> options.setSyncIntervalMillis(count(Integer.MAX_VALUE));
-      case "conflict_journal" -> options.setConflictJournal(count(Limits.CONFLICTS_MAX));
-      default -> throw Errors.unknown("field", field, FIELDS);
+      default -> {
+        KeyspaceOption option = option(field);
+        OptionValues.set(option, option.isPermanent() ? permanent : options, value(option));
+      }
     }
   }
 
-  private void checkEventualOptions() {
-    for (String field :
-        List.of(
-            "read_quorum",
-            "write_quorum",
-            "min_write",
-            "sync_interval_millis",
-            "conflict_journal")) {
+  private static KeyspaceOption option(String field) {
+    return Stream.of(KeyspaceOption.values())
+        .filter(option -> option.jsonName().equals(field))
+        .findFirst()
+        .orElseThrow(() -> Errors.unknown("field", field, FIELDS));
+  }
+
+  private long value(KeyspaceOption option) throws IOException {
+    String field = option.jsonName();
+    return switch (option.type()) {
+      case SWITCH, RETENTION -> flag() ? 1 : 0;
+      case MODE -> Scalars.choice(field, text(), OptionType.MODES).getNumber();
+      case LEVEL -> Scalars.choice(field, text(), OptionType.LEVELS).getNumber();
+      case QUORUM -> Scalars.choice(field, text(), OptionType.QUORUMS).getNumber();
+      case COUNT, BYTES, MILLIS, SIZE, PERIOD -> integer(0, option.max());
+    };
+  }
+
+  /** Refuses alterable options of the other mode, even defaults. The metadata checks the rest. */
+  private void checkMode() {
+    for (KeyspaceOption option : OptionValues.setIn(options)) {
       Errors.require(
-          permanent.getMode() == Mode.MODE_EVENTUAL || !given.contains(field),
-          field + " is for EVENTUAL keyspaces; omit it, or change the mode");
+          option.place() != Place.OPTIONS || option.appliesTo(permanent.getMode()),
+          option.modeRule(option.jsonName()) + "; omit it, or change the mode");
     }
   }
 
@@ -147,10 +135,6 @@ public final class KeyspaceParser {
     Errors.require(
         json.currentToken().isBoolean(), json.currentName() + " must be true or false" + advice);
     return json.getBooleanValue();
-  }
-
-  private int count(int max) throws IOException {
-    return (int) integer(0, max);
   }
 
   private long integer(long min, long max) throws IOException {

@@ -7,6 +7,7 @@ import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.protocol.KeyspaceComparison;
 import io.capstan.protocol.KeyspaceDefinition;
+import io.capstan.protocol.OptionValues;
 import io.capstan.runtime.Timers;
 import io.capstan.server.frontend.http.WebResponse;
 import io.capstan.server.frontend.rest.call.Call;
@@ -14,6 +15,7 @@ import io.capstan.server.frontend.rest.call.Errors;
 import io.capstan.server.frontend.rest.call.Json;
 import io.capstan.server.metadata.ClusterState;
 import io.capstan.server.security.KeyspaceAdministration;
+import io.capstan.v1.AlterKeyspaceRequest;
 import io.capstan.v1.DropKeyspaceRequest;
 import io.capstan.v1.Keyspace;
 import java.time.Duration;
@@ -108,14 +110,14 @@ public record KeyspaceRoutes(KeyspaceAdministration administration) {
             });
   }
 
-  /** Enables a requested conflict journal, which is a second change, and compares the result. */
+  /** Sets the options that need a second change, and compares the result. */
   private CompletionStage<WebResponse> complete(
       Call call, KeyspaceDefinition wanted, Keyspace existing, int status) {
     return KeyspaceComparison.completion(wanted, existing)
         .map(
-            journal ->
-                awaitingMembers(call, () -> administration.alter(call.caller, journal))
-                    .exceptionally(failure -> withoutJournal(existing, status == 201, failure)))
+            rest ->
+                awaitingMembers(call, () -> administration.alter(call.caller, rest))
+                    .exceptionally(failure -> incomplete(existing, rest, status == 201, failure)))
         .orElseGet(() -> completedFuture(existing))
         .thenApply(
             keyspace ->
@@ -127,13 +129,14 @@ public record KeyspaceRoutes(KeyspaceAdministration administration) {
   }
 
   /** Returns the unchanged keyspace if the user may not alter it, and otherwise throws. */
-  private static Keyspace withoutJournal(Keyspace keyspace, boolean created, Throwable failure) {
+  private static Keyspace incomplete(
+      Keyspace keyspace, AlterKeyspaceRequest rest, boolean created, Throwable failure) {
     CapstanException cause = CapstanException.from(failure);
     if (created) {
       throw CapstanException.of(
           Failure.OUTCOME_UNKNOWN,
-          "the keyspace was created, but may lack its conflict journal; repeat the request: "
-              + cause.error().getMessage());
+          "the keyspace was created, but may lack its %s; repeat the request: %s"
+              .formatted(OptionValues.nouns(OptionValues.setIn(rest)), cause.error().getMessage()));
     }
     if (cause.failure() != Failure.PERMISSION_DENIED) {
       throw cause;

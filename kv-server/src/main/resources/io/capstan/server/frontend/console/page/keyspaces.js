@@ -5,10 +5,12 @@ import {each, show, showName} from './dom.js';
 import {bytes, row, titlesOf} from './tables.js';
 
 const REFRESH_MILLIS = 10_000;
-const VALUE_BYTES_MAX = 1 << 20;
 const TIME_UNITS = [['d', 86_400_000], ['h', 3_600_000], ['min', 60_000], ['s', 1000], ['ms', 1]];
 
 const count = number => number.toLocaleString('en');
+
+// The formats of the types of options. Other types are shown as they are.
+const FORMATS = {count, bytes, size: bytes, millis: duration, period: duration};
 
 export class KeyspaceTable {
   #section;
@@ -63,26 +65,8 @@ export class KeyspaceTable {
   }
 }
 
-function optionsOf(keyspace) {
-  return [
-    keyspace.hash_tags && 'hash tags',
-    keyspace.history ? historyOf(keyspace) : keyspace.pinned && 'pinned',
-    keyspace.feed_millis && `change feed of ${duration(keyspace.feed_millis)}, up to ${bytes(keyspace.feed_max_bytes)} per shard`,
-    keyspace.siblings && 'siblings',
-    keyspace.linearizable_register && 'linearizable registers',
-    keyspace.read_quorum && `read quorum ${keyspace.read_quorum}, write quorum ${keyspace.write_quorum}`,
-    keyspace.min_write > 1 && `writes to at least ${keyspace.min_write} replicas`,
-    keyspace.sync_interval_millis && `sync every ${duration(keyspace.sync_interval_millis)}`,
-    keyspace.conflict_journal && `journal of ${count(keyspace.conflict_journal)} conflicts`,
-    keyspace.max_value_bytes < VALUE_BYTES_MAX && `values up to ${bytes(keyspace.max_value_bytes)}`,
-  ].filter(Boolean).join(', ') || '–';
-}
-
-function historyOf({history_millis: millis, history_revisions: revisions}) {
-  if (millis) {
-    return `history of ${duration(millis)}`;
-  }
-  return revisions ? `history of ${count(revisions)} revisions` : 'full history';
+function optionsOf({options}) {
+  return options.map(({label, type, value}) => label.replace('%s', (FORMATS[type] ?? String)(value))).join(', ') || '–';
 }
 
 function duration(millis) {
