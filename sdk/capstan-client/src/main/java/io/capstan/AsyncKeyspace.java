@@ -7,6 +7,8 @@ import io.capstan.client.Row;
 import io.capstan.client.ScanRange;
 import io.capstan.client.Value;
 import io.capstan.client.WriteResult;
+import io.capstan.internal.sdk.recipe.ApplicationKeys;
+import io.capstan.internal.sdk.request.KeyText;
 import io.capstan.ring.KeyRanges;
 import java.time.Duration;
 import java.util.Arrays;
@@ -602,7 +604,7 @@ public final class AsyncKeyspace<K, V> {
   }
 
   ApplicationKeys applicationKeys() {
-    return new ApplicationKeys(keys);
+    return new ApplicationKeys(keys::decode);
   }
 
   K decodedKey(byte[] bytes) {
@@ -614,7 +616,7 @@ public final class AsyncKeyspace<K, V> {
   }
 
   V decodedValue(Object key, byte[] bytes) {
-    return decoded(values, bytes, () -> "the value of " + Failures.printed(key));
+    return decoded(values, bytes, () -> "the value of " + KeyText.printed(key));
   }
 
   byte[] key(K key) {

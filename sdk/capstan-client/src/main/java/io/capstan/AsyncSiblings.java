@@ -1,5 +1,7 @@
 package io.capstan;
 
+import io.capstan.internal.sdk.combine.RowId;
+import io.capstan.internal.sdk.combine.UpdateTurns;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -122,7 +124,7 @@ public final class AsyncSiblings<K, V> extends CrdtView<AsyncSiblings<K, V>> {
         "get",
         key,
         sender -> {
-          RowId row = new RowId(sender, rows.key(key));
+          RowId row = new RowId(sender.keyspace(), rows.key(key));
           return turn.await(row, timeout)
               .thenCompose(ready -> read(sender, key, row.key().toByteArray()));
         });

@@ -1,5 +1,6 @@
 package io.capstan;
 
+import io.capstan.internal.sdk.request.KeyText;
 import io.capstan.v1.WatchPosition;
 import io.capstan.watch.WatchPositions;
 
@@ -25,7 +26,7 @@ public final class Bookmark {
             .orElseThrow(
                 () ->
                     new IllegalArgumentException(
-                        Failures.printed(text)
+                        KeyText.printed(text)
                             + " is not a valid bookmark; pass the whole text that a watch returned")));
   }
 

@@ -3,6 +3,9 @@ package io.capstan;
 import com.google.protobuf.ByteString;
 import io.capstan.client.Value;
 import io.capstan.client.WriteResult;
+import io.capstan.internal.sdk.combine.Loads;
+import io.capstan.internal.sdk.combine.RowId;
+import io.capstan.internal.sdk.request.CallDeadline;
 import io.capstan.runtime.Futures;
 import io.capstan.runtime.Randoms;
 import io.capstan.runtime.Ticker;
@@ -82,7 +85,7 @@ final class CacheLoad<K, V> {
         "get",
         key,
         sender -> {
-          RowId row = new RowId(sender, rows.key(key));
+          RowId row = new RowId(sender.keyspace(), rows.key(key));
           reentrant = loads.isLoadingOnThisThread(row);
           return get(sender, row).thenCompose(found -> orMissed(found, sender, row));
         },
@@ -100,7 +103,7 @@ final class CacheLoad<K, V> {
   /** Reads after another call's load. This call has already missed, so an outage is a miss too. */
   private CompletionStage<Optional<byte[]>> reread(
       Caller sender, RowId row, Optional<Loads.Loaded> awaited) {
-    return get(extended ? sender : deadline.bound(sender), row)
+    return get(extended ? sender : sender.within(deadline), row)
         .exceptionallyCompose(
             thrown ->
                 isTransient(Failures.translate(thrown, "get"))

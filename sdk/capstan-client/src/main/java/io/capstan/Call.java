@@ -1,7 +1,7 @@
 package io.capstan;
 
+import io.capstan.internal.sdk.callback.WaitingThread;
 import io.capstan.runtime.Futures;
-import io.capstan.runtime.Threads;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ExecutionException;
@@ -26,16 +26,6 @@ final class Call<T> extends CompletableFuture<T> {
     this.request = request;
     this.executor = executor;
     this.pending = pending;
-  }
-
-  /** Throws on a client thread, where blocking would deadlock. Call this before sending. */
-  static void checkMayBlock() {
-    if (!Threads.mayBlock()) {
-      throw new IllegalStateException(
-          "a blocking call on client thread "
-              + Thread.currentThread().getName()
-              + " would deadlock; use async(), or remove callbacks(Runnable::run) from the builder");
-    }
   }
 
   /**

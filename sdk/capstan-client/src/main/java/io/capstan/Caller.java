@@ -5,6 +5,14 @@ import io.capstan.client.RangeDeletion;
 import io.capstan.client.RequestOptions;
 import io.capstan.client.WriteResult;
 import io.capstan.client.retry.UnknownWrite;
+import io.capstan.internal.sdk.callback.Callbacks;
+import io.capstan.internal.sdk.callback.TaskSequence;
+import io.capstan.internal.sdk.callback.TransactionGuard;
+import io.capstan.internal.sdk.combine.CombinedWrite;
+import io.capstan.internal.sdk.combine.Participant;
+import io.capstan.internal.sdk.combine.RowQueues;
+import io.capstan.internal.sdk.request.CallDeadline;
+import io.capstan.internal.sdk.request.KeyText;
 import io.capstan.runtime.Futures;
 import io.capstan.runtime.Threads;
 import java.util.List;
@@ -33,13 +41,19 @@ record Caller(
     RequestListener listener,
     @Nullable Consumer<Receipt> receipts,
     TransactionGuard guard,
-    Sharing sharing) {
+    Sharing sharing)
+    implements Participant {
   static final RequestListener NO_LISTENER = (verb, keyspace) -> failure -> {};
   private static final Executor DIRECT = Runnable::run;
 
   Caller with(RequestOptions options) {
     return new Caller(
         keyspace.with(options), threads, callbacks, listener, receipts, guard, sharing);
+  }
+
+  /** Returns a caller whose requests end by the deadline. */
+  Caller within(CallDeadline deadline) {
+    return with(keyspace.options().withDeadline(deadline.left()));
   }
 
   Caller in(Session session) {
@@ -171,7 +185,7 @@ record Caller(
       Function<R, T> returned) {
     guard.requireOutside(verb);
     String request =
-        verb + " of " + keyspace.name() + (key == null ? "" : "/" + Failures.printed(key));
+        verb + " of " + keyspace.name() + (key == null ? "" : "/" + KeyText.printed(key));
     RequestListener.Ending ending = listener.began(verb, keyspace.name());
     Caller sender = traced(ending.traceparent()).sender();
     CompletableFuture<R> whole = start(work, sender).toCompletableFuture();
@@ -278,7 +292,28 @@ record Caller(
     return answer.value();
   }
 
-  void notifyListener(List<io.capstan.client.Receipt> answered) {
+  @Override
+  public io.capstan.client.Session session() {
+    return sharing.session();
+  }
+
+  @Override
+  public RowQueues queues() {
+    return sharing.queues();
+  }
+
+  @Override
+  public boolean wantsReceipts() {
+    return receipts != null;
+  }
+
+  @Override
+  public void observe(io.capstan.client.Session sender) {
+    sharing.observe(sender);
+  }
+
+  @Override
+  public void notifyListener(List<io.capstan.client.Receipt> answered) {
     Consumer<Receipt> consumer = orderedReceipts(callbacks);
     if (consumer != null) {
       answered.forEach(receipt -> consumer.accept(Receipt.of(receipt)));

@@ -2,6 +2,9 @@ package io.capstan;
 
 import io.capstan.client.CapstanClient;
 import io.capstan.client.NearCache.PageListener;
+import io.capstan.internal.sdk.callback.Callbacks;
+import io.capstan.internal.sdk.callback.TransactionGuard;
+import io.capstan.internal.sdk.consumer.ConsumerSettings;
 import io.capstan.transport.ChannelFactory;
 import io.capstan.transport.TlsFiles;
 import java.nio.file.Path;

@@ -1,6 +1,8 @@
 package io.capstan;
 
 import com.google.protobuf.ByteString;
+import io.capstan.internal.sdk.consumer.PendingChange;
+import io.capstan.internal.sdk.request.KeyText;
 import io.capstan.v1.FeedEvent;
 import io.capstan.v1.WatchPosition;
 import java.time.Instant;
@@ -56,6 +58,10 @@ public final class ChangeEvent<K, V> {
     this.encoded = encoded;
     this.details = encoded.getEvent();
     this.after = after;
+  }
+
+  ChangeEvent(AsyncKeyspace<K, V> keyspace, PendingChange pending) {
+    this(keyspace, pending.change(), pending.after());
   }
 
   /**
@@ -172,6 +178,6 @@ public final class ChangeEvent<K, V> {
 
   private String printedKey() {
     ByteString bytes = encoded.getKey();
-    return Failures.printed(bytes.isValidUtf8() ? bytes.toStringUtf8() : bytes.toByteArray());
+    return KeyText.printed(bytes.isValidUtf8() ? bytes.toStringUtf8() : bytes.toByteArray());
   }
 }

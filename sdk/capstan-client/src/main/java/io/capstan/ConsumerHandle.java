@@ -1,5 +1,6 @@
 package io.capstan;
 
+import io.capstan.internal.sdk.consumer.ConsumerInstance;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;

@@ -1,6 +1,7 @@
 package io.capstan;
 
 import com.google.protobuf.ByteString;
+import io.capstan.internal.sdk.recipe.Waiters;
 import io.capstan.ring.KeyRanges;
 import io.capstan.runtime.Ticker;
 import io.capstan.v1.KeyRange;

@@ -4,13 +4,11 @@ import io.capstan.client.retry.UnknownWrite;
 import io.capstan.runtime.Futures;
 import io.capstan.util.Spelling;
 import java.util.EnumSet;
-import java.util.HexFormat;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /** Translates exceptions of the low-level client into those of the public API. */
 final class Failures {
-  private static final int KEY_CHARACTERS_MAX = 100;
 
   /** Failures that are final for the rejected request, although a new one may succeed later. */
   private static final Set<Failure> TRANSIENT =
@@ -66,12 +64,6 @@ final class Failures {
     return UnknownWrite.of(failure).orElse(null);
   }
 
-  /** Returns whether a low-level stage failed with the given error code. */
-  static boolean isFor(io.capstan.error.Failure reason, Throwable thrown) {
-    return Futures.unwrap(thrown) instanceof io.capstan.error.CapstanException failure
-        && failure.failure() == reason;
-  }
-
   /** Returns the exception to rethrow, with this thread's stack trace if it is this library's. */
   static RuntimeException withCallerStack(Throwable cause) {
     if (cause instanceof CapstanException failure) {
@@ -84,34 +76,5 @@ final class Failures {
       return failure;
     }
     return new IllegalStateException("the client failed; this is a bug", cause);
-  }
-
-  /** Formats a key for a message, escaping control characters and truncating long keys. */
-  static String printed(Object key) {
-    String text = key instanceof byte[] bytes ? HexFormat.of().formatHex(bytes) : key.toString();
-    return isShortAscii(text) ? text : escaped(text);
-  }
-
-  private static boolean isShortAscii(String text) {
-    boolean plain = text.length() <= KEY_CHARACTERS_MAX;
-    for (int i = 0; plain && i < text.length(); i++) {
-      plain = text.charAt(i) >= ' ' && text.charAt(i) <= '~';
-    }
-    return plain;
-  }
-
-  private static String escaped(String text) {
-    StringBuilder line = new StringBuilder();
-    text.codePoints()
-        .limit(KEY_CHARACTERS_MAX)
-        .forEach(
-            c -> {
-              if (Character.isISOControl(c) || Character.getType(c) == Character.FORMAT) {
-                line.append("\\u%04x".formatted(c));
-              } else {
-                line.appendCodePoint(c);
-              }
-            });
-    return text.codePointCount(0, text.length()) > KEY_CHARACTERS_MAX ? line + "…" : "" + line;
   }
 }

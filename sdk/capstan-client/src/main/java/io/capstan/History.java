@@ -2,6 +2,7 @@ package io.capstan;
 
 import com.google.protobuf.ByteString;
 import io.capstan.client.ShardHistory;
+import io.capstan.internal.sdk.callback.WaitingThread;
 import io.capstan.ring.KeyRanges;
 import io.capstan.v1.Range;
 import io.capstan.v1.RowRevision;
@@ -87,7 +88,7 @@ public final class History<K, V> {
    * @throws IllegalArgumentException if {@code ttl} is less than one second
    */
   public Lease lease(K key, Duration ttl) {
-    Call.checkMayBlock();
+    WaitingThread.checkMayBlock();
     return Lease.keptAlive(keyspace.caller(), key, shard(keyspace.caller(), key, false), ttl);
   }
 

@@ -2,6 +2,9 @@ package io.capstan;
 
 import com.google.protobuf.ByteString;
 import io.capstan.client.recipes.WaitQueue;
+import io.capstan.internal.sdk.callback.WaitingThread;
+import io.capstan.internal.sdk.recipe.Waiters;
+import io.capstan.internal.sdk.request.RawFailures;
 import io.capstan.runtime.Futures;
 import io.capstan.runtime.Ticker;
 import io.capstan.runtime.Timers;
@@ -30,7 +33,7 @@ public final class Hold implements AutoCloseable {
 
   /** Joins the wait queue and blocks until this waiter is first. Returns empty on timeout. */
   static Optional<Hold> await(Recipe recipe, ByteString value, Duration ttl, Duration wait) {
-    Call.checkMayBlock();
+    WaitingThread.checkMayBlock();
     long endNanos = Recipe.endOf(wait);
     Lease lease = Lease.keptAlive(recipe.caller(), recipe.name(), recipe.shard(), ttl);
     Optional<Hold> hold = Optional.empty();
@@ -64,7 +67,7 @@ public final class Hold implements AutoCloseable {
                 Futures.ignoreFailure(
                     Timers.pooled()
                         .failAfter(Duration.ofNanos(endNanos - Ticker.system().nanos()), turn))));
-    return Recipe.repeatable(turn)
+    return RawFailures.repeatable(turn)
         .thenApply(
             members -> Optional.of(new Hold(lease, members.first().orElseThrow().getCreated())))
         .exceptionallyCompose(
@@ -72,7 +75,7 @@ public final class Hold implements AutoCloseable {
                 Futures.unwrap(failure) instanceof TimeoutException
                     ? CompletableFuture.completedFuture(Optional.empty())
                     : CompletableFuture.failedFuture(
-                        Failures.isFor(io.capstan.error.Failure.LEASE_UNKNOWN, failure)
+                        RawFailures.isFor(io.capstan.error.Failure.LEASE_UNKNOWN, failure)
                             ? leaseEnded()
                             : failure));
   }

@@ -1,5 +1,8 @@
 package io.capstan;
 
+import io.capstan.internal.sdk.json.Jackson2Naming;
+import io.capstan.internal.sdk.json.Jackson3Numbers;
+import io.capstan.internal.sdk.json.Jackson3Times;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;

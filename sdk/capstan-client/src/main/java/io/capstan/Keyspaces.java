@@ -1,6 +1,8 @@
 package io.capstan;
 
 import io.capstan.client.Admin;
+import io.capstan.internal.sdk.callback.TransactionGuard;
+import io.capstan.internal.sdk.callback.WaitingThread;
 import io.capstan.protocol.KeyspaceComparison;
 import io.capstan.protocol.KeyspaceDefinition;
 import java.time.Duration;
@@ -116,7 +118,7 @@ public final class Keyspaces {
 
   private <T> T await(String request, Supplier<CompletionStage<T>> work) {
     guard.requireOutside(request);
-    Call.checkMayBlock();
+    WaitingThread.checkMayBlock();
     return Call.of(request, work.get(), Runnable::run).await();
   }
 }

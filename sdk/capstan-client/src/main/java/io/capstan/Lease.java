@@ -1,7 +1,8 @@
 package io.capstan;
 
 import io.capstan.client.ShardHistory;
-import io.capstan.client.retry.UnknownWrite;
+import io.capstan.internal.sdk.callback.Callbacks;
+import io.capstan.internal.sdk.request.RawFailures;
 import io.capstan.runtime.Futures;
 import io.capstan.runtime.Threads;
 import io.capstan.runtime.Ticker;
@@ -82,23 +83,10 @@ public final class Lease implements AutoCloseable {
   private static CompletionStage<Lease> grant(
       ShardHistory shard, Callbacks callbacks, Duration ttl) {
     long sent = Ticker.system().nanos();
-    return Recipe.repeatable(shard.grant(0, ttl))
+    return RawFailures.repeatable(shard.grant(0, ttl))
         .thenApply(
             granted ->
                 new Lease(shard, callbacks, granted.getLease().getLease().getId(), ttl, sent));
-  }
-
-  /**
-   * Releases the request id of a write that ends with an unknown outcome. For writes that are never
-   * retried, such as those whose rows expire with a lease.
-   */
-  static <T> CompletionStage<T> forgetIfUnknown(CompletionStage<T> write) {
-    return write.whenComplete(
-        (done, failure) -> {
-          if (failure != null) {
-            UnknownWrite.of(failure).ifPresent(UnknownWrite::forget);
-          }
-        });
   }
 
   /** Returns the lease id, as reported by {@link Revision#lease}. */
@@ -136,11 +124,11 @@ public final class Lease implements AutoCloseable {
     }
     long sent = ticker.nanos();
     Futures.onCompletion(
-        forgetIfUnknown(shard.keepAlive(id)),
+        RawFailures.forgetIfUnknown(shard.keepAlive(id)),
         (done, failure) -> {
           if (failure == null) {
             renewed(sent);
-          } else if (Failures.isFor(io.capstan.error.Failure.LEASE_UNKNOWN, failure)) {
+          } else if (RawFailures.isFor(io.capstan.error.Failure.LEASE_UNKNOWN, failure)) {
             ended.complete(true);
           } else {
             after(RETRY_NANOS, this::renew);
@@ -173,7 +161,7 @@ public final class Lease implements AutoCloseable {
   @Override
   public void close() {
     ended.complete(true);
-    var revoked = forgetIfUnknown(shard.revoke(id)).handle((done, failure) -> true);
+    var revoked = RawFailures.forgetIfUnknown(shard.revoke(id)).handle((done, failure) -> true);
     if (Threads.mayBlock()) {
       boolean unused = revoked.toCompletableFuture().join();
     }

@@ -2,6 +2,7 @@ package io.capstan;
 
 import io.capstan.client.RangeDeletion;
 import io.capstan.client.Value;
+import io.capstan.internal.sdk.request.RawFailures;
 import io.capstan.limits.Limits;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -68,7 +69,8 @@ final class ManyRows {
         .thenApply(caller::answered)
         .exceptionallyCompose(
             thrown ->
-                keys.size() > 1 && Failures.isFor(io.capstan.error.Failure.LIMIT_EXCEEDED, thrown)
+                keys.size() > 1
+                        && RawFailures.isFor(io.capstan.error.Failure.LIMIT_EXCEEDED, thrown)
                     ? readInHalves(caller, keys)
                     : CompletableFuture.failedStage(thrown));
   }

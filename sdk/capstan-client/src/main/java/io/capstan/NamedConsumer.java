@@ -7,8 +7,14 @@ import io.capstan.client.consumer.ConsumerStore;
 import io.capstan.client.consumer.DeadLetter;
 import io.capstan.client.consumer.StartPosition;
 import io.capstan.client.retry.UnknownWrite;
+import io.capstan.internal.sdk.callback.WaitingThread;
+import io.capstan.internal.sdk.consumer.AtLeastOnceDelivery;
+import io.capstan.internal.sdk.consumer.ConsumerDelivery;
+import io.capstan.internal.sdk.consumer.ConsumerInstance;
+import io.capstan.internal.sdk.consumer.ConsumerSettings;
 import io.capstan.ring.KeyRanges;
 import java.time.Duration;
+import java.time.InstantSource;
 import java.util.Objects;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
@@ -134,7 +140,10 @@ public final class NamedConsumer<K, V> {
    */
   public ConsumerHandle listen(Consumer<? super ChangeEvent<K, V>> handler) {
     Objects.requireNonNull(handler, "the handler is null");
-    return start(new AtLeastOnceDelivery<>(source, handler));
+    return start(
+        new AtLeastOnceDelivery(
+            source.applicationKeys(),
+            pending -> handler.accept(new ChangeEvent<>(source, pending))));
   }
 
   /**
@@ -202,11 +211,22 @@ public final class NamedConsumer<K, V> {
           }
           ConsumerFeed feed = settings.feed(state.record());
           var unused = feed.lag(state.bookmark()); // fails after a gap
-          ConsumerInstance instance =
-              new ConsumerInstance(settings, source.caller(), delivery, feed.clock());
+          ConsumerInstance instance = newInstance(delivery, feed.clock());
           instance.start();
           return new ConsumerHandle(instance);
         });
+  }
+
+  private ConsumerInstance newInstance(ConsumerDelivery delivery, InstantSource clock) {
+    Caller caller = source.caller();
+    return new ConsumerInstance(
+        settings,
+        delivery,
+        caller.threads(),
+        new ConsumerFailures(),
+        clock,
+        lag ->
+            caller.listener().consumerStarted(settings.id().keyspace(), settings.id().name(), lag));
   }
 
   private void ensureStore() {
@@ -243,7 +263,7 @@ public final class NamedConsumer<K, V> {
 
   private <T> T call(Supplier<T> work) {
     source.caller().guard().requireOutside("call of a consumer");
-    Call.checkMayBlock();
+    WaitingThread.checkMayBlock();
     try {
       return work.get();
     } catch (io.capstan.error.CapstanException e) {

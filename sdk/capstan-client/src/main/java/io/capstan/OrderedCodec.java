@@ -1,5 +1,6 @@
 package io.capstan;
 
+import io.capstan.internal.sdk.request.KeyText;
 import io.capstan.tuple.OrderedText;
 import java.time.Instant;
 import java.util.UUID;
@@ -31,6 +32,6 @@ final class OrderedCodec<T> implements Codec<T> {
             () ->
                 new IllegalArgumentException(
                     "'%s' is not an ordered %s; read it with the codec that wrote it"
-                        .formatted(Failures.printed(text), encoding.type().getSimpleName())));
+                        .formatted(KeyText.printed(text), encoding.type().getSimpleName())));
   }
 }

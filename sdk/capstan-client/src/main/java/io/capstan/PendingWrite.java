@@ -1,6 +1,8 @@
 package io.capstan;
 
 import io.capstan.client.retry.UnknownWrite;
+import io.capstan.internal.sdk.callback.Callbacks;
+import io.capstan.internal.sdk.combine.CombinedWrite;
 import io.capstan.runtime.Futures;
 import io.capstan.runtime.Timers;
 import java.time.Duration;
@@ -61,7 +63,12 @@ public final class PendingWrite {
   /** Returns one caller's handle for an unanswered write that other calls may share. */
   static PendingWrite combined(
       String request, CombinedWrite.Unresolved share, Callbacks callbacks) {
-    return new PendingWrite(request, callbacks, share.unknown.write(), share.forget, share.settle);
+    return new PendingWrite(
+        request,
+        callbacks,
+        share.unknown.write(),
+        share.forget,
+        limit -> share.settle.apply(limit).thenApply(WriteOutcome::answered));
   }
 
   /**

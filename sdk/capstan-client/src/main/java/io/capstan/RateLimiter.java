@@ -1,6 +1,10 @@
 package io.capstan;
 
 import com.google.protobuf.ByteString;
+import io.capstan.internal.sdk.combine.ReadModifyWrite;
+import io.capstan.internal.sdk.combine.RowChange;
+import io.capstan.internal.sdk.recipe.TokenBuckets;
+import io.capstan.internal.sdk.request.CallDeadline;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.Objects;
@@ -22,6 +26,11 @@ import org.jspecify.annotations.Nullable;
  * The concurrent calls of one client share their requests, even through different instances.
  */
 public final class RateLimiter {
+  private static final Codec<TokenBuckets> BUCKETS =
+      Codec.of(
+          state -> Codec.utf8().encode(state.text()),
+          bytes -> TokenBuckets.parse(Codec.utf8().decode(bytes)));
+
   private final AsyncKeyspace<?, ?> keyspace;
   private final Recipe recipe;
   private final Supplier<CompletionStage<InstantSource>> clock;
@@ -136,14 +145,13 @@ public final class RateLimiter {
     public Optional<RowChange> apply(Optional<ByteString> row) {
       long now = TimeUnit.MILLISECONDS.toNanos(time.millis());
       TokenBuckets buckets =
-          row.map(found -> decoded(TokenBuckets.CODEC, found.toByteArray()))
-              .orElseGet(() -> initial(now));
+          row.map(found -> decoded(BUCKETS, found.toByteArray())).orElseGet(() -> initial(now));
       waitNanos = buckets.waitNanos(rate, permits, now);
       if (waitNanos > 0 && row.isPresent()) {
         return Optional.empty();
       }
       TokenBuckets after = waitNanos > 0 ? buckets : buckets.take(rate, permits, now);
-      byte[] value = TokenBuckets.CODEC.encode(after);
+      byte[] value = BUCKETS.encode(after);
       return Optional.of(RowChange.put(ByteString.copyFrom(value), Duration.ZERO));
     }
 

@@ -2,13 +2,16 @@ package io.capstan;
 
 import com.google.protobuf.ByteString;
 import io.capstan.client.ShardHistory;
+import io.capstan.internal.sdk.recipe.CatchUp;
+import io.capstan.internal.sdk.recipe.QueueClaims;
+import io.capstan.internal.sdk.recipe.Waiters;
+import io.capstan.internal.sdk.request.KeyText;
+import io.capstan.internal.sdk.request.RawFailures;
 import io.capstan.ring.KeyRanges;
 import io.capstan.runtime.Ticker;
 import io.capstan.v1.KeyRange;
 import io.capstan.v1.ReadChanges;
 import java.time.Duration;
-import java.util.Optional;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
@@ -23,7 +26,7 @@ record Recipe(Caller caller, String name, String kind) {
     if (name.isEmpty() || name.contains("}")) {
       throw new IllegalArgumentException(
           "the %s name must be non-empty and must not contain '}': '%s'"
-              .formatted(kind, Failures.printed(name)));
+              .formatted(kind, KeyText.printed(name)));
     }
   }
 
@@ -41,7 +44,14 @@ record Recipe(Caller caller, String name, String kind) {
   }
 
   Waiters waiters() {
-    return caller.sharing().recipes().waiters(this);
+    return caller.sharing().recipes().waiters(caller.keyspace().name(), rows());
+  }
+
+  QueueClaims claims(Duration deadline) {
+    return caller
+        .sharing()
+        .recipes()
+        .claims(caller.keyspace().name(), rows(), deadline, caller.session());
   }
 
   CompletionStage<ShardHistory> shard() {
@@ -51,35 +61,15 @@ record Recipe(Caller caller, String name, String kind) {
         .thenApply(shard -> shard.at(io.capstan.client.Level.STRONG));
   }
 
-  /** Sends one request, which must be {@link #repeatable}, and blocks for the result. */
+  /**
+   * Sends one request, which must be {@linkplain RawFailures#repeatable repeatable}, and blocks for
+   * the result.
+   */
   <T> T await(String verb, Function<ShardHistory, CompletionStage<T>> request) {
     return Call.await(
-        caller.blocking().read(verb, name, sender -> repeatable(shard().thenCompose(request))));
-  }
-
-  /** Reports an unknown outcome as UNAVAILABLE, for a write that is harmless to repeat. */
-  static <T> CompletionStage<T> repeatable(CompletionStage<T> write) {
-    return Lease.forgetIfUnknown(write)
-        .exceptionallyCompose(
-            failure ->
-                CompletableFuture.failedFuture(
-                    Failures.isFor(io.capstan.error.Failure.OUTCOME_UNKNOWN, failure)
-                        ? io.capstan.error.CapstanException.of(
-                            io.capstan.error.Failure.UNAVAILABLE,
-                            "the cluster did not respond in time; try again")
-                        : failure));
-  }
-
-  /** Returns a stage that completes with empty if {@code request} fails with {@code reason}. */
-  static <T> CompletionStage<Optional<T>> unless(
-      io.capstan.error.Failure reason, CompletionStage<T> request) {
-    return request
-        .thenApply(Optional::of)
-        .exceptionallyCompose(
-            failure ->
-                Failures.isFor(reason, failure)
-                    ? CompletableFuture.completedFuture(Optional.empty())
-                    : CompletableFuture.failedFuture(failure));
+        caller
+            .blocking()
+            .read(verb, name, sender -> RawFailures.repeatable(shard().thenCompose(request))));
   }
 
   /** Blocks for up to a second until one of the keys changes after {@code revision}. */
@@ -93,7 +83,8 @@ record Recipe(Caller caller, String name, String kind) {
     request.getFromBuilder().setRevision(revision + 1);
     awaitUnreported(
         shard ->
-            unless(io.capstan.error.Failure.REVISION_COMPACTED, shard.changes(request.build())));
+            RawFailures.unless(
+                io.capstan.error.Failure.REVISION_COMPACTED, shard.changes(request.build())));
   }
 
   /** Blocks for a wait, which the listener must not count as a slow request. */

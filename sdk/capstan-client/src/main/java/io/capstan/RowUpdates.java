@@ -5,6 +5,10 @@ import io.capstan.client.Answer;
 import io.capstan.client.CasOutcome;
 import io.capstan.client.Expected;
 import io.capstan.client.WriteResult;
+import io.capstan.internal.sdk.combine.ReadModifyWrite;
+import io.capstan.internal.sdk.combine.RowChange;
+import io.capstan.internal.sdk.request.CallDeadline;
+import io.capstan.internal.sdk.request.RawFailures;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -93,7 +97,7 @@ record RowUpdates<K, V>(AsyncKeyspace<K, V> rows, Caller caller) {
         .thenApply(WriteResult.GetAndSet::oldValue)
         .exceptionallyCompose(
             thrown ->
-                Failures.isFor(io.capstan.error.Failure.OLD_VALUE_TOO_LARGE, thrown)
+                RawFailures.isFor(io.capstan.error.Failure.OLD_VALUE_TOO_LARGE, thrown)
                     ? exchange(row, deadline, ifTooLarge)
                         .thenApply(old -> old.map(ByteString::toByteArray))
                     : CompletableFuture.failedStage(thrown))

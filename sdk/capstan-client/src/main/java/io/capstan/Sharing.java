@@ -1,6 +1,10 @@
 package io.capstan;
 
 import io.capstan.client.CapstanClient;
+import io.capstan.internal.sdk.combine.Loads;
+import io.capstan.internal.sdk.combine.RowQueues;
+import io.capstan.internal.sdk.combine.UpdateTurns;
+import io.capstan.internal.sdk.recipe.RecipeStates;
 
 /**
  * The state through which the concurrent calls of one client share requests.

@@ -1,5 +1,6 @@
 package io.capstan;
 
+import io.capstan.internal.sdk.combine.UpdateTurns;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;

@@ -2,6 +2,7 @@ package io.capstan;
 
 import com.google.protobuf.ByteString;
 import io.capstan.client.Value;
+import io.capstan.internal.sdk.request.KeyText;
 import io.capstan.runtime.Futures;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -88,7 +89,7 @@ final class TransactionAdapter {
             new EncodedKey(bound.keyspace(), ByteString.copyFrom(bound.key())), bound.key());
     String message =
         "increment of %s/%s: %s"
-            .formatted(bound.keyspace(), Failures.printed(key), bound.getMessage());
+            .formatted(bound.keyspace(), KeyText.printed(key), bound.getMessage());
     return new OutOfBoundsException(message, bound, bound.keyspace(), key, bound.value());
   }
 

@@ -1,5 +1,9 @@
 package io.capstan;
 
+import io.capstan.internal.sdk.consumer.ChangeFailed;
+import io.capstan.internal.sdk.consumer.ConsumerDelivery;
+import io.capstan.internal.sdk.consumer.ConsumerProgress;
+import io.capstan.internal.sdk.recipe.ApplicationKeys;
 import io.capstan.runtime.Ticker;
 import java.util.Arrays;
 import java.util.function.BiConsumer;
@@ -35,8 +39,8 @@ final class TransactionalDelivery<K, V> implements ConsumerDelivery {
   }
 
   @Override
-  public AsyncKeyspace<K, V> source() {
-    return source;
+  public ApplicationKeys keys() {
+    return source.applicationKeys();
   }
 
   @Override
@@ -81,7 +85,7 @@ final class TransactionalDelivery<K, V> implements ConsumerDelivery {
     int limit = Math.min(batchLimit, progress.pending());
     handlerThrew = true;
     do {
-      handler.accept(tx, progress.event(source, attempted++));
+      handler.accept(tx, new ChangeEvent<>(source, progress.change(attempted++)));
     } while (attempted < limit && Ticker.system().nanos() - end < 0 && mayContinue.getAsBoolean());
     handlerThrew = false;
     progress.willWrite(tx.writtenKeyspaces());

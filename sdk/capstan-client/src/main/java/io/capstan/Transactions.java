@@ -5,6 +5,9 @@ import static java.util.concurrent.CompletableFuture.failedFuture;
 import io.capstan.client.CapstanClient;
 import io.capstan.client.RequestOptions;
 import io.capstan.client.retry.UnknownWrite;
+import io.capstan.internal.sdk.callback.Callbacks;
+import io.capstan.internal.sdk.callback.TransactionGuard;
+import io.capstan.internal.sdk.callback.WaitingThread;
 import io.capstan.runtime.Futures;
 import java.time.Duration;
 import java.util.Objects;
@@ -84,7 +87,7 @@ public final class Transactions {
 
   /** Like {@link #run}, but returns the result of the attempt that committed. */
   public <T> T call(Function<TransactionContext, T> body) {
-    Call.checkMayBlock();
+    WaitingThread.checkMayBlock();
     RequestListener.Ending ending = listener.began(VERB, "");
     Throwable failure = null;
     try {

@@ -1,5 +1,6 @@
 package io.capstan;
 
+import io.capstan.internal.sdk.request.KeyText;
 import io.capstan.tuple.Tuple;
 
 /** The codec of {@link Key}. */
@@ -30,6 +31,6 @@ final class TupleCodec implements Codec<Key> {
             () ->
                 new IllegalArgumentException(
                     "'%s' is not a key of Codec.tuple(%s); read it with the codec that wrote it"
-                        .formatted(Failures.printed(text), tagged == 0 ? "" : tagged)));
+                        .formatted(KeyText.printed(text), tagged == 0 ? "" : tagged)));
   }
 }

@@ -4,6 +4,7 @@ import io.capstan.client.Answer;
 import io.capstan.client.Expected;
 import io.capstan.client.Value;
 import io.capstan.client.contention.AttemptBudget;
+import io.capstan.internal.sdk.request.CallDeadline;
 import io.capstan.runtime.Timers;
 import java.time.Duration;
 import java.util.Arrays;
@@ -56,12 +57,12 @@ final class ValueCondition<V> {
             "the row had another encoding of the expected value at every attempt");
       }
       return attempt
-          .apply((retries == 0 ? caller : deadline.bound(caller)).keyspace())
+          .apply((retries == 0 ? caller : caller.within(deadline)).keyspace())
           .thenApply(caller::answered)
           .thenComposeAsync(
               outcome ->
                   adopt
-                      .apply(deadline.bound(caller), outcome)
+                      .apply(caller.within(deadline), outcome)
                       .thenCompose(
                           changed ->
                               changed

@@ -1,6 +1,9 @@
 package io.capstan;
 
 import io.capstan.client.Watches;
+import io.capstan.internal.sdk.callback.Callbacks;
+import io.capstan.internal.sdk.callback.WaitingThread;
+import io.capstan.internal.sdk.recipe.ApplicationKeys;
 import io.capstan.runtime.Ticker;
 import io.capstan.v1.WatchPosition;
 import io.capstan.watch.WatchPositions;

@@ -1,5 +1,6 @@
 package io.capstan;
 
+import io.capstan.internal.sdk.callback.WaitingThread;
 import java.time.Duration;
 import java.util.Iterator;
 import java.util.NoSuchElementException;
@@ -96,7 +97,7 @@ public final class WatchCursor<K, V> implements Iterable<Change<K, V>>, AutoClos
 
   private boolean peek(long nanos, boolean untilScanned) {
     if (peeked == null) {
-      Call.checkMayBlock();
+      WaitingThread.checkMayBlock();
       buffer.await(nanos, untilScanned);
     }
     if (untilScanned && !buffer.isScanning()) {

@@ -1,5 +1,6 @@
 package io.capstan;
 
+import io.capstan.internal.sdk.callback.Callbacks;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;

@@ -1,6 +1,9 @@
 package io.capstan;
 
 import com.google.protobuf.ByteString;
+import io.capstan.internal.sdk.recipe.Claim;
+import io.capstan.internal.sdk.recipe.IdleWorkers;
+import io.capstan.internal.sdk.recipe.QueueClaims;
 import io.capstan.runtime.Futures;
 import io.capstan.runtime.Ticker;
 import io.capstan.runtime.Timers;
@@ -66,7 +69,7 @@ public final class WorkQueue<V> {
   public Optional<Taken> take(Duration hidden, Duration wait) {
     Lease.checkTtl(hidden);
     long endNanos = Recipe.endOf(wait);
-    QueueClaims claims = recipe.caller().sharing().recipes().claims(recipe, keyspace.deadline());
+    QueueClaims claims = recipe.claims(keyspace.deadline());
     Optional<Taken> taken = Optional.empty();
     try {
       while (taken.isEmpty()) {
@@ -93,7 +96,7 @@ public final class WorkQueue<V> {
           recipe
               .caller()
               .blocking()
-              .read("take", recipe.name(), sender -> claims.claim(recipe, hidden, result)));
+              .read("take", recipe.name(), sender -> claims.claim(recipe::shard, hidden, result)));
     } catch (InterruptedRequestException e) {
       result.completeExceptionally(e);
       Futures.ignoreFailure(result.thenApply(late -> late.claim().map(Claim::release)));

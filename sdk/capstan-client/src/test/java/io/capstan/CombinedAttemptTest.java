@@ -7,6 +7,11 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.protobuf.ByteString;
+import io.capstan.internal.sdk.combine.CombinedWrite;
+import io.capstan.internal.sdk.combine.ReadModifyWrite;
+import io.capstan.internal.sdk.combine.RowChange;
+import io.capstan.internal.sdk.combine.RowQueue;
+import io.capstan.internal.sdk.request.CallDeadline;
 import io.capstan.server.testing.Await;
 import io.capstan.server.testing.TestNode;
 import io.capstan.session.SessionToken;

@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import io.capstan.internal.sdk.consumer.ChangeFailed;
 import io.capstan.server.testing.Await;
 import io.capstan.server.testing.TestNode;
 import java.io.IOException;
@@ -176,11 +177,11 @@ class DeadLetterTest {
                     .within(Duration.ofMillis(1))
                     .run(tx -> tx.put(test.effects, "a", "2")));
     assertEquals(Failure.LIMIT_EXCEEDED, slow.failure());
-    assertFalse(new ChangeFailed(slow).countsAgainstTheChange());
+    assertFalse(new ChangeFailed(slow).countsAgainstTheChange(new ConsumerFailures()));
     var missing = assertThrows(RefusedException.class, () -> test.client.keyspace("none").get("a"));
-    assertFalse(new ChangeFailed(missing).countsAgainstTheChange());
+    assertFalse(new ChangeFailed(missing).countsAgainstTheChange(new ConsumerFailures()));
     var large = assertThrows(RefusedException.class, () -> source.put("k".repeat(5000), ""));
-    assertTrue(new ChangeFailed(large).countsAgainstTheChange());
+    assertTrue(new ChangeFailed(large).countsAgainstTheChange(new ConsumerFailures()));
   }
 
   @Test

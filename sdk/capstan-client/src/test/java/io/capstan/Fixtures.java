@@ -1,6 +1,7 @@
 package io.capstan;
 
 import io.capstan.client.CapstanClient;
+import io.capstan.internal.sdk.request.RawFailures;
 import io.capstan.server.node.Seams;
 import io.capstan.server.testing.Await;
 import io.capstan.server.testing.TestNode;
@@ -74,7 +75,8 @@ final class Fixtures {
                   .handle(
                       (made, failure) ->
                           made != null
-                              || Failures.isFor(io.capstan.error.Failure.KEYSPACE_EXISTS, failure))
+                              || RawFailures.isFor(
+                                  io.capstan.error.Failure.KEYSPACE_EXISTS, failure))
                   .toCompletableFuture()
                   .join());
     }

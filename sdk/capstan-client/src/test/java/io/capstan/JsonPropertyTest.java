@@ -10,6 +10,7 @@ import com.fasterxml.jackson.annotation.JsonFormat;
 import com.fasterxml.jackson.annotation.JsonSubTypes;
 import com.fasterxml.jackson.annotation.JsonTypeInfo;
 import com.fasterxml.jackson.databind.ObjectMapper;
+import io.capstan.internal.sdk.json.TimeFormat;
 import java.io.IOException;
 import java.math.BigDecimal;
 import java.math.BigInteger;

@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.capstan.client.CapstanClient;
 import io.capstan.client.WriteResult;
+import io.capstan.internal.sdk.callback.Callbacks;
 import io.capstan.observe.MicrometerListener;
 import io.capstan.runtime.Clocks;
 import io.capstan.server.testing.TestNode;

@@ -8,6 +8,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.protobuf.ByteString;
 import io.capstan.client.Watches;
+import io.capstan.internal.sdk.callback.Callbacks;
+import io.capstan.internal.sdk.recipe.ApplicationKeys;
 import io.capstan.runtime.Threads;
 import io.capstan.server.testing.Await;
 import io.capstan.server.testing.TestNode;
@@ -143,7 +145,7 @@ class WatchConsumersTest {
   void readingAheadStopsAtTheLimitAndResumes() {
     AtomicInteger requested = new AtomicInteger();
     WatchBuffer buffer =
-        new WatchBuffer("watch", new Callbacks(null), new ApplicationKeys(Codec.utf8()));
+        new WatchBuffer("watch", new Callbacks(null), new ApplicationKeys(Codec.utf8()::decode));
     buffer.onSubscribe(
         new Flow.Subscription() {
           @Override

@@ -1,0 +1,4 @@
+@NullMarked
+package io.capstan.internal.sdk.callback;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,4 @@
+@NullMarked
+package io.capstan.internal.sdk.recipe;
+
+import org.jspecify.annotations.NullMarked;
