@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import com.tngtech.archunit.ArchConfiguration;
 import com.tngtech.archunit.core.domain.JavaClass;
 import com.tngtech.archunit.core.domain.JavaClasses;
+import com.tngtech.archunit.core.domain.JavaModifier;
 import com.tngtech.archunit.core.importer.ClassFileImporter;
 import io.capstan.ring.Token;
 import java.io.IOException;
@@ -114,5 +115,38 @@ public abstract class ModuleRules {
                   return banned.contains(owner) || banned.contains(owner + "." + access.getName());
                 }))
         .check(module);
+  }
+
+  /** Checks that no class of the published packages exposes a type of the internal ones. */
+  protected final void checkSignaturesHide(Set<String> published, String... internal) {
+    var isInternal = JavaClass.Predicates.resideInAnyPackage(internal);
+    List<String> exposed = new ArrayList<>();
+    for (JavaClass type : module) {
+      if (published.contains(type.getPackageName()) && isExported(type)) {
+        signatureTypes(type).stream()
+            .filter(isInternal)
+            .forEach(used -> exposed.add(type.getName() + " exposes " + used.getName()));
+      }
+    }
+    assertEquals(List.of(), exposed, "whatever a published signature names must stay forever");
+  }
+
+  private static boolean isExported(JavaClass type) {
+    return isExported(type.getModifiers())
+        && type.getEnclosingClass().map(ModuleRules::isExported).orElse(true);
+  }
+
+  private static boolean isExported(Set<JavaModifier> modifiers) {
+    return modifiers.contains(JavaModifier.PUBLIC) || modifiers.contains(JavaModifier.PROTECTED);
+  }
+
+  private static Set<JavaClass> signatureTypes(JavaClass type) {
+    Set<JavaClass> types = new HashSet<>();
+    type.getSuperclass().ifPresent(parent -> types.addAll(parent.getAllInvolvedRawTypes()));
+    type.getInterfaces().forEach(parent -> types.addAll(parent.getAllInvolvedRawTypes()));
+    type.getMembers().stream()
+        .filter(member -> isExported(member.getModifiers()))
+        .forEach(member -> types.addAll(member.getAllInvolvedRawTypes()));
+    return types;
   }
 }
