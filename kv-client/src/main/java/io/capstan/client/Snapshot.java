@@ -1,6 +1,8 @@
 package io.capstan.client;
 
 import com.google.protobuf.ByteString;
+import com.google.protobuf.InvalidProtocolBufferException;
+import com.google.protobuf.UnknownFieldSet;
 import io.capstan.client.retry.Completion;
 import io.capstan.client.routing.ClusterView;
 import io.capstan.error.CapstanException;
@@ -15,6 +17,7 @@ import io.capstan.v1.Transact;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HexFormat;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
@@ -42,6 +45,9 @@ import org.jspecify.annotations.Nullable;
  * for a keyspace that it was not opened with.
  */
 public final class Snapshot implements AutoCloseable {
+  /** The field of the server's SnapshotHandle that holds the id which administrators see. */
+  private static final int ID_FIELD = 1;
+
   private final ByteString id;
 
   /** A step in a held shard, whose leader receives the release. */
@@ -260,6 +266,17 @@ public final class Snapshot implements AutoCloseable {
     CompletionStage<Void> closing = closeAsync();
     if (Threads.mayBlock()) {
       closing.toCompletableFuture().join();
+    }
+  }
+
+  /** Returns a text with the id that {@code kv admin snapshot list} shows. */
+  @Override
+  public String toString() {
+    try {
+      List<Long> ids = UnknownFieldSet.parseFrom(id).getField(ID_FIELD).getFixed64List();
+      return "Snapshot[" + HexFormat.of().toHexDigits(ids.isEmpty() ? 0 : ids.get(0)) + "]";
+    } catch (InvalidProtocolBufferException otherFormat) {
+      return "Snapshot[unknown id]";
     }
   }
 }

@@ -103,4 +103,10 @@ public final class Snapshot implements AutoCloseable {
   public void close() {
     raw.close();
   }
+
+  /** Returns a text with the id that {@code kv admin snapshot list} shows. */
+  @Override
+  public String toString() {
+    return raw.toString();
+  }
 }

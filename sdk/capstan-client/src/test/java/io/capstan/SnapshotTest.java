@@ -12,6 +12,7 @@ import io.capstan.v1.ListSnapshotsRequest;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Collectors;
@@ -58,6 +59,21 @@ class SnapshotTest {
 
     assertEquals(Collections.nCopies(44, "new"), values(scan.next().join().stream()));
     assertEquals(List.of(), scan.next().join());
+  }
+
+  @Test
+  void aSnapshotPrintsTheIdThatAnAdministratorSees(TestNode node) {
+    try (Snapshot snapshot = client.snapshot(LIFETIME, rows)) {
+      List<String> listed =
+          node
+              .admin()
+              .listSnapshots(ListSnapshotsRequest.getDefaultInstance())
+              .getSnapshotsList()
+              .stream()
+              .map(held -> "Snapshot[" + HexFormat.of().toHexDigits(held.getId()) + "]")
+              .toList();
+      assertTrue(listed.contains(snapshot.toString()), snapshot + " is not in " + listed);
+    }
   }
 
   @Test
