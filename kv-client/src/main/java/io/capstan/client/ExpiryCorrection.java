@@ -48,12 +48,13 @@ final class ExpiryCorrection {
     CompletableFuture<Boolean> done = new CompletableFuture<>();
     // Another write of the row would preempt the correction, and keep the wrong expiry.
     CompletableFuture<Boolean> earlier = inFlight.putIfAbsent(write.key(), done);
-    CompletableFuture<Boolean> turn =
+    CompletableFuture<Boolean> mayStart =
         earlier == null
             ? completedFuture(true)
             : timeouts.completeAfter(
                 write.rows().get().deadline().dividedBy(2), earlier.copy(), false);
-    return turn.thenCompose(ready -> send(write, current))
+    return mayStart
+        .thenCompose(ready -> send(write, current))
         .whenComplete(
             (answer, failure) -> {
               inFlight.remove(write.key(), done);

@@ -36,7 +36,7 @@ public final class RangeDeletion {
   private final ScanRange range;
   private final ShardedReads reads;
   private final @Nullable KeyFilter filter;
-  private final Deque<Part> left = new ArrayDeque<>();
+  private final Deque<Remainder> left = new ArrayDeque<>();
   private ShardedReads.@Nullable Plan plan;
   private @Nullable Scanner scanner;
   private @Nullable ScanPage page;
@@ -62,7 +62,7 @@ public final class RangeDeletion {
   }
 
   /** The rows of a target from {@code start} on, which remain to be deleted. */
-  private record Part(Target target, ByteString start) {}
+  private record Remainder(Target target, ByteString start) {}
 
   /**
    * The progress of a deletion.
@@ -107,14 +107,14 @@ public final class RangeDeletion {
     if (plan == null) {
       plan = reads.plan(view, range);
       left.clear();
-      plan.targets().forEach(target -> left.add(new Part(target, range.start())));
+      plan.targets().forEach(target -> left.add(new Remainder(target, range.start())));
     }
     if (left.isEmpty()) {
       return CompletableFuture.completedStage(new Progress(deleted, done, done, List.of()));
     }
-    Part next = left.pop();
+    Remainder next = left.pop();
     view.divide(rows.name(), next.target())
-        .forEach(target -> left.push(new Part(target, next.start())));
+        .forEach(target -> left.push(new Remainder(target, next.start())));
     Target target = left.element().target();
     return rows.deleteRange(target, reads.within(plan.incarnation(), target), range, next.start())
         .thenApply(this::advance)
@@ -138,7 +138,7 @@ public final class RangeDeletion {
     if (next.isEmpty()) {
       done++;
     } else {
-      left.push(new Part(target, next));
+      left.push(new Remainder(target, next));
     }
     if (plan != null && reads.isOutdated(plan)) {
       plan = null;

@@ -33,7 +33,7 @@ public final class KeyspaceComparison {
 
   private static boolean isSet(KeyspaceOption option, KeyspaceDefinition definition) {
     return option == KeyspaceOption.MODE
-        || OptionValues.isSet(option, OptionValues.part(option, definition));
+        || OptionValues.isSet(option, OptionValues.holder(option, definition));
   }
 
   /** Returns the differences, permanent ones first. There are none if the keyspace is suitable. */

@@ -108,7 +108,7 @@ public final class OptionValues {
   }
 
   /** Returns the part of a definition that has the option's field. */
-  static Message part(KeyspaceOption option, KeyspaceDefinition definition) {
+  static Message holder(KeyspaceOption option, KeyspaceDefinition definition) {
     return option.isPermanent() ? definition.permanent() : definition.options();
   }
 
@@ -117,7 +117,7 @@ public final class OptionValues {
     if (option == KeyspaceOption.PINNED && definition.permanent().hasHistory()) {
       return 1;
     }
-    long value = get(option, part(option, definition));
+    long value = get(option, holder(option, definition));
     // Nodes read a uint32 above 2^31 as negative, and so treat such a min_write as 1.
     boolean isDefault = option == KeyspaceOption.MIN_WRITE ? value <= 0 : value == 0;
     return isDefault ? option.byDefault() : value;

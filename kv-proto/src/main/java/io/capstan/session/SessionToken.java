@@ -249,12 +249,12 @@ public final class SessionToken {
    * #withoutUnsettled} returns the rest of the token.
    */
   public Map<Integer, UnsettledFloors> unsettled() {
-    return UnsettledPart.of(this);
+    return UnsettledSplit.of(this);
   }
 
   /** Returns this token without the floors that {@link #unsettled} returns. */
   public SessionToken withoutUnsettled() {
-    return hasKeys() ? UnsettledPart.remove(this) : this;
+    return hasKeys() ? UnsettledSplit.remove(this) : this;
   }
 
   /**
@@ -262,7 +262,7 @@ public final class SessionToken {
    * fit. This is the inverse of {@link #unsettled} and {@link #withoutUnsettled}.
    */
   public SessionToken withUnsettled(Map<Integer, UnsettledFloors> floors) {
-    return floors.isEmpty() ? this : UnsettledPart.add(this, floors);
+    return floors.isEmpty() ? this : UnsettledSplit.add(this, floors);
   }
 
   /** Returns this token with a scope for its evicted stamp, if it has one and the scope fits. */

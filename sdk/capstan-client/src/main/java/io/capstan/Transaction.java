@@ -36,7 +36,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Transaction<K, V> {
   private final AsyncKeyspace<K, V> keyspace;
-  private final io.capstan.v1.Transaction.Builder parts = io.capstan.v1.Transaction.newBuilder();
+  private final io.capstan.v1.Transaction.Builder message = io.capstan.v1.Transaction.newBuilder();
   private final List<ByteString> prefixes = new ArrayList<>();
   private final List<Lease> leases = new ArrayList<>();
   private @Nullable K firstKey;
@@ -113,7 +113,7 @@ public final class Transaction<K, V> {
   }
 
   private Comparison.Builder compare(K key, Relation relation) {
-    return parts
+    return message
         .addComparisonsBuilder()
         .setKeys(KeyRanges.one(bytes(key)))
         .setRelation(Comparison.Relation.valueOf("RELATION_" + relation.name()));
@@ -180,7 +180,7 @@ public final class Transaction<K, V> {
   }
 
   private Step.Builder step() {
-    return otherwise ? parts.addOtherwiseBuilder() : parts.addThenBuilder();
+    return otherwise ? message.addOtherwiseBuilder() : message.addThenBuilder();
   }
 
   private ByteString bytes(K key) {
@@ -217,7 +217,7 @@ public final class Transaction<K, V> {
     if (key == null) {
       throw new IllegalStateException("the transaction has neither a comparison nor a step");
     }
-    io.capstan.v1.Transaction transaction = parts.build();
+    io.capstan.v1.Transaction transaction = message.build();
     return caller.write(
         "transaction",
         key,

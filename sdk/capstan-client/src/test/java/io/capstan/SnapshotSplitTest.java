@@ -126,11 +126,11 @@ class SnapshotSplitTest {
       Await.until("the snapshot is lost", () -> error.get().contains("SNAPSHOT_EXPIRED"));
       Await.until(
           "the other pins are closed",
-          () -> Stream.of(1, 2, 3).map(cluster::node).allMatch(SnapshotSplitTest::hasNoPins));
+          () -> Stream.of(1, 2, 3).map(cluster::node).allMatch(SnapshotSplitTest::hasNoReadViews));
     }
   }
 
-  private static boolean hasNoPins(TestNode node) {
+  private static boolean hasNoReadViews(TestNode node) {
     return node.page("/metrics")
         .body()
         .lines()

@@ -51,15 +51,16 @@ record ConsistencyCheck(GetClusterResponse cluster) {
   }
 
   /**
-   * Checks that each shard served exactly its slices at the cut, and that later metadata agrees.
+   * Checks that each shard served exactly its slices at the snapshot point, and that later metadata
+   * agrees.
    */
-  void requireCut(List<CutPosition> cut, GetClusterResponse later) {
+  void requirePoint(List<CutPosition> point, GetClusterResponse later) {
     Map<Integer, SliceRange> served =
-        cut.stream().collect(Collectors.toMap(CutPosition::getShard, CutPosition::getServed));
+        point.stream().collect(Collectors.toMap(CutPosition::getShard, CutPosition::getServed));
     require(served.equals(slices(cluster)), MIGRATING);
     requireCurrent(later);
     ShardLayout layout = ShardLayout.of(later);
-    for (CutPosition position : cut) {
+    for (CutPosition position : point) {
       Shard shard = layout.find(position.getShard());
       require(
           shard != null && shard.getLineage() == position.getLineage(), "a shard was recovered");

@@ -52,12 +52,15 @@ final class KeyspaceRows implements RowLoad.Rows {
    * A store and the shards or slices to read from it, in ascending order.
    *
    * @param counts whether the row with an on-disk key is part of the backup
-   * @param start the first user key to read in each part
+   * @param start the first user key to read in each shard or slice
    */
   record Source(
-      RowStore.View view, List<Integer> parts, Predicate<byte[]> counts, ByteString start) {
-    Source(RowStore.View view, List<Integer> parts) {
-      this(view, parts, key -> true, ByteString.EMPTY);
+      RowStore.View view,
+      List<Integer> shardsOrSlices,
+      Predicate<byte[]> counts,
+      ByteString start) {
+    Source(RowStore.View view, List<Integer> shardsOrSlices) {
+      this(view, shardsOrSlices, key -> true, ByteString.EMPTY);
     }
   }
 
@@ -190,7 +193,7 @@ final class KeyspaceRows implements RowLoad.Rows {
   private final class Cursor implements Comparable<Cursor> {
     private final int rank;
     private final RowStore.View view;
-    private final Iterator<Integer> parts;
+    private final Iterator<Integer> shardsOrSlices;
     private final Predicate<byte[]> counts;
     private final ByteString start;
     private Iterator<Entry> rows = Collections.emptyIterator();
@@ -207,13 +210,13 @@ final class KeyspaceRows implements RowLoad.Rows {
       this.view = source.view();
       this.counts = source.counts();
       this.start = source.start();
-      this.parts = source.parts().iterator();
+      this.shardsOrSlices = source.shardsOrSlices().iterator();
     }
 
     /** Moves to the next row. Returns false if there is none. */
     boolean advance() {
-      while (!rows.hasNext() && parts.hasNext()) {
-        ShardKeys keys = new ShardKeys(parts.next());
+      while (!rows.hasNext() && shardsOrSlices.hasNext()) {
+        ShardKeys keys = new ShardKeys(shardsOrSlices.next());
         if (strong) {
           time = AppliedRecords.read(view, keys).map(ShardTime::of).orElse(ShardTime.ZERO);
         }

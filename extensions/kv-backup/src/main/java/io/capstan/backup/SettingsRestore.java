@@ -29,7 +29,7 @@ import java.util.function.ToIntFunction;
  * setting that it cannot apply. All methods block.
  */
 final class SettingsRestore {
-  private static final String TURN_OFF = "kv admin shard policy off";
+  private static final String DISABLE_POLICY = "kv admin shard policy off";
 
   private final CapstanClient client;
   private final GetClusterResponse source;
@@ -149,7 +149,7 @@ final class SettingsRestore {
         terminal.say(
             "turned the shard policy off, because " + why + "; see: kv admin shard policy --help");
       } else {
-        terminal.warn(why + ", but this one may; to prevent that, run: " + TURN_OFF);
+        terminal.warn(why + ", but this one may; to prevent that, run: " + DISABLE_POLICY);
       }
     } else if (whole && isActive(wanted) && !wanted.equals(target)) {
       terminal.warn(

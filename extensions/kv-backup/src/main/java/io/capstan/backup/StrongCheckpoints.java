@@ -33,10 +33,11 @@ import java.util.function.Function;
 
 /**
  * One pass's checkpoints of all STRONG shards (protocols/transactions.md R24). They are advanced to
- * one cut or, until an upgrade is finished, taken while transactions are paused. Not thread-safe.
+ * one snapshot point or, until an upgrade is finished, taken while transactions are paused. Not
+ * thread-safe.
  */
 final class StrongCheckpoints implements AutoCloseable {
-  private static final int CUT_ATTEMPTS = 3;
+  private static final int POINT_ATTEMPTS = 3;
 
   private final Admin admin;
   private final ClusterView cluster;
@@ -63,13 +64,14 @@ final class StrongCheckpoints implements AutoCloseable {
   Map<String, NodeCheckpoint> take(Set<String> skipped, Duration pauseMax) {
     NavigableMap<String, List<Integer>> sources = chooseSources(new HashSet<>(skipped));
     try {
-      boolean hasCuts = Feature.BACKUP_CUTS.isIn(cluster.toProto());
-      if (hasCuts && (cluster.shards().size() > 1 || cluster.layout().hasChanged())) {
-        return beginAllAtCut(sources);
+      boolean hasPoints = Feature.BACKUP_CUTS.isIn(cluster.toProto());
+      if (hasPoints && (cluster.shards().size() > 1 || cluster.layout().hasChanged())) {
+        return beginAllAtPoint(sources);
       }
-      // A cluster's only shard needs no cut, and release 2 has no transactions or migrations.
+      // A cluster's only shard needs no snapshot point, and release 2 has no transactions or
+      // migrations.
       var checkpoints =
-          !hasCuts && Feature.TRANSACTIONS.isIn(cluster.toProto())
+          !hasPoints && Feature.TRANSACTIONS.isIn(cluster.toProto())
               ? beginAllPaused(sources, pauseMax)
               : beginAll(sources);
       requireCurrentMetadata();
@@ -109,7 +111,8 @@ final class StrongCheckpoints implements AutoCloseable {
 
   /**
    * Returns the shards that a node can provide. The trial checkpoint also flushes the node's
-   * memtables, so that the pause or cut waits neither for a large flush nor for a failed node.
+   * memtables, so that the pause or snapshot point waits neither for a large flush nor for a failed
+   * node.
    */
   private List<Integer> probe(String node, List<Integer> shards) {
     NodeCheckpoint trial = await(admin.checkpoint(cluster, node, Store.STORE_STRONG, shards));
@@ -117,16 +120,16 @@ final class StrongCheckpoints implements AutoCloseable {
     return trial.shards();
   }
 
-  private Map<String, NodeCheckpoint> beginAllAtCut(NavigableMap<String, List<Integer>> sources) {
+  private Map<String, NodeCheckpoint> beginAllAtPoint(NavigableMap<String, List<Integer>> sources) {
     Map<String, NodeCheckpoint> earlier =
         fromAll(sources, (node, shards) -> admin.checkpointBeforeCut(cluster, node, shards));
-    List<CutPosition> cut = takeCut(sources.firstKey());
-    check.requireCut(cut, await(admin.latestCluster()).toProto());
+    List<CutPosition> point = takePoint(sources.firstKey());
+    check.requirePoint(point, await(admin.latestCluster()).toProto());
     return fromAll(
         sources,
         (node, shards) ->
             Objects.requireNonNull(earlier.get(node))
-                .advance(cut)
+                .advance(point)
                 .whenComplete(
                     (advanced, failure) -> {
                       if (failure != null) {
@@ -135,13 +138,16 @@ final class StrongCheckpoints implements AutoCloseable {
                     }));
   }
 
-  /** Retries, because any change of a leader fails a cut but leaves the checkpoints usable. */
-  private List<CutPosition> takeCut(String node) {
+  /**
+   * Retries, because any change of a leader fails a snapshot point but leaves the checkpoints
+   * usable.
+   */
+  private List<CutPosition> takePoint(String node) {
     for (int attempt = 1; ; attempt++) {
       try {
         return await(admin.takeCut(cluster, node));
       } catch (CapstanException e) {
-        if (attempt == CUT_ATTEMPTS || e.failure() != Failure.UNAVAILABLE) {
+        if (attempt == POINT_ATTEMPTS || e.failure() != Failure.UNAVAILABLE) {
           slow.avoid(node);
           throw e;
         }
@@ -194,7 +200,7 @@ final class StrongCheckpoints implements AutoCloseable {
     Map<String, CompletionStage<NodeCheckpoint>> calls = new TreeMap<>();
     sources.forEach((node, shards) -> calls.put(node, request.apply(node, shards)));
     begun.addAll(calls.values());
-    // A checkpoint may wait for over a minute for the other nodes and the cut.
+    // A checkpoint may wait for over a minute for the other nodes and the snapshot point.
     calls.values().forEach(call -> Futures.ignoreFailure(call.thenAccept(keepalive::add)));
     Map<String, NodeCheckpoint> checkpoints = new TreeMap<>();
     calls.forEach((node, checkpoint) -> checkpoints.put(node, await(checkpoint)));

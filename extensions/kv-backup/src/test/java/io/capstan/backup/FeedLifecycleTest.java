@@ -117,7 +117,7 @@ class FeedLifecycleTest {
       source.backUp("backups");
     }
     try (var cluster = new Bank(root, 1, Seams.system())) {
-      FeedBookmark bookmark = turnOn(cluster);
+      FeedBookmark bookmark = enableFeed(cluster);
 
       cluster.restore("source/backups", "strong", "strong");
       bookmark = assertRestarted(cluster, bookmark);
@@ -132,7 +132,7 @@ class FeedLifecycleTest {
   @Test
   void aShardThatARecoveryCopiesGetsANewFeed() throws IOException {
     try (var cluster = new Bank(root, 1, Seams.system(), "--strong-shards=2")) {
-      FeedBookmark bookmark = turnOn(cluster);
+      FeedBookmark bookmark = enableFeed(cluster);
       try (var client = connect(cluster)) {
         write(client);
       }
@@ -163,7 +163,7 @@ class FeedLifecycleTest {
   @ValueSource(strings = {"n0", "n1"})
   void anOnlineRecoveryRestartsTheFeedInLostAndIntactShards(String lost) throws IOException {
     try (var cluster = new Bank(root, 2, Seams.system(), "--strong-shards=2", "--replication=1")) {
-      FeedBookmark bookmark = turnOn(cluster);
+      FeedBookmark bookmark = enableFeed(cluster);
       cluster.stop(lost);
 
       cluster.run(0, "admin", "recover", "--lost", lost, "--yes");
@@ -175,7 +175,7 @@ class FeedLifecycleTest {
   @Test
   void anOnlineRecoveryFromAMinorityRestartsTheFeed() throws IOException {
     try (var cluster = new Bank(root, 3, Seams.system())) {
-      turnOn(cluster);
+      enableFeed(cluster);
       long epoch = cluster.cluster().epoch();
       try (var channels = new PlaintextChannels(1)) {
         var survivor = AdminGrpc.newBlockingStub(channels.open(cluster.addresses.get(0)));
@@ -185,7 +185,7 @@ class FeedLifecycleTest {
       }
       cluster.stop("n0");
       cluster.run(0, "keyspace", "alter", "strong", "--feed", "off");
-      FeedBookmark missed = turnOn(cluster);
+      FeedBookmark missed = enableFeed(cluster);
       cluster.stop("n1");
       cluster.stop("n2");
       cluster.restart("n0");
@@ -196,7 +196,7 @@ class FeedLifecycleTest {
     }
   }
 
-  private static FeedBookmark turnOn(Bank cluster) {
+  private static FeedBookmark enableFeed(Bank cluster) {
     cluster.run(0, "keyspace", "alter", "strong", "--feed", "1h");
     try (var client = connect(cluster)) {
       return Await.result(feed(client).now(KeyRanges.ALL));

@@ -42,7 +42,10 @@ final class SteppedBackup implements ChannelFactory, ClientInterceptor {
   private final ByteArrayOutputStream output = new ByteArrayOutputStream();
   private boolean unfinishedUpgrade;
 
-  /** Shows the tool release 3's format, so that it pauses transactions instead of taking a cut. */
+  /**
+   * Shows the tool release 3's format, so that it pauses transactions instead of taking a snapshot
+   * point.
+   */
   SteppedBackup withUnfinishedUpgrade() {
     unfinishedUpgrade = true;
     return this;

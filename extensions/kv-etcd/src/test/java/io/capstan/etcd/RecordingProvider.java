@@ -9,19 +9,19 @@ import java.util.concurrent.ConcurrentHashMap;
 
 /** The provider that nodes find in tests. It lets a test build its own services on a node. */
 public final class RecordingProvider implements EtcdProvider {
-  private static final Map<Integer, Parts> BY_PORT = new ConcurrentHashMap<>();
+  private static final Map<Integer, Components> BY_PORT = new ConcurrentHashMap<>();
 
-  record Parts(Backend backend, Port port) {}
+  record Components(Backend backend, Port port) {}
 
   public RecordingProvider() {}
 
-  static Parts take(int port) {
+  static Components take(int port) {
     return Objects.requireNonNull(BY_PORT.remove(port));
   }
 
   @Override
   public Services open(Settings settings, Backend backend, Port port) {
-    BY_PORT.put(settings.port(), new Parts(backend, port));
+    BY_PORT.put(settings.port(), new Components(backend, port));
     return new EtcdApi().open(settings, backend, port);
   }
 }

@@ -22,11 +22,11 @@ record LaneAnalyses(Map<String, LaneResult> lanes) implements AnalysisResult {
       indexes.computeIfAbsent(lane, added -> new ArrayList<>()).add(i);
     }
     Map<String, History> lanes = new LinkedHashMap<>();
-    indexes.forEach((lane, own) -> lanes.put(lane, part(history, own)));
+    indexes.forEach((lane, own) -> lanes.put(lane, subhistory(history, own)));
     return lanes;
   }
 
-  private static History part(History history, List<Integer> indexes) {
+  private static History subhistory(History history, List<Integer> indexes) {
     List<Event> events = indexes.stream().map(history.events()::get).toList();
     List<Position> positions = indexes.stream().map(history.positions()::get).toList();
     return new History(events, positions, history.clockSlackNanos());

@@ -39,7 +39,7 @@ final class TransactionFlags {
   private static final Pattern WRITE = Pattern.compile("\\[\"?:?(append|write|w)\"? ");
 
   /** The results for single lists do not affect the verdict, so they get a quarter of the time. */
-  private static final int PER_KEY_TIME_PARTS = 4;
+  private static final int PER_KEY_TIME_DIVISOR = 4;
 
   @Option(
       names = {"--consistency", "--consistency-models"},
@@ -130,7 +130,7 @@ final class TransactionFlags {
     DataModel data = dataModel(model, format, initial);
     List<KeyFinding> keys =
         withKeys && strict && data.lists()
-            ? Serializability.checkEachList(history, bounds.timeShare(PER_KEY_TIME_PARTS))
+            ? Serializability.checkEachList(history, bounds.timeShare(PER_KEY_TIME_DIVISOR))
             : List.of();
     TransactionFindings findings = new Serializability(data, strict).check(history, bounds);
     return new TransactionAnalysis(

@@ -41,7 +41,7 @@ record ViolatedGuarantee(Lane lane, Guarantee guarantee) {
   Shrink.Witness witness(StoredRun run, Bounds bounds, int triesMax) {
     Judge judge = run.judge(bounds);
     LaneHistory full = Judge.history(run.recorded(), lane);
-    return Shrink.of(full.history(), part -> isBrokenBy(full.part(part), judge), triesMax);
+    return Shrink.of(full.history(), part -> isBrokenBy(full.subhistory(part), judge), triesMax);
   }
 
   private boolean isBrokenBy(LaneHistory part, Judge judge) {

@@ -285,7 +285,7 @@ public final class Faults {
           ScalingFault.of(fault)
               .map(this::scaling)
               .or(() -> StallFault.of(fault).map(stall -> stall(stall, on)))
-              .or(() -> PowerFault.of(fault).map(failure -> cutPower(failure, on)))
+              .or(() -> PowerFault.of(fault).map(failure -> powerOff(failure, on)))
               .or(() -> RegionFault.of(fault).map(cut -> cutRegion(cut, on)))
               .orElseGet(() -> nodeFaults.action(fault, hit(on, any()).get(0)));
     };
@@ -296,7 +296,7 @@ public final class Faults {
         on, fault.links(around(on, fault.followsLeader() ? leader() : any()), target::regionOf));
   }
 
-  private Action cutPower(PowerFault fault, List<String> on) {
+  private Action powerOff(PowerFault fault, List<String> on) {
     List<String> hit = fault.hitsAll() ? ids() : hit(on, any());
     List<Node> nodes =
         target.nodes().stream()
@@ -308,7 +308,7 @@ public final class Faults {
     PowerSupply supply = supply();
     return new PowerAction(
         new NodeAction(ticker, nodes, NodeAction.KILL, target::awaitServing),
-        () -> supply.cutAndTear(nodes, tears));
+        () -> supply.powerOffAndTear(nodes, tears));
   }
 
   private PowerSupply supply() {

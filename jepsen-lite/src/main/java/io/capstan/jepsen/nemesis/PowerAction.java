@@ -5,21 +5,21 @@ import java.util.OptionalLong;
 import java.util.Set;
 import java.util.function.Supplier;
 
-/** A fault that cuts the power of nodes, and later starts them again. Not thread-safe. */
+/** A fault that switches off the power of nodes, and later starts them again. Not thread-safe. */
 final class PowerAction implements Action {
   private final NodeAction kill;
-  private final Supplier<List<String>> cut;
+  private final Supplier<List<String>> powerOff;
   private List<String> torn = List.of();
 
   /**
    * Creates the fault.
    *
    * @param kill observes and restarts the nodes
-   * @param cut cuts their power, and describes the torn writes
+   * @param powerOff switches off their power, and describes the torn writes
    */
-  PowerAction(NodeAction kill, Supplier<List<String>> cut) {
+  PowerAction(NodeAction kill, Supplier<List<String>> powerOff) {
     this.kill = kill;
-    this.cut = cut;
+    this.powerOff = powerOff;
   }
 
   @Override
@@ -34,7 +34,7 @@ final class PowerAction implements Action {
 
   @Override
   public void inject() {
-    torn = cut.get();
+    torn = powerOff.get();
     kill.inject();
   }
 

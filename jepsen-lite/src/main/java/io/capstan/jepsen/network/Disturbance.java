@@ -16,11 +16,11 @@ public sealed interface Disturbance {
   record Delay(Duration delay, Duration jitter) implements Disturbance {}
 
   /** Drops each message with the given probability, from 0 to 1. */
-  record Loss(double part) implements Disturbance {}
+  record Loss(double probability) implements Disturbance {}
 
   /** Duplicates each message with the given probability, from 0 to 1. */
-  record Duplicate(double part) implements Disturbance {}
+  record Duplicate(double probability) implements Disturbance {}
 
   /** Swaps each message with the next one with the given probability, from 0 to 1. */
-  record Reorder(double part) implements Disturbance {}
+  record Reorder(double probability) implements Disturbance {}
 }

@@ -39,7 +39,10 @@ public enum DiskFormat {
     return "mount -t %s -o %s".formatted(word(), mountOptions);
   }
 
-  /** Returns why this machine cannot cut the power of such a disk and what to do, if it cannot. */
+  /**
+   * Returns why this machine cannot switch off the power of such a disk and what to do, if it
+   * cannot.
+   */
   public Optional<String> missing() {
     return Linux.missing("a power failure", "kill the nodes instead")
         .or(

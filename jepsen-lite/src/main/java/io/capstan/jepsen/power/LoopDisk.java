@@ -87,7 +87,7 @@ public final class LoopDisk implements AutoCloseable {
    *
    * @throws IOException if another file system than this one is at its directory
    */
-  public synchronized void cutPower() throws IOException {
+  public synchronized void powerOff() throws IOException {
     requireOpen();
     new Script("\"$1\" \"$2\" \"$3\"").run(shutDown, root, image);
     new Script(UNMOUNT.formatted("")).run(image);

@@ -20,7 +20,8 @@ import java.util.random.RandomGenerator;
 
 /**
  * The power of a cluster's nodes, each of which has its data on its own {@link LoopDisk}. The nodes
- * must run with {@link #SETTINGS} and a {@link SyncDelay}. One thread at a time may cut the power.
+ * must run with {@link #SETTINGS} and a {@link SyncDelay}. One thread at a time may switch off the
+ * power.
  */
 public final class PowerSupply implements AutoCloseable {
   private static final String DISK = "disk";
@@ -69,26 +70,26 @@ public final class PowerSupply implements AutoCloseable {
   }
 
   /** Kills the nodes, and discards all that they have not synced. They can then be started. */
-  public void cut(Collection<? extends Node> nodes) throws IOException {
+  public void powerOff(Collection<? extends Node> nodes) throws IOException {
     killDuringSyncs(nodes);
     for (Node node : nodes) {
-      disk(node.id()).cutPower();
+      disk(node.id()).powerOff();
     }
   }
 
   /**
-   * Like {@link #cut}, but a random part of each log's unsynced tail survives.
+   * Like {@link #powerOff}, but a random part of each log's unsynced tail survives.
    *
    * @return a description of each log that had such a tail
    */
-  public List<String> cutAndTear(Collection<? extends Node> nodes, RandomGenerator random) {
+  public List<String> powerOffAndTear(Collection<? extends Node> nodes, RandomGenerator random) {
     killDuringSyncs(nodes);
     List<String> torn = new ArrayList<>();
     try {
       for (Node node : nodes) {
         LoopDisk disk = disk(node.id());
         List<CachedLog> logs = CachedLog.allIn(disk.root());
-        disk.cutPower();
+        disk.powerOff();
         for (CachedLog log : logs) {
           log.tear(random).ifPresent(how -> torn.add(node.id() + "'s " + how));
         }

@@ -39,7 +39,7 @@ final class FeedCheck {
       return Optional.empty();
     }
     try {
-      turnOn();
+      enableFeed();
       return Optional.of("a change feed was accepted before the upgrade was finished");
     } catch (CompletionException e) {
       return Optional.of(CapstanException.from(e))
@@ -50,12 +50,12 @@ final class FeedCheck {
 
   /** Turns the feed on, and starts to scan and follow it. */
   void start() {
-    turnOn();
+    enableFeed();
     mirror = Optional.of(new Mirror(rows.async().watches(), Mirror.beforeScan(rows)));
     mirror.get().resume();
   }
 
-  private void turnOn() {
+  private void enableFeed() {
     var unused =
         client
             .admin()

@@ -8,7 +8,7 @@ import java.util.function.Predicate;
 import java.util.random.RandomGenerator;
 
 /** A workload assembled from a request generator, a checker and a key distribution. */
-record Composed(Parts parts, Shape shape) implements Workload {
+record Composed(Components components, Shape shape) implements Workload {
   /** The average number of requests after which a roaming client picks a node again. */
   private static final int REQUESTS_PER_HOP = 3;
 
@@ -19,7 +19,7 @@ record Composed(Parts parts, Shape shape) implements Workload {
    * @param hops whether clients move between nodes
    * @param last the operation used for the final reads
    */
-  record Parts(
+  record Components(
       String name,
       String description,
       Predicate<Lane> fits,
@@ -35,34 +35,34 @@ record Composed(Parts parts, Shape shape) implements Workload {
 
   @Override
   public String name() {
-    return parts.name();
+    return components.name();
   }
 
   @Override
   public String description() {
-    return parts.description();
+    return components.description();
   }
 
   @Override
   public boolean suits(Lane lane) {
-    return parts.fits().test(lane);
+    return components.fits().test(lane);
   }
 
   @Override
   public Requests requests(int client, List<String> nodes, RandomGenerator random) {
     return new ClientRequests(
-        parts, new Client(client, shape, random), nodes, client % nodes.size());
+        components, new Client(client, shape, random), nodes, client % nodes.size());
   }
 
   /** The request stream of one client. Not thread-safe. */
   private static final class ClientRequests implements Requests {
-    private final Parts parts;
+    private final Components components;
     private final Client client;
     private final List<String> nodes;
     private String node;
 
-    ClientRequests(Parts parts, Client client, List<String> nodes, int first) {
-      this.parts = parts;
+    ClientRequests(Components components, Client client, List<String> nodes, int first) {
+      this.components = components;
       this.client = client;
       this.nodes = List.copyOf(nodes);
       this.node = nodes.get(first);
@@ -70,18 +70,18 @@ record Composed(Parts parts, Shape shape) implements Workload {
 
     @Override
     public Request next() {
-      if (parts.hops() && client.onceIn(REQUESTS_PER_HOP)) {
+      if (components.hops() && client.onceIn(REQUESTS_PER_HOP)) {
         node = client.anyOf(nodes);
       }
       String key = client.nextKey();
-      OperationGenerator.Words words = parts.ask().draw(client, key);
+      OperationGenerator.Words words = components.ask().draw(client, key);
       return new Request(words.operation(), key, words.value(), node);
     }
   }
 
   @Override
   public List<Request> lastReads(List<Request> sent, List<String> nodes) {
-    return ofEachKey(sent, nodes, key -> parts.last());
+    return ofEachKey(sent, nodes, key -> components.last());
   }
 
   /** Returns one read per node for each key that was used. */
@@ -99,6 +99,6 @@ record Composed(Parts parts, Shape shape) implements Workload {
 
   @Override
   public Judgement judge(LaneHistory history, Bounds bounds) {
-    return parts.judge().judge(history, bounds);
+    return components.judge().judge(history, bounds);
   }
 }

@@ -203,20 +203,22 @@ public final class Coordination implements Workload {
   public Judgement judge(LaneHistory lane, Bounds bounds) {
     Judgement watches =
         kinds.contains(Kind.WATCH)
-            ? CollectionJudge.judgeLists(lane.part(part(lane.history(), Kind.WATCH)), bounds)
+            ? CollectionJudge.judgeLists(
+                lane.subhistory(subhistory(lane.history(), Kind.WATCH)), bounds)
             : new Judgement(Map.of(), List.of(), Optional.empty());
     Map<Guarantee, Verdict> verdicts = new HashMap<>(watches.verdicts());
     BiConsumer<Guarantee, Verdict> add =
         (guarantee, verdict) ->
             verdicts.merge(guarantee, verdict, (one, other) -> Verdict.worst(List.of(one, other)));
     if (kinds.contains(Kind.LOCK)) {
-      LockChecker locks = new LockChecker(part(lane.history(), Kind.LOCK).operations());
+      LockChecker locks = new LockChecker(subhistory(lane.history(), Kind.LOCK).operations());
       add.accept(Guarantee.MUTUAL_EXCLUSION, fenced ? locks.tokensRise() : locks.neverOverlap());
       add.accept(Guarantee.LEASE_TIME, locks.neverOverlapWithin(LEASE));
       add.accept(Guarantee.LEASE_TIME, locks.heldInTheOrderOfTokens(LEASE));
     }
     if (kinds.contains(Kind.LEASE)) {
-      LeaseChecker leases = LeaseChecker.of(part(lane.history(), Kind.LEASE).operations(), LEASE);
+      LeaseChecker leases =
+          LeaseChecker.of(subhistory(lane.history(), Kind.LEASE).operations(), LEASE);
       add.accept(Guarantee.LEASE_TIME, leases.checkDurations());
       add.accept(Guarantee.NO_RESURRECTION, leases.stayEnded());
     }
@@ -224,13 +226,13 @@ public final class Coordination implements Workload {
   }
 
   /** Returns the events of one kind, with watch operations renamed to their list equivalents. */
-  private static History part(History history, Kind kind) {
-    History part = HistoryTransforms.filterKeys(key -> Kind.of(key) == kind, history);
+  private static History subhistory(History history, Kind kind) {
+    History subhistory = HistoryTransforms.filterKeys(key -> Kind.of(key) == kind, history);
     if (kind != Kind.WATCH) {
-      return part;
+      return subhistory;
     }
-    List<Event> events = part.events().stream().map(Coordination::asListEvent).toList();
-    return new History(events, part.positions(), part.clockSlackNanos());
+    List<Event> events = subhistory.events().stream().map(Coordination::asListEvent).toList();
+    return new History(events, subhistory.positions(), subhistory.clockSlackNanos());
   }
 
   private static Event asListEvent(Event event) {

@@ -26,12 +26,12 @@ public record LaneHistory(Lane lane, History history, int quietFrom) {
   }
 
   /** Narrows this history to a subset of its events, which must have kept their positions. */
-  public LaneHistory part(History part) {
+  public LaneHistory subhistory(History subhistory) {
     if (quietFrom >= history.events().size()) {
-      return new LaneHistory(lane, part, part.events().size());
+      return new LaneHistory(lane, subhistory, subhistory.events().size());
     }
     long quietLine = history.positions().get(quietFrom).line();
-    long before = part.positions().stream().filter(at -> at.line() < quietLine).count();
-    return new LaneHistory(lane, part, (int) before);
+    long before = subhistory.positions().stream().filter(at -> at.line() < quietLine).count();
+    return new LaneHistory(lane, subhistory, (int) before);
   }
 }

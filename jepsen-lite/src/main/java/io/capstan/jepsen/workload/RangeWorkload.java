@@ -8,26 +8,27 @@ import java.util.function.BiFunction;
 import java.util.function.Function;
 import java.util.random.RandomGenerator;
 
-/** A workload of {@link RangeRequests}, whose clients are divided evenly among its parts. */
-record RangeWorkload(String name, String description, List<Part> parts) implements Workload {
+/** A workload of {@link RangeRequests}, whose clients are divided evenly among its subworkloads. */
+record RangeWorkload(String name, String description, List<Subworkload> subworkloads)
+    implements Workload {
   /** The requests and checks for the groups whose names have a prefix. */
-  record Part(
+  record Subworkload(
       String prefix,
       Function<RangeRequests, Request> next,
       BiFunction<History, Bounds, Judgement> judge) {}
 
-  private static final Part BANKS =
-      new Part(
+  private static final Subworkload BANKS =
+      new Subworkload(
           RangeRequests.BANK,
           RangeRequests::onBank,
           (history, bounds) -> RangeJudge.judgeBanks(history));
-  private static final Part ORDERS =
-      new Part(
+  private static final Subworkload ORDERS =
+      new Subworkload(
           RangeRequests.CUSTOMER,
           RangeRequests::onOrders,
           (history, bounds) -> RangeJudge.judgeOrders(history));
-  private static final Part LISTS =
-      new Part(RangeRequests.LISTS, RangeRequests::onLists, RangeJudge::judgeLists);
+  private static final Subworkload LISTS =
+      new Subworkload(RangeRequests.LISTS, RangeRequests::onLists, RangeJudge::judgeLists);
 
   static final List<Workload> ALL =
       List.of(
@@ -55,8 +56,8 @@ record RangeWorkload(String name, String description, List<Part> parts) implemen
 
   @Override
   public Requests requests(int client, List<String> nodes, RandomGenerator random) {
-    RangeRequests requests = new RangeRequests(client / parts.size(), nodes, random);
-    return () -> parts.get(client % parts.size()).next.apply(requests);
+    RangeRequests requests = new RangeRequests(client / subworkloads.size(), nodes, random);
+    return () -> subworkloads.get(client % subworkloads.size()).next.apply(requests);
   }
 
   @Override
@@ -70,12 +71,12 @@ record RangeWorkload(String name, String description, List<Part> parts) implemen
 
   @Override
   public Judgement judge(LaneHistory lane, Bounds bounds) {
-    return parts.stream()
+    return subworkloads.stream()
         .map(
-            part ->
-                part.judge.apply(
+            subworkload ->
+                subworkload.judge.apply(
                     HistoryTransforms.filterKeys(
-                        key -> key.startsWith(part.prefix), lane.history()),
+                        key -> key.startsWith(subworkload.prefix), lane.history()),
                     bounds))
         .reduce(Judgement::and)
         .orElseThrow();

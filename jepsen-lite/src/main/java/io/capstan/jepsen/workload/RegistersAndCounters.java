@@ -20,8 +20,8 @@ final class RegistersAndCounters {
     History registers = HistoryTransforms.filterKeys(key -> !isCounter(key), lane.history());
     History counters =
         HistoryTransforms.filterKeys(RegistersAndCounters::isCounter, lane.history());
-    return RegisterJudge.judgeCasRegisters(lane.part(registers), bounds)
-        .and(CounterJudge.judge(lane.part(counters), bounds));
+    return RegisterJudge.judgeCasRegisters(lane.subhistory(registers), bounds)
+        .and(CounterJudge.judge(lane.subhistory(counters), bounds));
   }
 
   private static boolean isCounter(String key) {

@@ -1,6 +1,6 @@
 package io.capstan.jepsen.workload;
 
-import io.capstan.jepsen.workload.Composed.Parts;
+import io.capstan.jepsen.workload.Composed.Components;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
@@ -8,9 +8,9 @@ import java.util.stream.Stream;
 /** The registry of workloads by name. */
 public final class Workloads {
   private static final OperationGenerator.Words READ = OperationGenerator.read("read");
-  private static final List<Parts> ALL =
+  private static final List<Components> ALL =
       List.of(
-          new Parts(
+          new Components(
               "register",
               "reads and writes; each client stays at one node",
               Lane::hasValues,
@@ -18,7 +18,7 @@ public final class Workloads {
               OperationGenerator.register(),
               READ,
               RegisterJudge::judgeRegisters),
-          new Parts(
+          new Components(
               "cas",
               "reads, writes and compare-and-set",
               Lane::conditional,
@@ -26,7 +26,7 @@ public final class Workloads {
               OperationGenerator.compareAndSet(),
               READ,
               RegisterJudge::judgeCasRegisters),
-          new Parts(
+          new Components(
               "set",
               "adds elements to sets, and reads the sets",
               Lane::coversScans,
@@ -34,7 +34,7 @@ public final class Workloads {
               OperationGenerator.set(),
               READ,
               CollectionJudge::judgeSets),
-          new Parts(
+          new Components(
               "counter",
               "increments counters by 1 to 4, and reads them",
               Lane::supportsCounters,
@@ -42,7 +42,7 @@ public final class Workloads {
               OperationGenerator.counter(),
               READ,
               CounterJudge::judge),
-          new Parts(
+          new Components(
               "append",
               "appends to lists, and reads them",
               Lane::conditional,
@@ -50,7 +50,7 @@ public final class Workloads {
               OperationGenerator.list(),
               READ,
               CollectionJudge::judgeLists),
-          new Parts(
+          new Components(
               "session",
               "reads and writes of clients that hop between nodes",
               Lane::hasValues,
@@ -58,7 +58,7 @@ public final class Workloads {
               OperationGenerator.register(),
               READ,
               RegisterJudge::judgeRegisters),
-          new Parts(
+          new Components(
               "session-keys",
               "like session, with more keys at a time than a session token tracks",
               Lane::hasValues,
@@ -66,7 +66,7 @@ public final class Workloads {
               OperationGenerator.register(),
               READ,
               RegisterJudge::judgeRegisters),
-          new Parts(
+          new Components(
               "delete",
               "deletes, rewrites and reads keys",
               Lane::hasValues,
@@ -74,7 +74,7 @@ public final class Workloads {
               OperationGenerator.delete(),
               READ,
               RegisterJudge::judgeDeletes),
-          new Parts(
+          new Components(
               "batch",
               "writes all rows of a key in one batch, and reads them in one",
               Lane::conditional,
@@ -82,7 +82,7 @@ public final class Workloads {
               OperationGenerator.batch(),
               OperationGenerator.read("read-all"),
               RegisterJudge::judgeRegisters),
-          new Parts(
+          new Components(
               "mixed",
               "writes, and reads of the same keys at several levels",
               lane -> lane.levels().containsAll(Lane.LEVELS),
@@ -90,7 +90,7 @@ public final class Workloads {
               OperationGenerator.mixed(),
               new OperationGenerator.Words("read", Lane.EVENTUAL),
               RegisterJudge::judgeMixedLevels),
-          new Parts(
+          new Components(
               "session-set",
               "like set, on siblings and CRDTs, with clients that hop between nodes",
               Lane::merges,
@@ -98,7 +98,7 @@ public final class Workloads {
               OperationGenerator.set(),
               READ,
               CollectionJudge::judgeSets),
-          new Parts(
+          new Components(
               "session-counter",
               "like counter, on CRDTs, with clients that hop between nodes",
               Lane::merges,
@@ -106,7 +106,7 @@ public final class Workloads {
               OperationGenerator.counter(),
               READ,
               CounterJudge::judge),
-          new Parts(
+          new Components(
               "cas-counter",
               "cas and counter in one run, with clients that hop between nodes",
               Lane::conditional,
@@ -119,7 +119,7 @@ public final class Workloads {
   private static final Map<String, Shape> SHAPES = Map.of("session-keys", new Shape(150, 20, 0.5));
 
   /** The names of the workloads that only read and write rows. */
-  public static final List<String> OF_ROWS = ALL.stream().map(Parts::name).toList();
+  public static final List<String> OF_ROWS = ALL.stream().map(Components::name).toList();
 
   /** The names accepted by {@link #named}. */
   public static final List<String> NAMES =
@@ -150,9 +150,9 @@ public final class Workloads {
   }
 
   public static Workload named(String name, Shape shape) {
-    for (Parts parts : ALL) {
-      if (parts.name().equals(name)) {
-        return new Composed(parts, shape);
+    for (Components components : ALL) {
+      if (components.name().equals(name)) {
+        return new Composed(components, shape);
       }
     }
     for (Workload workload : others(shape)) {

@@ -23,7 +23,8 @@ import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Cuts the power as soon as a command has ended. XFS, unlike ext4, makes up for no missing sync.
+ * Switches off the power as soon as a command has ended. XFS, unlike ext4, makes up for no missing
+ * sync.
  */
 @Tag("slow")
 @Tag("storage")
@@ -53,7 +54,7 @@ class CommandFilesIT {
         node.destroyForcibly();
         var unused = node.onExit().join();
 
-        disk.cutPower();
+        disk.powerOff();
 
         succeeds("up", "--dir", home, "--timeout", "3m");
         succeeds("get", "k", "--dir", home, "--session", "none", "--timeout", "1m");
@@ -115,14 +116,17 @@ class CommandFilesIT {
     }
   }
 
-  /** Runs a command, cuts the power, and returns the files that are no longer as it left them. */
+  /**
+   * Runs a command, switches off the power, and returns the files that are no longer as it left
+   * them.
+   */
   private List<String> lostAfter(LoopDisk disk, int exitCode, Object... command)
       throws IOException {
     Map<Path, String> before = contents(disk);
     assertEquals(exitCode, kv.run(command), kv::err);
     Map<Path, String> written = contents(disk);
     assertFalse(written.equals(before), command[0] + " wrote nothing");
-    disk.cutPower();
+    disk.powerOff();
     Map<Path, String> after = contents(disk);
     return written.entrySet().stream()
         .filter(file -> !file.getValue().equals(after.get(file.getKey())))

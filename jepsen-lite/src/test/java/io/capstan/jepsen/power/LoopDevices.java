@@ -8,8 +8,8 @@ import org.junit.jupiter.api.extension.BeforeAllCallback;
 import org.junit.jupiter.api.extension.ExtensionContext;
 
 /**
- * Skips a test class with a warning if this machine cannot cut the power of a disk. Fails instead
- * if the environment has {@code KV_REQUIRE_POWER=true}.
+ * Skips a test class with a warning if this machine cannot switch off the power of a disk. Fails
+ * instead if the environment has {@code KV_REQUIRE_POWER=true}.
  */
 final class LoopDevices implements BeforeAllCallback {
   @Override

@@ -40,11 +40,11 @@ class LoopDiskIT {
       Files.writeString(file, "x".repeat(100_000), APPEND);
       CachedLog log = CachedLog.allIn(disk.root()).get(0);
 
-      disk.cutPower();
+      disk.powerOff();
       assertEquals("synced", Files.readString(file).replace("\0", ""));
 
       assertTrue(log.tear(new SplittableRandom(1)).isPresent());
-      disk.cutPower();
+      disk.powerOff();
       String torn = Files.readString(file).replace("\0", "");
       assertTrue(torn.startsWith("syncedx") && torn.length() < 100_006, "length " + torn.length());
     }
@@ -58,7 +58,7 @@ class LoopDiskIT {
         LoopDisk inner = LoopDisk.create(DiskFormat.EXT4, outer.root().resolve("inner"))) {
       new Script("umount \"$1\"").run(inner.root());
 
-      IOException refusal = assertThrows(IOException.class, inner::cutPower);
+      IOException refusal = assertThrows(IOException.class, inner::powerOff);
 
       assertTrue(String.valueOf(refusal.getMessage()).contains("left alone"), refusal::toString);
       DurableFiles.replace(outer.root().resolve("still-works"), new byte[1]);

@@ -14,7 +14,7 @@ import org.junit.jupiter.api.Test;
 class FaultPhasesTest {
   private static final Set<String> ALL = Set.of("n1", "n2", "n3");
   private static final FaultPhases NATIVE = new FaultPhases(ALL, true, Duration.ofSeconds(20));
-  private static final FaultPhases PINNED = new FaultPhases(ALL, false, Duration.ofSeconds(2));
+  private static final FaultPhases FIXED = new FaultPhases(ALL, false, Duration.ofSeconds(2));
 
   private static Set<String> served(
       FaultPhases phases, String fault, Set<String> nodes, List<Set<String>> sides) {
@@ -42,7 +42,7 @@ class FaultPhasesTest {
   @Test
   void clientsOfAFaultyNodeMustBeServedIfTheyCanFailOver() {
     assertEquals(ALL, served(NATIVE, "disk-hang", Set.of("n1"), List.of()));
-    assertEquals(Set.of("n2", "n3"), served(PINNED, "disk-hang", Set.of("n1"), List.of()));
+    assertEquals(Set.of("n2", "n3"), served(FIXED, "disk-hang", Set.of("n1"), List.of()));
   }
 
   @Test
@@ -59,12 +59,12 @@ class FaultPhasesTest {
 
   @Test
   void allClientsMustBeServedDespiteDroppedConnections() {
-    assertEquals(ALL, served(PINNED, "connection-drop", Set.of(), List.of()));
+    assertEquals(ALL, served(FIXED, "connection-drop", Set.of(), List.of()));
   }
 
   @Test
   void slowDisksEverywhereMustServeRequestsWithALongTimeout() {
     assertEquals(ALL, served(NATIVE, "disk-very-slow-all", ALL, List.of()));
-    assertEquals(Set.of(), served(PINNED, "disk-very-slow-all", ALL, List.of()));
+    assertEquals(Set.of(), served(FIXED, "disk-very-slow-all", ALL, List.of()));
   }
 }

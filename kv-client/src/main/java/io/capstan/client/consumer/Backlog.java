@@ -69,8 +69,8 @@ public final class Backlog {
     return (text(id) + Long.toHexString(backlog) + "/").getBytes(UTF_8);
   }
 
-  static byte[] key(ConsumerId id, long backlog, long page, int part) {
-    return (new String(prefix(id, backlog), UTF_8) + page + "/" + part).getBytes(UTF_8);
+  static byte[] key(ConsumerId id, long backlog, long page, int chunk) {
+    return (new String(prefix(id, backlog), UTF_8) + page + "/" + chunk).getBytes(UTF_8);
   }
 
   private static String text(ConsumerId id) {
@@ -97,15 +97,15 @@ public final class Backlog {
   }
 
   private static FeedBookmark firstAdjacent(FeedBookmark bookmark) {
-    FeedBookmark.Builder part = bookmark.toBuilder().clearCursors();
+    FeedBookmark.Builder own = bookmark.toBuilder().clearCursors();
     int end = 0;
     for (FeedCursor cursor : bookmark.getCursorsList()) {
-      if (isIn(cursor) && (part.getCursorsCount() == 0 || cursor.getFirstSlice() == end)) {
-        part.addCursors(cursor);
+      if (isIn(cursor) && (own.getCursorsCount() == 0 || cursor.getFirstSlice() == end)) {
+        own.addCursors(cursor);
         end = SliceRanges.end(FeedBookmarks.slices(cursor));
       }
     }
-    return part.build();
+    return own.build();
   }
 
   /** Returns a bookmark whose slices have all left the backlog. Their scans keep their keys. */
@@ -130,17 +130,17 @@ public final class Backlog {
   }
 
   private List<Change> changes(long page) {
-    ByteBuffer first = ByteBuffer.wrap(part(page, 0));
+    ByteBuffer first = ByteBuffer.wrap(chunk(page, 0));
     int size = first.remaining() < Integer.BYTES ? Integer.MAX_VALUE : first.getInt();
     ByteString bytes = ByteString.copyFrom(first);
-    for (int part = 1; bytes.size() < size; part++) {
-      bytes = bytes.concat(ByteString.copyFrom(part(page, part)));
+    for (int chunk = 1; bytes.size() < size; chunk++) {
+      bytes = bytes.concat(ByteString.copyFrom(chunk(page, chunk)));
     }
     return ConsumerState.parse(id, ChangesResult.parser(), bytes.toByteArray()).getChangesList();
   }
 
-  private byte[] part(long page, int part) {
-    return rows.apply(key(id, backlog.getId(), page, part))
+  private byte[] chunk(long page, int chunk) {
+    return rows.apply(key(id, backlog.getId(), page, chunk))
         .orElseThrow(
             () -> ConsumerFeed.gap(id, "the changes that a restore stored for it were deleted"));
   }

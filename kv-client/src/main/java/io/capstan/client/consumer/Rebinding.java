@@ -31,7 +31,7 @@ public final class Rebinding {
   private final Keyspace rows;
   private final ConsumerState state;
   private final Consumer<Runnable> retries;
-  private final int partBytes;
+  private final int chunkBytes;
   private final long backlogId = Randoms.system().nextLong();
   private final ChangesResult.Builder page = ChangesResult.newBuilder();
   private int pageBytes;
@@ -53,7 +53,7 @@ public final class Rebinding {
     this.state = state;
     this.retries = retries;
     int limit = store.getOptions().getMaxValueBytes();
-    this.partBytes = Math.max(Integer.BYTES, limit == 0 ? Limits.VALUE_BYTES_MAX : limit);
+    this.chunkBytes = Math.max(Integer.BYTES, limit == 0 ? Limits.VALUE_BYTES_MAX : limit);
   }
 
   /** Binds the consumer to no cluster, and removes the rows that refer to its old feed. */
@@ -99,9 +99,9 @@ public final class Rebinding {
             .putInt(changes.length)
             .put(changes)
             .array();
-    for (int part = 0, from = 0; from < bytes.length; part++, from += partBytes) {
-      byte[] key = Backlog.key(state.id(), backlogId, pages, part);
-      byte[] value = Arrays.copyOfRange(bytes, from, Math.min(bytes.length, from + partBytes));
+    for (int chunk = 0, from = 0; from < bytes.length; chunk++, from += chunkBytes) {
+      byte[] key = Backlog.key(state.id(), backlogId, pages, chunk);
+      byte[] value = Arrays.copyOfRange(bytes, from, Math.min(bytes.length, from + chunkBytes));
       retries.accept(() -> rows.put(key, value));
     }
     page.clear();

@@ -82,7 +82,7 @@ public final class RegionProbes {
   /** The requests to one region, of which one runs at a time. */
   private final class Probe {
     private final String region;
-    private int turn = random.nextInt();
+    private int cursor = random.nextInt();
     private long responses;
     private long failures;
 
@@ -105,7 +105,7 @@ public final class RegionProbes {
       }
       long sentNanos = ticker.nanos();
       Futures.onCompletion(
-          ping.apply(nodes.get(Math.floorMod(turn, nodes.size())).getAddress()),
+          ping.apply(nodes.get(Math.floorMod(cursor, nodes.size())).getAddress()),
           (response, failure) ->
               sendAfter(failure == null ? answered(ticker.nanos() - sentNanos) : failed()));
     }
@@ -119,7 +119,7 @@ public final class RegionProbes {
     }
 
     private Duration failed() {
-      turn++;
+      cursor++;
       responses = 0;
       if (++failures < FAILURES_TO_SILENCE) {
         return FOLLOW_UP;

@@ -63,20 +63,22 @@ final class Seeds {
 
   /**
    * Returns the order in which to try the seeds. Connected seeds come first. After a first attempt,
-   * they take turns with the unused ones, because a seed may be cut off from the other nodes.
+   * they alternate with the unused ones, because a seed may be cut off from the other nodes.
    */
   List<String> after(@Nullable String previous) {
-    List<String> turns = new ArrayList<>(addresses);
+    List<String> rotation = new ArrayList<>(addresses);
     Collections.rotate(
-        turns,
-        previous == null ? -Math.max(0, turns.indexOf(fastest)) : -1 - turns.indexOf(previous));
+        rotation,
+        previous == null
+            ? -Math.max(0, rotation.indexOf(fastest))
+            : -1 - rotation.indexOf(previous));
     List<String> first =
-        turns.stream()
+        rotation.stream()
             .filter(
                 seed ->
                     isReady(seed) || (previous != null && state(seed) == ConnectivityState.IDLE))
             .toList();
-    return Stream.concat(first.stream(), turns.stream()).distinct().toList();
+    return Stream.concat(first.stream(), rotation.stream()).distinct().toList();
   }
 
   boolean isReady(String seed) {

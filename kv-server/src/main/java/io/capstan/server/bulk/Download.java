@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
 
 /** One attempt to write the missing parts of an export as SST files, on several threads. */
 final class Download {
-  private record Missing(Part part, Path file) {}
+  private record Missing(Part extent, Path file) {}
 
   private final Imports imports;
   private final RemoteExport export;
@@ -56,20 +56,20 @@ final class Download {
   }
 
   private void findMissing(Path directory) {
-    List<Part> parts = export.manifest().getPartsList();
-    for (int i = 0; i < parts.size(); i++) {
-      Part part = parts.get(i);
+    List<Part> extents = export.manifest().getPartsList();
+    for (int i = 0; i < extents.size(); i++) {
+      Part extent = extents.get(i);
       if (Files.exists(file(directory, i))) {
-        progress.skip(part.getBytes());
+        progress.skip(extent.getBytes());
       } else {
-        missing.add(new Missing(part, file(directory, i)));
+        missing.add(new Missing(extent, file(directory, i)));
         unfinished.incrementAndGet();
       }
     }
   }
 
-  private static Path file(Path directory, int part) {
-    return directory.resolve(String.format(Locale.ROOT, "%06d.sst", part));
+  private static Path file(Path directory, int extent) {
+    return directory.resolve(String.format(Locale.ROOT, "%06d.sst", extent));
   }
 
   private void awaitAll(List<Thread> threads) throws InterruptedIOException {
@@ -95,7 +95,7 @@ final class Download {
       for (Missing next = missing.poll();
           next != null && failure.get() == null;
           next = missing.poll()) {
-        write(next.part(), next.file());
+        write(next.extent(), next.file());
         unfinished.decrementAndGet();
       }
     } catch (IOException | RuntimeException e) {
@@ -103,18 +103,18 @@ final class Download {
     }
   }
 
-  private void write(Part part, Path path) throws IOException {
-    RemoteExport.Reader chunks = export.read(part.getFrom(), part.getTo());
+  private void write(Part extent, Path path) throws IOException {
+    RemoteExport.Reader chunks = export.read(extent.getFrom(), extent.getTo());
     long counted = 0;
     try (SstFile file = new SstFile(path)) {
       while (chunks.hasNext()) {
         file.addAll(chunks.next());
-        long written = Math.min(file.bytes(), part.getBytes());
+        long written = Math.min(file.bytes(), extent.getBytes());
         progress.advance(written - counted);
         counted = written;
       }
       file.finish();
     }
-    progress.advance(part.getBytes() - counted);
+    progress.advance(extent.getBytes() - counted);
   }
 }

@@ -37,7 +37,7 @@ public final class Exports implements AutoCloseable {
   static final Duration IDLE_MAX_IN_SHORTAGE = Duration.ofSeconds(30);
 
   static final int OPEN_MAX = 16;
-  private static final long PINNED_BYTES_MAX = 16 << 20;
+  private static final long RETAINED_BYTES_MAX = 16 << 20;
   private static final String PREFIX = "export-";
 
   private final String self;
@@ -211,7 +211,8 @@ public final class Exports implements AutoCloseable {
     evict(export -> isIdle(export, IDLE_MAX), "it has been idle for too long");
     if (diskIsFull) {
       evict(
-          export -> isIdle(export, IDLE_MAX_IN_SHORTAGE) || export.pinnedBytes() > PINNED_BYTES_MAX,
+          export ->
+              isIdle(export, IDLE_MAX_IN_SHORTAGE) || export.retainedBytes() > RETAINED_BYTES_MAX,
           "disk space is low");
     }
   }

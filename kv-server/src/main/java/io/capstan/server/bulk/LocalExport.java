@@ -68,7 +68,7 @@ final class LocalExport {
     export
         .getManifestBuilder()
         .setDescription(contents.description())
-        .addAllParts(PartPlan.of(checkpoint(), exported));
+        .addAllParts(ExtentPlan.of(checkpoint(), exported));
     set(export.build());
     recordFile.write(stored);
   }
@@ -107,7 +107,7 @@ final class LocalExport {
   }
 
   /** Returns the size of the files that the store has deleted, and only this checkpoint keeps. */
-  long pinnedBytes() {
+  long retainedBytes() {
     long bytes = 0;
     try (Stream<Path> files = Files.list(storeDirectory())) {
       for (Path file : files.toList()) {

@@ -48,7 +48,7 @@ public final class RemoteExport {
   }
 
   /**
-   * Writes the parts that are missing in a directory as durable SST files, in parallel. The
+   * Writes the extents that are missing in a directory as durable SST files, in parallel. The
    * directory must exist, and hold no files of another export.
    */
   public void download(Path directory, Progress progress) throws IOException {

@@ -109,12 +109,12 @@ record PathSettings(
     }
     if (!text.comment().isEmpty()
         && (PATH_LIKE_COMMENT.matcher(text.comment()).lookingAt()
-            || !missingPart(text.literal()).contains(text.comment().strip()))) {
+            || !missingSuffix(text.literal()).contains(text.comment().strip()))) {
       throw written.refusal(
           "\"%s\" may be a comment or part of the path; put the path in quotes"
               .formatted(text.comment().strip()));
     }
-    if (!PLAIN.matcher(missingPart(intended)).matches()) {
+    if (!PLAIN.matcher(missingSuffix(intended)).matches()) {
       warnings.accept(
           "%s: the name of the new directory [%s] has spaces or special characters. Check that it is the intended one."
               .formatted(written.origin(), absolute(intended)));
@@ -122,7 +122,7 @@ record PathSettings(
   }
 
   private void requireClear(RawSetting written, String intended) {
-    Optional<String> problem = problem(written.text(), missingPart(intended));
+    Optional<String> problem = problem(written.text(), missingSuffix(intended));
     if (problem.isPresent()) {
       throw written.refusal(problem.get());
     }
@@ -142,7 +142,7 @@ record PathSettings(
   }
 
   /** Returns the end of a path that does not exist yet. Existing names are not second-guessed. */
-  private String missingPart(String path) {
+  private String missingSuffix(String path) {
     int end = path.length();
     while (end > 0 && !exists(path.substring(0, end))) {
       end = Math.max(0, path.lastIndexOf('/', end - 1));

@@ -15,13 +15,13 @@ import io.capstan.server.coordinator.crdt.SiblingsOperations;
 import io.capstan.server.coordinator.request.IdempotencyKeys;
 import io.capstan.server.coordinator.request.OperationRequest;
 import io.capstan.server.coordinator.request.OperationResponse;
-import io.capstan.server.coordinator.request.PackPart;
 import io.capstan.server.coordinator.request.PackPositions;
 import io.capstan.server.coordinator.request.PackedGetsResponse;
 import io.capstan.server.coordinator.request.PackedPutsResponse;
 import io.capstan.server.coordinator.request.PackedPutsResponse.Answered;
 import io.capstan.server.coordinator.request.PackedPutsResponse.Deferred;
 import io.capstan.server.coordinator.request.Routing;
+import io.capstan.server.coordinator.request.Subpack;
 import io.capstan.server.coordinator.strong.HistoryWrites;
 import io.capstan.server.coordinator.strong.ShardAddress;
 import io.capstan.server.coordinator.strong.StrongOperations;
@@ -122,30 +122,31 @@ public final class Coordinator {
   }
 
   /**
-   * Divides validated gets into parts, each with one admission check, one read point or quorum
-   * request, and one session token. The caller must start each part, and {@link #execute} the gets
-   * that it defers. No part fails, or blocks an event loop.
+   * Divides validated gets into subpacks, each with one admission check, one read point or quorum
+   * request, and one session token. The caller must start each subpack, and {@link #execute} the
+   * gets that it defers. No subpack fails, or blocks an event loop.
    *
    * @param first the get of the first key
    * @param began the arrival time, from which latency is measured
    */
-  public List<PackPart<PackedGetsResponse>> getAll(
+  public List<Subpack<PackedGetsResponse>> getAll(
       OperationRequest first, PackedGets gets, long began) {
-    List<PackPart<PackedGetsResponse>> parts = new ArrayList<>(divideGets(first, gets));
-    parts.replaceAll(
-        part ->
-            accounting.chargeGets(first, gets, began, part.recovering(Coordinator::refusedGets)));
-    return parts;
+    List<Subpack<PackedGetsResponse>> subpacks = new ArrayList<>(divideGets(first, gets));
+    subpacks.replaceAll(
+        subpack ->
+            accounting.chargeGets(
+                first, gets, began, subpack.recovering(Coordinator::refusedGets)));
+    return subpacks;
   }
 
   /**
-   * Works like {@link #getAll} for puts, whose parts each share a quorum write or a log command.
+   * Works like {@link #getAll} for puts, whose subpacks each share a quorum write or a log command.
    */
-  public List<PackPart<PackedPutsResponse>> putAll(
+  public List<Subpack<PackedPutsResponse>> putAll(
       OperationRequest first, PackedPuts puts, long began) {
-    List<PackPart<PackedPutsResponse>> parts = new ArrayList<>(dividePuts(first, puts));
-    parts.replaceAll(part -> accounting.chargePuts(first, puts, began, part));
-    return parts;
+    List<Subpack<PackedPutsResponse>> subpacks = new ArrayList<>(dividePuts(first, puts));
+    subpacks.replaceAll(subpack -> accounting.chargePuts(first, puts, began, subpack));
+    return subpacks;
   }
 
   /** See {@link Routing#withSliceOfKey}. */
@@ -153,7 +154,7 @@ public final class Coordinator {
     return Routing.withSliceOfKey(cluster.get(), header, key);
   }
 
-  private List<PackPart<PackedGetsResponse>> divideGets(OperationRequest first, PackedGets gets) {
+  private List<Subpack<PackedGetsResponse>> divideGets(OperationRequest first, PackedGets gets) {
     ClusterState state = cluster.get();
     try {
       Keyspace keyspace = keyspaceOfPack(state, first);
@@ -164,9 +165,9 @@ public final class Coordinator {
         Routing.checkStrong(first.header(), first.operation());
         return strong.getAll(state, keyspace, first, gets);
       }
-      return PackPart.whole(gets.getKeysCount(), PackedGetsResponse.ALL_DEFERRED);
+      return Subpack.whole(gets.getKeysCount(), PackedGetsResponse.ALL_DEFERRED);
     } catch (RuntimeException failure) {
-      return PackPart.whole(gets.getKeysCount(), refusedGets(failure));
+      return Subpack.whole(gets.getKeysCount(), refusedGets(failure));
     }
   }
 
@@ -174,7 +175,7 @@ public final class Coordinator {
     return PackedGetsResponse.refused(errorOf(failure));
   }
 
-  private List<PackPart<PackedPutsResponse>> dividePuts(OperationRequest first, PackedPuts puts) {
+  private List<Subpack<PackedPutsResponse>> dividePuts(OperationRequest first, PackedPuts puts) {
     ClusterState state = cluster.get();
     try {
       Keyspace keyspace = keyspaceOfPack(state, first);
@@ -190,12 +191,12 @@ public final class Coordinator {
     } catch (CapstanException refusal) {
       // The single path gives each put its own result.
     }
-    return PackPart.whole(puts.getKeysCount(), Deferred.UNSENT);
+    return Subpack.whole(puts.getKeysCount(), Deferred.UNSENT);
   }
 
-  private PackPart<PackedPutsResponse> strongPuts(
+  private Subpack<PackedPutsResponse> strongPuts(
       ClusterState state, Keyspace keyspace, OperationRequest first, PackedPuts puts) {
-    return new PackPart<PackedPutsResponse>(
+    return new Subpack<PackedPutsResponse>(
             PackPositions.all(puts.getKeysCount()),
             () ->
                 strong

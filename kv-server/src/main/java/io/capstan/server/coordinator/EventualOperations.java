@@ -21,9 +21,9 @@ import io.capstan.server.coordinator.eventual.UnstampedWrite;
 import io.capstan.server.coordinator.eventual.WriteStamps;
 import io.capstan.server.coordinator.request.OperationRequest;
 import io.capstan.server.coordinator.request.OperationResponse;
-import io.capstan.server.coordinator.request.PackPart;
 import io.capstan.server.coordinator.request.PackedGetsResponse;
 import io.capstan.server.coordinator.request.PackedPutsResponse;
+import io.capstan.server.coordinator.request.Subpack;
 import io.capstan.server.core.quorum.Footprints;
 import io.capstan.server.eventual.quorum.InFlightRuns;
 import io.capstan.server.eventual.quorum.SliceQuorums;
@@ -82,21 +82,21 @@ public final class EventualOperations implements EventualPath {
       Executor workers,
       ScheduledExecutorService timers,
       long budgetBytes) {
-    KeyspaceScheduler turns = new KeyspaceScheduler(workers);
+    KeyspaceScheduler scheduler = new KeyspaceScheduler(workers);
     InFlightRuns deadlines = new InFlightRuns(ticker, timers);
-    this.readBudget = new RowBudget(budgetBytes, turns, deadlines);
-    this.writeBudget = new RowBudget(Math.min(budgetBytes, WRITE_BYTES_MAX), turns, deadlines);
-    ReadResources resources = new ReadResources(readBudget, turns, deadlines, ticker);
+    this.readBudget = new RowBudget(budgetBytes, scheduler, deadlines);
+    this.writeBudget = new RowBudget(Math.min(budgetBytes, WRITE_BYTES_MAX), scheduler, deadlines);
+    ReadResources resources = new ReadResources(readBudget, scheduler, deadlines, ticker);
     this.self = self;
     this.roundTrips = roundTrips;
     this.stamps = stamps;
     this.retries = new PlacementRetries(placements, ticker, workers);
-    this.reads = new EventualReads(quorum, skew, checks, turns);
+    this.reads = new EventualReads(quorum, skew, checks, scheduler);
     this.packedGets = new PackedEventualGets(quorum, placements, skew, checks, readBudget);
     this.packedPuts = new PackedEventualPuts(quorum, placements, stamps, ticker, writeBudget);
     this.writes = new EventualWrites(quorum, stamps);
     this.siblings = new SiblingsOperations(quorum, resources, skew, reads, writes, workers);
-    this.scans = new EventualScans(quorum, siblings.pages(), skew, ticker, turns);
+    this.scans = new EventualScans(quorum, siblings.pages(), skew, ticker, scheduler);
   }
 
   @Override
@@ -112,19 +112,19 @@ public final class EventualOperations implements EventualPath {
   }
 
   @Override
-  public List<PackPart<PackedGetsResponse>> getAll(
+  public List<Subpack<PackedGetsResponse>> getAll(
       ClusterState state, Keyspace keyspace, OperationRequest first, PackedGets gets) {
     return PackingRules.allowsGets(keyspace, first.header())
         ? packedGets.getAll(new EventualContext(state, self, keyspace, first, roundTrips), gets)
-        : PackPart.whole(gets.getKeysCount(), PackedGetsResponse.ALL_DEFERRED);
+        : Subpack.whole(gets.getKeysCount(), PackedGetsResponse.ALL_DEFERRED);
   }
 
   @Override
-  public List<PackPart<PackedPutsResponse>> putAll(
+  public List<Subpack<PackedPutsResponse>> putAll(
       ClusterState state, Keyspace keyspace, OperationRequest first, PackedPuts puts) {
     return PackingRules.allowsPuts(keyspace, first.header(), puts)
         ? packedPuts.putAll(new EventualContext(state, self, keyspace, first, roundTrips), puts)
-        : PackPart.whole(puts.getKeysCount(), PackedPutsResponse.Deferred.UNSENT);
+        : Subpack.whole(puts.getKeysCount(), PackedPutsResponse.Deferred.UNSENT);
   }
 
   private CompletionStage<OperationResponse> run(

@@ -2,9 +2,9 @@ package io.capstan.server.coordinator;
 
 import io.capstan.server.coordinator.request.OperationRequest;
 import io.capstan.server.coordinator.request.OperationResponse;
-import io.capstan.server.coordinator.request.PackPart;
 import io.capstan.server.coordinator.request.PackedGetsResponse;
 import io.capstan.server.coordinator.request.PackedPutsResponse;
+import io.capstan.server.coordinator.request.Subpack;
 import io.capstan.server.metadata.ClusterState;
 import io.capstan.v1.Keyspace;
 import io.capstan.v1.PackedGets;
@@ -19,10 +19,10 @@ public interface EventualPath {
       ClusterState state, Keyspace keyspace, OperationRequest request);
 
   /** Divides packed gets. See {@link Coordinator#getAll}. */
-  List<PackPart<PackedGetsResponse>> getAll(
+  List<Subpack<PackedGetsResponse>> getAll(
       ClusterState state, Keyspace keyspace, OperationRequest first, PackedGets gets);
 
   /** Divides packed puts. See {@link Coordinator#putAll}. */
-  List<PackPart<PackedPutsResponse>> putAll(
+  List<Subpack<PackedPutsResponse>> putAll(
       ClusterState state, Keyspace keyspace, OperationRequest first, PackedPuts puts);
 }

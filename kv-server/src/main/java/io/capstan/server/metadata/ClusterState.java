@@ -323,7 +323,7 @@ public final class ClusterState {
     Stream<Shard> groups =
         metadata.hasMetadataGroup() ? groups().stream() : metadata.getShardsList().stream();
     return groups.anyMatch(
-            group -> takesPart(group, node) || group.getPlannedReplicasList().contains(node))
+            group -> participates(group, node) || group.getPlannedReplicasList().contains(node))
         || holdsSlices(node);
   }
 
@@ -337,7 +337,7 @@ public final class ClusterState {
   }
 
   /** Returns true if the node has a replica of the Raft group or is receiving one. */
-  public static boolean takesPart(Shard group, String node) {
+  public static boolean participates(Shard group, String node) {
     return group.getReplicasList().contains(node) || group.getNextReplicasList().contains(node);
   }
 

@@ -33,79 +33,87 @@ record AdminListener(AdminHttp http) implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(AdminListener.class);
 
   /** Binds the admin port. */
-  static AdminListener start(NodeComponents parts, RequestPath requests, UserAccounts users) {
-    ServerConfig config = parts.config;
+  static AdminListener start(NodeComponents components, RequestPath requests, UserAccounts users) {
+    ServerConfig config = components.config;
     return new AdminListener(
         AdminHttp.start(
             new HostPort(config.listen().host(), config.listen().adminPort()),
             config.limits().adminRequests(),
             AdminHttp.limits(config),
-            tls(parts),
-            pages(parts, requests, users)));
+            tls(components),
+            pages(components, requests, users)));
   }
 
   /** Asks for client certificates only if they are of use, because a browser may prompt for one. */
-  private static Optional<ServerTls> tls(NodeComponents parts) {
-    boolean identifiesUsers = parts.config.http().api() && parts.config.security().users();
-    return parts
+  private static Optional<ServerTls> tls(NodeComponents components) {
+    boolean identifiesUsers =
+        components.config.http().api() && components.config.security().users();
+    return components
         .connections
         .https()
         .map(
             context ->
                 identifiesUsers
-                    ? new ServerTls(context, Optional.of(parts.connections.revocation()))
+                    ? new ServerTls(context, Optional.of(components.connections.revocation()))
                     : new ServerTls(context));
   }
 
-  private static AdminPages pages(NodeComponents parts, RequestPath requests, UserAccounts users) {
-    Executor workers = parts.threads.workers();
-    Ticker ticker = parts.runtime.ticker();
+  private static AdminPages pages(
+      NodeComponents components, RequestPath requests, UserAccounts users) {
+    Executor workers = components.threads.workers();
+    Ticker ticker = components.runtime.ticker();
     Backend backend =
         new Backend(
             requests.gateway(),
             requests.clients(),
-            parts.view,
-            parts.access,
-            parts.runtime.clock(),
+            components.view,
+            components.access,
+            components.runtime.clock(),
             ticker,
-            parts.seams.timers());
+            components.seams.timers());
     return new AdminPages(
-        parts.metrics::scrape,
-        parts.liveness::notLive,
-        parts.management.health()::notReady,
-        new CanStopRoute(parts.self.getId(), stopSurvey(parts)::check),
+        components.metrics::scrape,
+        components.liveness::notLive,
+        components.management.health()::notReady,
+        new CanStopRoute(components.self.getId(), stopSurvey(components)::check),
         new ConsoleApi(
-            parts.self.getId(),
-            parts.view,
-            parts.management.status()::status,
-            parts.cluster.peers()::nodeStatus,
+            components.self.getId(),
+            components.view,
+            components.management.status()::status,
+            components.cluster.peers()::nodeStatus,
             workers,
             ticker),
         new Playground(
-            parts.config, backend, requests.operations(), parts.connections.https(), workers),
+            components.config,
+            backend,
+            requests.operations(),
+            components.connections.https(),
+            workers),
         new RestApi(
-            parts.config,
+            components.config,
             backend,
             new KeyspaceChanges(
-                parts.view,
-                parts.cluster.metadata(),
-                parts.rollout,
-                parts.access,
+                components.view,
+                components.cluster.metadata(),
+                components.rollout,
+                components.access,
                 users,
-                parts.backups.drops(),
+                components.backups.drops(),
                 workers)));
   }
 
   /** Uses this node's own metadata, because a read through the leader would write to its log. */
-  private static StopSurvey stopSurvey(NodeComponents parts) {
-    String self = parts.self.getId();
-    NodeStatus local = parts.management.status();
-    Executor workers = parts.threads.workers();
+  private static StopSurvey stopSurvey(NodeComponents components) {
+    String self = components.self.getId();
+    NodeStatus local = components.management.status();
+    Executor workers = components.threads.workers();
     var probe = GetNodeStatusRequest.newBuilder().setProbe(true).build();
     Supplier<CompletionStage<GetClusterResponse>> cluster =
         () ->
             supplyAsync(
-                () -> ClusterDiscovery.describe(self, parts.view.get(), shard -> "", node -> node),
+                () ->
+                    ClusterDiscovery.describe(
+                        self, components.view.get(), shard -> "", node -> node),
                 workers);
     return new StopSurvey(
         cluster,
@@ -113,8 +121,8 @@ record AdminListener(AdminHttp http) implements AutoCloseable {
         node ->
             node.equals(self)
                 ? local.probe(probe, workers)
-                : parts.cluster.peers().nodeStatus(node, probe),
-        parts.seams.timers());
+                : components.cluster.peers().nodeStatus(node, probe),
+        components.seams.timers());
   }
 
   /** Waits for the HTTP requests in flight, which may need the gRPC port to complete. */

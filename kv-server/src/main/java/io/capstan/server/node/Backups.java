@@ -2,7 +2,7 @@ package io.capstan.server.node;
 
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
-import io.capstan.server.cluster.backup.BackupCuts;
+import io.capstan.server.cluster.backup.BackupPoints;
 import io.capstan.server.cluster.backup.ClusterPauses;
 import io.capstan.server.cluster.backup.Release2Backups;
 import io.capstan.server.cluster.backup.StoreCheckpoints;
@@ -15,11 +15,11 @@ import java.util.HashSet;
 import java.util.Set;
 
 /**
- * The wiring of a node's part in backups: cuts, pauses of transactions, checkpoints of its stores,
- * and waits for followers.
+ * The wiring of a node's part in backups: snapshot points, pauses of transactions, checkpoints of
+ * its stores, and waits for followers.
  */
 record Backups(
-    BackupCuts cuts, ClusterPauses pauses, Release2Backups checkpoints, DropWaits drops) {
+    BackupPoints points, ClusterPauses pauses, Release2Backups checkpoints, DropWaits drops) {
   static Backups of(
       Seams seams,
       NodeStorage storage,
@@ -53,8 +53,8 @@ record Backups(
             seams.ticker(),
             seams.timers(),
             seams.random());
-    var cuts =
-        new BackupCuts(
+    var points =
+        new BackupPoints(
             localCheckpoints,
             transactions.snapshots(),
             cluster.view(),
@@ -63,7 +63,7 @@ record Backups(
             strong.states().sideloaded(),
             seams.ticker());
     return new Backups(
-        cuts, pauses, checkpoints, new DropWaits(seams.ticker(), seams.timers(), seams.random()));
+        points, pauses, checkpoints, new DropWaits(seams.ticker(), seams.timers(), seams.random()));
   }
 
   /** Ignores the writes that a rebuild defers, because they are not acknowledged. */

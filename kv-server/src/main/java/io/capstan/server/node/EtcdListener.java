@@ -49,16 +49,16 @@ record EtcdListener(
    *
    * @throws ConfigException if the port cannot be bound or kv-etcd is not on the class path
    */
-  static EtcdListener start(NodeComponents parts, RequestPath requests, CallTracker calls) {
-    ServerConfig config = parts.config;
+  static EtcdListener start(NodeComponents components, RequestPath requests, CallTracker calls) {
+    ServerConfig config = components.config;
     EtcdProvider provider = provider();
     var stopping = new AtomicBoolean();
-    SharedPort port = parts.connections.etcdPort();
+    SharedPort port = components.connections.etcdPort();
     EtcdProvider.Services services =
         provider.open(
-            settings(parts),
-            backend(parts, requests.gateway()::execute),
-            describe(parts, port, calls, requests.clients(), stopping));
+            settings(components),
+            backend(components, requests.gateway()::execute),
+            describe(components, port, calls, requests.clients(), stopping));
     var http = new HttpService(HTTP_LIMITS, services.http());
     try {
       RunningServer server =
@@ -68,7 +68,8 @@ record EtcdListener(
               services.outcomes(),
               services.policy(),
               http);
-      parts.readiness.listen(ready -> server.setServing(notReady(parts, ready).isEmpty()));
+      components.readiness.listen(
+          ready -> server.setServing(notReady(components, ready).isEmpty()));
       return new EtcdListener(
           server,
           http,
@@ -76,7 +77,7 @@ record EtcdListener(
           calls,
           stopping,
           config.timeouts().drain(),
-          parts.runtime.ticker());
+          components.runtime.ticker());
     } catch (RuntimeException e) {
       services.close().run();
       throw e;
@@ -90,46 +91,46 @@ record EtcdListener(
             () -> new ConfigException("etcd-port is set, but kv-etcd is not on the class path."));
   }
 
-  private static EtcdProvider.Settings settings(NodeComponents parts) {
-    EtcdConfig etcd = parts.config.etcd();
+  private static EtcdProvider.Settings settings(NodeComponents components) {
+    EtcdConfig etcd = components.config.etcd();
     return new EtcdProvider.Settings(
-        parts.self.getId(), parts.self.getAddress(), etcd.port(), etcd.keyspace());
+        components.self.getId(), components.self.getAddress(), etcd.port(), etcd.keyspace());
   }
 
   private static EtcdProvider.Backend backend(
-      NodeComponents parts, EtcdProvider.Operations gateway) {
+      NodeComponents components, EtcdProvider.Operations gateway) {
     return new EtcdProvider.Backend(
         gateway,
-        parts.access,
-        parts.view,
-        parts.cluster.metadata(),
-        parts.management.status(),
-        parts.threads.workers());
+        components.access,
+        components.view,
+        components.cluster.metadata(),
+        components.management.status(),
+        components.threads.workers());
   }
 
   private static EtcdProvider.Port describe(
-      NodeComponents parts,
+      NodeComponents components,
       SharedPort port,
       CallTracker calls,
       ClientMeters clients,
       AtomicBoolean stopping) {
     // The readiness check takes locks of the Raft groups, so probes report its latest result.
     var notReady = new AtomicReference<>(Optional.of("the node is starting"));
-    parts.readiness.listen(ready -> notReady.set(notReady(parts, ready)));
+    components.readiness.listen(ready -> notReady.set(notReady(components, ready)));
     return new EtcdProvider.Port(
-        parts.config.security().tls().isPresent(),
-        new Authenticator(parts.access, parts.config.security()),
+        components.config.security().tls().isPresent(),
+        new Authenticator(components.access, components.config.security()),
         calls,
         clients,
         port.memory(),
         port::currentLoop,
         () ->
             new NodeHealth(
-                parts.liveness.notLive(),
+                components.liveness.notLive(),
                 stopping.get()
                     ? Optional.of("the node is stopping")
                     : Objects.requireNonNull(notReady.get()),
-                !parts.storage.disk().writesAllowed(),
+                !components.storage.disk().writesAllowed(),
                 stopping.get()));
   }
 
@@ -137,8 +138,8 @@ record EtcdListener(
    * Returns why the etcd API is not ready. It has no local quorums, so it needs its leaders even in
    * a cut-off region.
    */
-  private static Optional<String> notReady(NodeComponents parts, boolean nodeIsReady) {
-    HealthChecks health = parts.management.health();
+  private static Optional<String> notReady(NodeComponents components, boolean nodeIsReady) {
+    HealthChecks health = components.management.health();
     return nodeIsReady ? health.unavailableShards() : health.notReady();
   }
 

@@ -12,9 +12,9 @@ import io.capstan.server.cluster.placement.SliceTransfers;
 import io.capstan.server.config.ServerConfig;
 import io.capstan.server.coordinator.request.OperationRequest;
 import io.capstan.server.coordinator.request.OperationResponse;
-import io.capstan.server.coordinator.request.PackPart;
 import io.capstan.server.coordinator.request.PackedGetsResponse;
 import io.capstan.server.coordinator.request.PackedPutsResponse;
+import io.capstan.server.coordinator.request.Subpack;
 import io.capstan.server.eventual.ingest.SliceSource;
 import io.capstan.server.eventual.merkle.KeyspaceSlice;
 import io.capstan.server.eventual.merkle.MerkleTree;
@@ -177,16 +177,16 @@ public final class EventualNode {
    * Divides packed gets that share the header of {@code get}. Any error defers them to {@link
    * #execute}.
    */
-  public List<PackPart<PackedGetsResponse>> getPacked(OperationRequest get, PackedGets gets) {
+  public List<Subpack<PackedGetsResponse>> getPacked(OperationRequest get, PackedGets gets) {
     try {
       ClusterState state = view.get();
       OperationHeader header = get.header();
       Keyspace keyspace = state.keyspace(header.getKeyspace(), header.getKeyspaceIncarnation());
       return shards.operations().getAll(state, keyspace, get, gets).stream()
-          .map(part -> part.recovering(failure -> PackedGetsResponse.ALL_DEFERRED))
+          .map(subpack -> subpack.recovering(failure -> PackedGetsResponse.ALL_DEFERRED))
           .toList();
     } catch (CapstanException refusal) {
-      return PackPart.whole(gets.getKeysCount(), PackedGetsResponse.ALL_DEFERRED);
+      return Subpack.whole(gets.getKeysCount(), PackedGetsResponse.ALL_DEFERRED);
     }
   }
 

@@ -36,7 +36,7 @@ import org.slf4j.LoggerFactory;
 final class Listeners {
   private static final Logger LOG = LoggerFactory.getLogger(Listeners.class);
 
-  private final NodeComponents parts;
+  private final NodeComponents components;
   private final RequestPath requests;
   private final UserAccounts users;
   private volatile @Nullable KeyValueService data;
@@ -46,17 +46,20 @@ final class Listeners {
   private volatile @Nullable AdminListener admin;
   private volatile @Nullable EtcdListener etcd;
 
-  Listeners(NodeComponents parts) {
-    this.parts = parts;
-    this.requests = RequestPath.of(parts, () -> data != null);
+  Listeners(NodeComponents components) {
+    this.components = components;
+    this.requests = RequestPath.of(components, () -> data != null);
     this.users =
         new UserAccounts(
-            parts.view, parts.cluster.metadata(), parts.cluster.peers(), parts.runtime.clock());
+            components.view,
+            components.cluster.metadata(),
+            components.cluster.peers(),
+            components.runtime.clock());
   }
 
   /** Binds the admin port. It serves rows once {@link #startGrpc} has been called. */
   void startAdmin() throws IOException {
-    admin = AdminListener.start(parts, requests, users);
+    admin = AdminListener.start(components, requests, users);
   }
 
   /**
@@ -66,13 +69,14 @@ final class Listeners {
    *     commands
    */
   RunningServer startGrpc(BooleanSupplier recovering) {
-    HostPort address = new HostPort(parts.config.listen().host(), parts.config.listen().port());
+    HostPort address =
+        new HostPort(components.config.listen().host(), components.config.listen().port());
     RunningServer listening =
-        parts
+        components
             .connections
             .servers(
                 ThreadCounts.ofThisMachine().serverLoops(),
-                parts.access,
+                components.access,
                 KeyValueService.outcomes(requests.clients()))
             .start(address, services(recovering));
     server = listening;
@@ -81,12 +85,14 @@ final class Listeners {
 
   /** Binds the etcd port, if one is configured. */
   void startEtcd() {
-    var calls = new CallTracker(parts.metrics.etcd(), parts.runtime.ticker());
+    var calls = new CallTracker(components.metrics.etcd(), components.runtime.ticker());
     EtcdListener listener =
-        parts.config.etcd().port() == 0 ? null : EtcdListener.start(parts, requests, calls);
+        components.config.etcd().port() == 0
+            ? null
+            : EtcdListener.start(components, requests, calls);
     etcd = listener;
-    parts.metrics.watch(Metric.ETCD_OPEN_CALLS, calls::open);
-    parts.metrics.watch(
+    components.metrics.watch(Metric.ETCD_OPEN_CALLS, calls::open);
+    components.metrics.watch(
         Metric.ETCD_WATCHERS,
         () -> listener == null ? 0 : listener.services().watchers().getAsInt());
   }
@@ -94,78 +100,80 @@ final class Listeners {
   private List<BindableService> services(BooleanSupplier recovering) {
     Greeter greeter =
         new Greeter(
-            parts.cluster.greeting(),
-            ClusterEntry.first(parts.config.cluster()),
-            parts.view,
+            components.cluster.greeting(),
+            ClusterEntry.first(components.config.cluster()),
+            components.view,
             recovering,
-            parts.cluster.addressChanges()::arrived,
-            () -> LeaderBalance.led(parts.strong.local().logs()));
+            components.cluster.addressChanges()::arrived,
+            () -> LeaderBalance.led(components.strong.local().logs()));
     PeerService peerService =
         new PeerService(
             greeter,
-            parts.view,
-            parts.cluster.metadata(),
-            new TermCheckHandler(parts.strong.raft(), parts.cluster.greeting().clusterId())::answer,
+            components.view,
+            components.cluster.metadata(),
+            new TermCheckHandler(
+                    components.strong.raft(), components.cluster.greeting().clusterId())
+                ::answer,
             new FreshnessHandler(
-                    parts.strong.local()::byLineage,
-                    parts.cluster.greeting().clusterId(),
-                    parts.runtime)
+                    components.strong.local()::byLineage,
+                    components.cluster.greeting().clusterId(),
+                    components.runtime)
                 ::answer,
             request ->
                 request.hasShardCommand()
-                    ? parts.transactions.answer(request)
-                    : parts.eventual.requests().answer(request),
+                    ? components.transactions.answer(request)
+                    : components.eventual.requests().answer(request),
             request ->
-                parts.strong.snapshots().answer(request).toBuilder()
-                    .setBusy(parts.threads.workerLag().isHigh())
+                components.strong.snapshots().answer(request).toBuilder()
+                    .setBusy(components.threads.workerLag().isHigh())
                     .build(),
             request ->
                 request.hasLoadChunk()
-                    ? parts.loads.fetcher().answer(request.getLoadChunk())
-                    : parts.bulk.answer(request),
-            () -> MetadataApplier.replica(parts.storage.strong().get()),
-            parts.strong.check()::answer,
-            request -> StaleDiskCheck.answer(request, parts.strong.raft(), parts.view),
-            parts.backups.checkpoints()::answer,
-            parts.recovery.survivor()::answer,
-            parts.runtime.clock(),
-            parts.threads.workers());
+                    ? components.loads.fetcher().answer(request.getLoadChunk())
+                    : components.bulk.answer(request),
+            () -> MetadataApplier.replica(components.storage.strong().get()),
+            components.strong.check()::answer,
+            request -> StaleDiskCheck.answer(request, components.strong.raft(), components.view),
+            components.backups.checkpoints()::answer,
+            components.recovery.survivor()::answer,
+            components.runtime.clock(),
+            components.threads.workers());
     this.peerService = peerService;
     return List.of(
         data(),
         new AdminService(
-            parts.self.getId(),
-            parts.view,
-            parts.cluster.metadata(),
-            parts.rollout,
-            parts.cluster.changes(),
-            parts.resharding.changes(),
-            parts.resharding.earlierClients(),
-            parts.recovery.requests()::recover,
-            parts.management.status(),
-            parts.management.administration(),
-            parts.access,
+            components.self.getId(),
+            components.view,
+            components.cluster.metadata(),
+            components.rollout,
+            components.cluster.changes(),
+            components.resharding.changes(),
+            components.resharding.earlierClients(),
+            components.recovery.requests()::recover,
+            components.management.status(),
+            components.management.administration(),
+            components.access,
             users,
-            parts.backups.drops(),
-            parts.transactions.pins().table(),
-            parts.threads.workers()),
+            components.backups.drops(),
+            components.transactions.readViews().table(),
+            components.threads.workers()),
         new BackupService(
-            parts.backups.checkpoints(),
-            parts.backups.cuts(),
-            parts.backups.pauses(),
-            parts.loads.requests()::answer,
+            components.backups.checkpoints(),
+            components.backups.points(),
+            components.backups.pauses(),
+            components.loads.requests()::answer,
             users,
-            parts.access,
-            parts.threads.backup()),
+            components.access,
+            components.threads.backup()),
         tunnels(),
         peerService);
   }
 
   private TunnelService tunnels() {
     TunnelQuota quota = new TunnelQuota();
-    parts.metrics.watch(Metric.TUNNELS_OPEN, quota::open);
-    parts.metrics.count(Metric.TUNNELS_REFUSED, quota::refusals);
-    TunnelService service = new TunnelService(this::tunnelDestination, parts.access, quota);
+    components.metrics.watch(Metric.TUNNELS_OPEN, quota::open);
+    components.metrics.count(Metric.TUNNELS_REFUSED, quota::refusals);
+    TunnelService service = new TunnelService(this::tunnelDestination, components.access, quota);
     tunnels = service;
     return service;
   }
@@ -175,22 +183,22 @@ final class Listeners {
    */
   private Optional<String> tunnelDestination(String address) {
     RunningServer listening = server;
-    return listening != null && address.equals(parts.self.getAddress())
+    return listening != null && address.equals(components.self.getAddress())
         ? Optional.of(listening.localAddress())
-        : Optional.of(address).filter(parts.view.addresses()::containsValue);
+        : Optional.of(address).filter(components.view.addresses()::containsValue);
   }
 
   private KeyValueService data() {
     KeyValueService service =
-        requests.newService(parts.config, parts.runtime, parts.seams.substitutes());
+        requests.newService(components.config, components.runtime, components.seams.substitutes());
     data = service;
-    parts.metrics.count(Metric.FRAMES_DROPPED, service::droppedFrames);
+    components.metrics.count(Metric.FRAMES_DROPPED, service::droppedFrames);
     return service;
   }
 
   /** Stops accepting requests, drains the requests in flight, and closes the ports. */
   void close() {
-    Optional.ofNullable(admin).ifPresent(http -> http.drain(parts.config.timeouts().drain()));
+    Optional.ofNullable(admin).ifPresent(http -> http.drain(components.config.timeouts().drain()));
     Optional.ofNullable(etcd).ifPresent(EtcdListener::close);
     Optional.ofNullable(tunnels).ifPresent(TunnelService::close);
     RunningServer listening = server;
@@ -200,8 +208,8 @@ final class Listeners {
       service.endPipelines();
       peerService.endStreams();
       try {
-        if (!listening.drain(parts.config.timeouts().drain())) {
-          LOG.warn("some calls did not end within {}", parts.config.timeouts().drain());
+        if (!listening.drain(components.config.timeouts().drain())) {
+          LOG.warn("some calls did not end within {}", components.config.timeouts().drain());
         }
       } catch (InterruptedException e) {
         Thread.currentThread().interrupt();

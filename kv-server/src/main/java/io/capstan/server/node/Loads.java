@@ -15,41 +15,41 @@ record Loads(
     implements AutoCloseable {
   private static final int THREADS = 4;
 
-  static Loads of(NodeComponents parts) throws IOException {
-    NodeStorage storage = parts.storage;
-    StrongShards strong = parts.strong;
+  static Loads of(NodeComponents components) throws IOException {
+    NodeStorage storage = components.storage;
+    StrongShards strong = components.strong;
     ExecutorService threads = NodeThreads.fixed("capstan-load", THREADS);
     var files =
         new ReceivedFiles(
-            parts.seams.files(), new LoadPaths(storage.directory().loads()), storage.disk());
+            components.seams.files(), new LoadPaths(storage.directory().loads()), storage.disk());
     var shards =
         new ShardLoader(
             files,
             strong.local(),
-            parts.transactions.leaders(),
+            components.transactions.leaders(),
             storage.strong(),
-            parts.runtime.ticker());
+            components.runtime.ticker());
     var fetcher =
         new FileFetcher(
-            parts.config.cluster().clusterId(),
+            components.config.cluster().clusterId(),
             files,
-            parts.cluster.peers(),
+            components.cluster.peers(),
             threads,
-            parts.threads.backup());
+            components.threads.backup());
     strong.states().sideloaded().fetchWith(fetcher::request);
     return new Loads(
         new LoadRequests(
-            parts.view,
-            parts.cluster.metadata(),
+            components.view,
+            components.cluster.metadata(),
             shards,
-            parts.eventual.newLoader(files),
+            components.eventual.newLoader(files),
             storage.ioBudget(),
             strong.local()::clockMillis,
             threads),
         fetcher,
         new LoadCleanup(
-            parts.self.getId(),
-            parts.view,
+            components.self.getId(),
+            components.view,
             shards,
             strong.raft(),
             strong.restore()::isCopying,

@@ -21,83 +21,94 @@ import io.capstan.server.strong.raft.host.RaftHost;
 /** The wiring of a node's health checks, status reports and administrative operations. */
 record Management(HealthChecks health, NodeStatus status, NodeAdministration administration) {
   /** Wires the components and registers their metrics. */
-  static Management of(NodeComponents parts) {
-    Seams seams = parts.seams;
-    StrongShards strong = parts.strong;
-    DiskGuard disk = parts.storage.disk();
-    Upgrade upgrade = parts.cluster.upgrade();
-    NodeSpace space = new NodeSpace(parts.view, parts.storage.strong(), parts.storage.eventual());
-    space.watch(parts.metrics);
-    new FeedGauges(parts.view, strong.local()).watch(parts.metrics);
+  static Management of(NodeComponents components) {
+    Seams seams = components.seams;
+    StrongShards strong = components.strong;
+    DiskGuard disk = components.storage.disk();
+    Upgrade upgrade = components.cluster.upgrade();
+    NodeSpace space =
+        new NodeSpace(components.view, components.storage.strong(), components.storage.eventual());
+    space.watch(components.metrics);
+    new FeedGauges(components.view, strong.local()).watch(components.metrics);
     var compactions =
         new RequestedCompactions(
-            space, disk::usableBytes, seams.random()::nextLong, parts.threads.compacting());
+            space, disk::usableBytes, seams.random()::nextLong, components.threads.compacting());
     var usage =
         new UsageReport(
-            disk, space, compactions, parts.requests, parts.rates, parts.metrics.staleness());
-    HealthChecks health = health(parts);
+            disk,
+            space,
+            compactions,
+            components.requests,
+            components.rates,
+            components.metrics.staleness());
+    HealthChecks health = health(components);
     return new Management(
         health,
         new NodeStatus(
-            parts.self,
-            parts.view,
+            components.self,
+            components.view,
             health,
-            replicas(parts),
+            replicas(components),
             usage,
-            regions(parts),
-            parts.bulk.operations(),
-            parts.resharding.policy()::status,
+            regions(components),
+            components.bulk.operations(),
+            components.resharding.policy()::status,
             upgrade,
-            parts.readiness,
+            components.readiness,
             new PeerProbe(
-                () -> parts.view.others(parts.self.getId()),
-                parts.cluster.peers()::clock,
+                () -> components.view.others(components.self.getId()),
+                components.cluster.peers()::clock,
                 seams.timers()),
             seams.ticker()),
         new NodeAdministration(
-            parts.view,
+            components.view,
             strong.local(),
             strong.commands(),
             strong.restore(),
-            parts.eventual.newInspection(
+            components.eventual.newInspection(
                 new BackgroundScans(
-                    parts.threads.hashing(), parts.storage.ioBudget(), parts.bulk.operations()),
+                    components.threads.hashing(),
+                    components.storage.ioBudget(),
+                    components.bulk.operations()),
                 seams.timers()),
             compactions,
             upgrade));
   }
 
-  private static HealthChecks health(NodeComponents parts) {
-    StrongShards strong = parts.strong;
+  private static HealthChecks health(NodeComponents components) {
+    StrongShards strong = components.strong;
     HealthChecks health =
         new HealthChecks(
-            parts.self,
-            parts.view,
+            components.self,
+            components.view,
             strong.local(),
             strong.restore(),
-            parts.eventual.status(),
+            components.eventual.status(),
             strong.raft(),
             strong.states().metadataLineage(),
-            parts.connections.certificates(),
+            components.connections.certificates(),
             new RegionalReadiness(
-                parts.self.getId(), parts.clocks::isResponding, parts.seams.ticker()));
-    parts.metrics.watch(Metric.RAFT_LEADERLESS, health::leaderlessGroups);
-    parts.metrics.watch(Metric.RAFT_FAILED, health::failedGroups);
+                components.self.getId(),
+                components.clocks::isResponding,
+                components.seams.ticker()));
+    components.metrics.watch(Metric.RAFT_LEADERLESS, health::leaderlessGroups);
+    components.metrics.watch(Metric.RAFT_FAILED, health::failedGroups);
     return health;
   }
 
-  private static RegionReport regions(NodeComponents parts) {
-    String self = parts.self.getId();
-    parts.view.listen(state -> parts.traffic.follow(state.regionOf(self), parts.view.members()));
+  private static RegionReport regions(NodeComponents components) {
+    String self = components.self.getId();
+    components.view.listen(
+        state -> components.traffic.follow(state.regionOf(self), components.view.members()));
     var report =
         new RegionReport(
             self,
-            parts.view,
-            parts.clocks::isResponding,
-            node -> followerLagMillis(parts.strong.raft(), node),
-            parts.eventual.status()::regionLag,
-            parts.traffic);
-    report.watch(parts.metrics);
+            components.view,
+            components.clocks::isResponding,
+            node -> followerLagMillis(components.strong.raft(), node),
+            components.eventual.status()::regionLag,
+            components.traffic);
+    report.watch(components.metrics);
     return report;
   }
 
@@ -108,22 +119,23 @@ record Management(HealthChecks health, NodeStatus status, NodeAdministration adm
         .reduce(0, Math::max);
   }
 
-  private static ReplicaReport replicas(NodeComponents parts) {
-    StrongShards strong = parts.strong;
+  private static ReplicaReport replicas(NodeComponents components) {
+    StrongShards strong = components.strong;
     var usage =
-        new ReplicaUsage(parts.self.getId(), parts.view, parts.storage.strong(), parts.load);
-    usage.watch(parts.metrics);
+        new ReplicaUsage(
+            components.self.getId(), components.view, components.storage.strong(), components.load);
+    usage.watch(components.metrics);
     ReplicaReport report =
         new ReplicaReport(
             strong.local(),
             strong.restore(),
-            parts.eventual.status(),
+            components.eventual.status(),
             strong.raft(),
             strong.states().metadataLineage(),
             usage,
-            parts.resharding.migrations(),
+            components.resharding.migrations(),
             strong.check()::differences);
-    parts.metrics.count(Metric.COPIED, report::copiedBytes);
+    components.metrics.count(Metric.COPIED, report::copiedBytes);
     return report;
   }
 }

@@ -37,7 +37,7 @@ public final class Node implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(Node.class);
   private static final long HOUSEKEEPING_MILLIS = 1000;
 
-  private final NodeComponents parts;
+  private final NodeComponents components;
   private final Listeners listeners;
   private final CompletableFuture<Void> stopped = new CompletableFuture<>();
   // True while the local metadata log may still contain unapplied membership commands.
@@ -53,8 +53,8 @@ public final class Node implements AutoCloseable {
    * @throws io.capstan.server.storage.StoreException if a row store cannot be opened
    */
   public Node(ServerConfig config, Seams seams) throws IOException {
-    parts = new NodeComponents(config, seams, stopped::completeExceptionally);
-    listeners = new Listeners(parts);
+    components = new NodeComponents(config, seams, stopped::completeExceptionally);
+    listeners = new Listeners(components);
   }
 
   /**
@@ -65,97 +65,103 @@ public final class Node implements AutoCloseable {
    */
   public void start() throws IOException {
     listeners.startAdmin();
-    var unused = new MetadataApplier(parts.storage.strong().get(), parts.view::advance).restore();
+    var unused =
+        new MetadataApplier(components.storage.strong().get(), components.view::advance).restore();
     // A node with a stale disk must not serve anything.
-    Fence fence = parts.cluster.fence();
+    Fence fence = components.cluster.fence();
     Map<Long, Long> knownIndexes =
-        StaleDiskCheck.ask(parts.view.get(), parts.self, parts.cluster.peers(), fence::noteOwnLoss);
+        StaleDiskCheck.ask(
+            components.view.get(), components.self, components.cluster.peers(), fence::noteOwnLoss);
     fence.requireNotLost();
-    parts.strong.raft().requireLatest(knownIndexes);
+    components.strong.raft().requireLatest(knownIndexes);
     RunningServer listening = listeners.startGrpc(() -> recovering.getAsBoolean());
-    parts.strong.raft().start();
+    components.strong.raft().start();
     startFreshnessProbes();
-    parts.view.listen(this::follow);
+    components.view.listen(this::follow);
 
-    parts.liveness.beat(); // From here on, liveness requires the periodic tasks to run.
-    parts.threads.repeat(this::submitPeriodicTasks, HOUSEKEEPING_MILLIS);
-    parts.storage.startReclaiming(parts.threads.compacting());
+    components.liveness.beat(); // From here on, liveness requires the periodic tasks to run.
+    components.threads.repeat(this::submitPeriodicTasks, HOUSEKEEPING_MILLIS);
+    components.storage.startReclaiming(components.threads.compacting());
     listeners.startEtcd();
     enter();
-    parts.readiness.start(
-        () -> parts.management.health().notReady().isEmpty(), listening::setServing);
+    components.readiness.start(
+        () -> components.management.health().notReady().isEmpty(), listening::setServing);
     LOG.info(
         "node {} of cluster {} listens on {}",
-        parts.self.getId(),
-        parts.cluster.greeting().clusterId(),
-        parts.self.getAddress());
+        components.self.getId(),
+        components.cluster.greeting().clusterId(),
+        components.self.getAddress());
   }
 
   private void startFreshnessProbes() {
-    Timeouts timeouts = parts.config.timeouts();
-    parts.strong.local().onFreshnessDemand(parts.strong.freshness()::wake);
-    parts.strong.freshness().start(timeouts.freshnessInterval(), timeouts.freshnessContinuous());
+    Timeouts timeouts = components.config.timeouts();
+    components.strong.local().onFreshnessDemand(components.strong.freshness()::wake);
+    components
+        .strong
+        .freshness()
+        .start(timeouts.freshnessInterval(), timeouts.freshnessContinuous());
   }
 
   /** Submits the tasks together, so that each thread wakes once. They fail independently. */
   private void submitPeriodicTasks() {
-    if (parts.runtime.diskStalls().isStalled()) {
+    if (components.runtime.diskStalls().isStalled()) {
       // The tasks may be waiting for the disk, which a restart would not fix.
-      parts.liveness.beat();
+      components.liveness.beat();
     }
     List.<Runnable>of(
             this::runHousekeeping,
-            parts.liveness::beat,
-            parts.requests::sampleIfDue,
-            parts.connections::refresh)
-        .forEach(parts.threads.membership()::execute);
-    parts.threads.purging().execute(parts.strong.purges()::run);
-    parts
+            components.liveness::beat,
+            components.requests::sampleIfDue,
+            components.connections::refresh)
+        .forEach(components.threads.membership()::execute);
+    components.threads.purging().execute(components.strong.purges()::run);
+    components
         .threads
         .purging()
-        .execute(() -> parts.bulk.exports().expire(!parts.storage.disk().writesAllowed()));
-    parts.threads.workers().execute(parts.transactions::sweep);
+        .execute(
+            () -> components.bulk.exports().expire(!components.storage.disk().writesAllowed()));
+    components.threads.workers().execute(components.transactions::sweep);
   }
 
   private void follow(ClusterState state) {
-    Optional<CapstanException> refusal = state.refusal(parts.self);
+    Optional<CapstanException> refusal = state.refusal(components.self);
     boolean wasMember = member;
-    member = state.node(parts.self.getId()).isPresent();
-    if (parts.cluster.fence().isLost()) {
-      parts.cluster.fence().stopNode();
+    member = state.node(components.self.getId()).isPresent();
+    if (components.cluster.fence().isLost()) {
+      components.cluster.fence().stopNode();
     } else if (wasMember && !member) {
-      stopped.completeExceptionally(ClusterEntry.removed(parts.self.getId()));
+      stopped.completeExceptionally(ClusterEntry.removed(components.self.getId()));
     } else if (refusal.isPresent()) {
       stopped.completeExceptionally(refusal.get());
     } else {
-      parts.threads.membership().execute(parts.cluster.upgrade()::follow);
-      parts.threads.membership().execute(parts.placement::follow);
-      parts.threads.membership().execute(parts.readiness::recheck);
+      components.threads.membership().execute(components.cluster.upgrade()::follow);
+      components.threads.membership().execute(components.placement::follow);
+      components.threads.membership().execute(components.readiness::recheck);
     }
   }
 
   private void enter() {
     ClusterEntry entry =
         new ClusterEntry(
-            parts.config.cluster(),
-            parts.self,
-            parts.strong.raft(),
-            parts.strong.states(),
-            parts.view,
-            parts.cluster.metadata(),
+            components.config.cluster(),
+            components.self,
+            components.strong.raft(),
+            components.strong.states(),
+            components.view,
+            components.cluster.metadata(),
             new MetadataFollower(
-                parts.cluster.greeting().clusterId(),
-                parts.self,
-                parts.view,
-                parts.cluster.peers(),
-                parts.storage.strong(),
-                parts.runtime.random(),
-                parts.seams.timers(),
-                parts.threads.membership()),
+                components.cluster.greeting().clusterId(),
+                components.self,
+                components.view,
+                components.cluster.peers(),
+                components.storage.strong(),
+                components.runtime.random(),
+                components.seams.timers(),
+                components.threads.membership()),
             this::recordLostDisk,
-            parts.cluster.peers(),
-            parts.threads.timer(),
-            parts.threads.membership());
+            components.cluster.peers(),
+            components.threads.timer(),
+            components.threads.membership());
     BooleanSupplier stillRecovering = entry.recovering();
     Futures.onCompletion(
         entry.start(),
@@ -169,7 +175,7 @@ public final class Node implements AutoCloseable {
 
   private void recordLostDisk() {
     try {
-      parts.storage.completeness().lost("its disk was replaced", parts.runtime.random());
+      components.storage.completeness().lost("its disk was replaced", components.runtime.random());
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
@@ -180,25 +186,25 @@ public final class Node implements AutoCloseable {
       return;
     }
     // Retry failed replicas: the cause of the failure may have cleared.
-    parts.strong.raft().reopen(parts.storage.strong()::reopen);
-    parts.cluster.upgrade().follow();
-    parts.placement.run();
-    if (parts.strong.leadsMetadata()) {
-      parts.recovery.requests().removeLostMembers();
-      parts.rollout.resume(parts.view.get());
+    components.strong.raft().reopen(components.storage.strong()::reopen);
+    components.cluster.upgrade().follow();
+    components.placement.run();
+    if (components.strong.leadsMetadata()) {
+      components.recovery.requests().removeLostMembers();
+      components.rollout.resume(components.view.get());
     }
-    parts.resharding.earlierClients().flush();
-    parts.resharding.policy().run();
-    parts.cluster.addressChanges().run();
-    parts.strong.restore().run(parts.view.get());
-    if (parts.backups.checkpoints().hasOpen()) {
-      parts.threads.backup().execute(parts.backups.checkpoints()::endIdle);
+    components.resharding.earlierClients().flush();
+    components.resharding.policy().run();
+    components.cluster.addressChanges().run();
+    components.strong.restore().run(components.view.get());
+    if (components.backups.checkpoints().hasOpen()) {
+      components.threads.backup().execute(components.backups.checkpoints()::endIdle);
     }
-    parts.loads.cleanup().start();
-    parts.strong.check().run(parts.view.get());
-    parts.readiness.recheck();
-    parts.strong.housekeeping().replicateKeyspaces(parts.view.get());
-    parts.strong.housekeeping().tick();
+    components.loads.cleanup().start();
+    components.strong.check().run(components.view.get());
+    components.readiness.recheck();
+    components.strong.housekeeping().replicateKeyspaces(components.view.get());
+    components.strong.housekeeping().tick();
   }
 
   /** Returns a stage that completes when the node is closed, or fails with a fatal error. */
@@ -212,32 +218,32 @@ public final class Node implements AutoCloseable {
     if (!closing.compareAndSet(false, true)) {
       return;
     }
-    LOG.info("Stopping node {}", parts.self.getId());
-    parts.management.health().beginShutdown();
-    close(parts.eventual::beginShutdown);
-    close(() -> parts.strong.raft().handOver(new LeaderRanks(parts.view.get())::of));
+    LOG.info("Stopping node {}", components.self.getId());
+    components.management.health().beginShutdown();
+    close(components.eventual::beginShutdown);
+    close(() -> components.strong.raft().handOver(new LeaderRanks(components.view.get())::of));
     listeners.close();
-    parts.strong.freshness().close();
-    parts.strong.local().close();
+    components.strong.freshness().close();
+    components.strong.local().close();
     for (AutoCloseable part :
         List.<AutoCloseable>of(
-            parts.recovery,
-            parts.bulk,
-            parts.backups.checkpoints(),
-            parts.loads,
-            parts.eventual,
-            parts.strong.raft(),
-            parts.cluster.peers(),
-            parts.channels,
-            parts.storage.disk(),
-            parts.storage.strong(),
-            parts.eventual::closeStore,
-            parts.storage.directory(),
-            parts.tracing,
-            parts.metrics)) {
+            components.recovery,
+            components.bulk,
+            components.backups.checkpoints(),
+            components.loads,
+            components.eventual,
+            components.strong.raft(),
+            components.cluster.peers(),
+            components.channels,
+            components.storage.disk(),
+            components.storage.strong(),
+            components.eventual::closeStore,
+            components.storage.directory(),
+            components.tracing,
+            components.metrics)) {
       close(part);
     }
-    parts.threads.close();
+    components.threads.close();
     stopped.complete(null);
   }
 

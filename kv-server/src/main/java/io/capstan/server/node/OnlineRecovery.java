@@ -11,36 +11,36 @@ import java.util.concurrent.ExecutorService;
 /** The wiring of a node's two roles in a recovery. Their threads start with the first request. */
 record OnlineRecovery(Survivor survivor, RecoveryRequests requests, List<ExecutorService> threads)
     implements AutoCloseable {
-  static OnlineRecovery of(NodeComponents parts) {
-    Membership cluster = parts.cluster;
-    StrongShards strong = parts.strong;
+  static OnlineRecovery of(NodeComponents components) {
+    Membership cluster = components.cluster;
+    StrongShards strong = components.strong;
     ExecutorService steps = NodeThreads.fixed("capstan-recovery-step", 1);
     ExecutorService runs = NodeThreads.fixed("capstan-recovery", 1);
     var groups =
         new SealedGroups(
-            parts.self,
+            components.self,
             strong.raft(),
             strong.states(),
-            parts.storage.strong(),
+            components.storage.strong(),
             lineage ->
                 CompletableFuture.runAsync(
-                    () -> strong.local().leave(lineage), parts.threads.membership()),
-            parts.runtime.shardClock()::millis);
+                    () -> strong.local().leave(lineage), components.threads.membership()),
+            components.runtime.shardClock()::millis);
     var environment =
         new RecoveryEnvironment(
-            parts.view,
+            components.view,
             cluster.peers()::recover,
             cluster.metadata(),
-            parts.transactions.leaders(),
-            parts.seams.ticker(),
-            parts.seams.clock());
+            components.transactions.leaders(),
+            components.seams.ticker(),
+            components.seams.clock());
     return new OnlineRecovery(
         new Survivor(
-            parts.view,
+            components.view,
             cluster.peers(),
             cluster.fence(),
             groups,
-            parts.storage.completeness(),
+            components.storage.completeness(),
             steps),
         new RecoveryRequests(environment, runs),
         List.of(runs, steps));

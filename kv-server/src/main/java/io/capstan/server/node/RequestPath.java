@@ -36,21 +36,21 @@ record RequestPath(
     Gateway gateway,
     ClientMeters clients) {
   /** Wires the components. The gateway rejects requests until {@code started} returns true. */
-  static RequestPath of(NodeComponents parts, BooleanSupplier started) {
+  static RequestPath of(NodeComponents components, BooleanSupplier started) {
     RequestPath path =
         of(
-            parts.config,
-            parts.view,
-            () -> stateIfStarted(parts, started),
-            coordinator(parts),
-            parts.access,
-            forwarder(parts),
-            (node, request) -> merges(parts, node, request),
-            parts.transactions,
-            parts.metrics.newClientMeters(name -> parts.view.get().hasKeyspace(name)),
-            parts.runtime);
-    parts.metrics.count(Metric.REQUEST_FORWARDED, path.nodes::forwarded);
-    parts.metrics.count(Metric.REQUEST_RELAYED, path.gateway::relayed);
+            components.config,
+            components.view,
+            () -> stateIfStarted(components, started),
+            coordinator(components),
+            components.access,
+            forwarder(components),
+            (node, request) -> merges(components, node, request),
+            components.transactions,
+            components.metrics.newClientMeters(name -> components.view.get().hasKeyspace(name)),
+            components.runtime);
+    components.metrics.count(Metric.REQUEST_FORWARDED, path.nodes::forwarded);
+    components.metrics.count(Metric.REQUEST_RELAYED, path.gateway::relayed);
     return path;
   }
 
@@ -101,33 +101,36 @@ record RequestPath(
   }
 
   /** The admin port opens before the stale-disk check, until which no row may be served. */
-  private static ClusterState stateIfStarted(NodeComponents parts, BooleanSupplier started) {
+  private static ClusterState stateIfStarted(NodeComponents components, BooleanSupplier started) {
     if (!started.getAsBoolean()) {
       throw CapstanException.of(Failure.UNAVAILABLE, "this node is starting; try again");
     }
-    return parts.view.get();
+    return components.view.get();
   }
 
   private static CompletionStage<ReadMergesResponse> merges(
-      NodeComponents parts, String node, ReadMergesRequest request) {
-    return node.equals(parts.self.getId())
+      NodeComponents components, String node, ReadMergesRequest request) {
+    return node.equals(components.self.getId())
         ? completedFuture(request)
             .thenComposeAsync(
                 read ->
-                    parts.management.administration().merges(read.getKeyspaceIncarnation(), read),
-                parts.threads.workers())
-        : parts.cluster.peers().readMerges(node, request);
+                    components
+                        .management
+                        .administration()
+                        .merges(read.getKeyspaceIncarnation(), read),
+                components.threads.workers())
+        : components.cluster.peers().readMerges(node, request);
   }
 
-  private static Forwarder forwarder(NodeComponents parts) {
+  private static Forwarder forwarder(NodeComponents components) {
     return new ForwardingLinks(
-        parts.channels,
-        parts.view::addresses,
-        () -> context(parts.view.get()),
-        parts.cluster.greeting(),
-        parts.config.timeouts().peerHello(),
-        parts.runtime.ticker(),
-        parts.threads.timer());
+        components.channels,
+        components.view::addresses,
+        () -> context(components.view.get()),
+        components.cluster.greeting(),
+        components.config.timeouts().peerHello(),
+        components.runtime.ticker(),
+        components.threads.timer());
   }
 
   private static RequestContext context(ClusterState state) {
@@ -139,23 +142,24 @@ record RequestPath(
         .build();
   }
 
-  private static Coordinator coordinator(NodeComponents parts) {
+  private static Coordinator coordinator(NodeComponents components) {
     return new Coordinator(
-        parts.view,
-        parts.eventual.placements(),
-        parts.storage.disk(),
-        parts.rates,
+        components.view,
+        components.eventual.placements(),
+        components.storage.disk(),
+        components.rates,
         new RequestAccounting(
-            parts.view,
-            parts.inFlight,
-            parts.rates,
-            parts.metrics,
+            components.view,
+            components.inFlight,
+            components.rates,
+            components.metrics,
             new SlowRequests(
-                parts.config.log().slowRequests(), parts.eventual.replicaTimes()::longest),
-            parts.tracing,
-            parts.runtime.ticker()),
-        parts.transactions.operations(),
-        parts.eventual.operations(),
-        parts.runtime.ticker());
+                components.config.log().slowRequests(),
+                components.eventual.replicaTimes()::longest),
+            components.tracing,
+            components.runtime.ticker()),
+        components.transactions.operations(),
+        components.eventual.operations(),
+        components.runtime.ticker());
   }
 }

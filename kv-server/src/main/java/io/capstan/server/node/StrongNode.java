@@ -16,9 +16,9 @@ import io.capstan.server.coordinator.admission.RequestRates;
 import io.capstan.server.coordinator.admission.SlowRequests;
 import io.capstan.server.coordinator.request.OperationRequest;
 import io.capstan.server.coordinator.request.OperationResponse;
-import io.capstan.server.coordinator.request.PackPart;
 import io.capstan.server.coordinator.request.PackedGetsResponse;
 import io.capstan.server.coordinator.request.PackedPutsResponse;
+import io.capstan.server.coordinator.request.Subpack;
 import io.capstan.server.frontend.grpc.ClusterDiscovery;
 import io.capstan.server.frontend.grpc.KeyValueService;
 import io.capstan.server.log.LogAppliers;
@@ -224,7 +224,7 @@ public final class StrongNode {
   /** Deletes the replica of a removed shard, whose log has stopped. */
   public void remove(int shard, long lineage) {
     shards.leave(lineage);
-    states.parts(shard).rows().close();
+    states.components(shard).rows().close();
     ShardContents.remove(rows, new ShardKeys(shard));
   }
 
@@ -259,15 +259,15 @@ public final class StrongNode {
     }
 
     @Override
-    public List<PackPart<PackedGetsResponse>> getAll(
+    public List<Subpack<PackedGetsResponse>> getAll(
         ClusterState state, Keyspace keyspace, OperationRequest first, PackedGets gets) {
-      return PackPart.whole(gets.getKeysCount(), PackedGetsResponse.ALL_DEFERRED);
+      return Subpack.whole(gets.getKeysCount(), PackedGetsResponse.ALL_DEFERRED);
     }
 
     @Override
-    public List<PackPart<PackedPutsResponse>> putAll(
+    public List<Subpack<PackedPutsResponse>> putAll(
         ClusterState state, Keyspace keyspace, OperationRequest first, PackedPuts puts) {
-      return PackPart.whole(puts.getKeysCount(), PackedPutsResponse.Deferred.UNSENT);
+      return Subpack.whole(puts.getKeysCount(), PackedPutsResponse.Deferred.UNSENT);
     }
   }
 }

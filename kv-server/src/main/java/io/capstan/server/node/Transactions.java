@@ -40,7 +40,7 @@ record Transactions(
     LeaderCalls leaders,
     Resolver resolver,
     TransactionCoordinator coordinator,
-    SnapshotParticipant pins,
+    SnapshotParticipant readViews,
     SnapshotCoordinator snapshots,
     StrongOperations operations) {
   static Transactions of(
@@ -62,7 +62,7 @@ record Transactions(
         new Participant(
             shards::replica, known, running, lockWaits, disk, shardTime, seams.timers(), workers);
     LongSupplier randomIds = runtime.random()::nextLong;
-    var pins =
+    var readViews =
         new SnapshotParticipant(
             view,
             shards::replica,
@@ -72,7 +72,7 @@ record Transactions(
             seams.timers(),
             workers,
             randomIds);
-    var local = new KeyspaceCommands(view, pins.orElse(participant), seams.timers(), workers);
+    var local = new KeyspaceCommands(view, readViews.orElse(participant), seams.timers(), workers);
     LeaderCalls leaders = new LeaderCalls(id, view, shards::leader, local, links, runtime);
     Resolver resolver = new Resolver(view, shards::replica, known, leaders, seams.ticker());
     TransactionCoordinator coordinator =
@@ -96,7 +96,7 @@ record Transactions(
         new StrongOperations(
             id, shards::replica, reads, lockWaits, coordinator, snapshots, seams.ticker());
     return new Transactions(
-        lockWaits, reads, leaders, resolver, coordinator, pins, snapshots, operations);
+        lockWaits, reads, leaders, resolver, coordinator, readViews, snapshots, operations);
   }
 
   /** Executes a request from another node. The stage never fails. */
@@ -112,7 +112,7 @@ record Transactions(
   void watch(Metrics metrics) {
     metrics.count(Metric.REQUEST_COALESCED, reads::coalesced);
     coordinator.watch(metrics);
-    metrics.watch(Metric.SNAPSHOT_READ_PINS, pins::pins);
-    metrics.count(Metric.SNAPSHOT_READ_PAUSES, pins::pauses);
+    metrics.watch(Metric.SNAPSHOT_READ_PINS, readViews::readViews);
+    metrics.count(Metric.SNAPSHOT_READ_PAUSES, readViews::pauses);
   }
 }

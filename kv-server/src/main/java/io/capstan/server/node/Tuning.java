@@ -18,13 +18,13 @@ final class Tuning {
   /** The retry delay suggested to a client when a queue is full. */
   private static final int RETRY_AFTER_MILLIS = 50;
 
-  private static final int ROW_CACHE_HEAP_PART = 8;
+  private static final int ROW_CACHE_HEAP_DIVISOR = 8;
 
   private Tuning() {}
 
   /** Returns the size of the row cache, which must leave most of the heap to requests. */
   static long rowCacheBytes(StorageConfig config, long heapBytes) {
-    return Math.min(config.rowCacheBytes(), heapBytes / ROW_CACHE_HEAP_PART);
+    return Math.min(config.rowCacheBytes(), heapBytes / ROW_CACHE_HEAP_DIVISOR);
   }
 
   static RaftSettings raft(ServerConfig server, RaftSettings.Log log) {

@@ -17,7 +17,7 @@ import java.util.concurrent.RejectedExecutionException;
 public final class KeyspaceScheduler {
   private final Executor pool;
 
-  // Guarded by this. A keyspace has an entry while it has a turn in the pool's queue.
+  // Guarded by this. A keyspace has an entry while it has a slot in the pool's queue.
   private final Map<Integer, Queue<Runnable>> backlogs = new HashMap<>();
 
   public KeyspaceScheduler(Executor pool) {
@@ -28,7 +28,7 @@ public final class KeyspaceScheduler {
   public Executor of(int keyspaceIncarnation) {
     return task -> {
       if (add(keyspaceIncarnation, task)) {
-        requestTurn(keyspaceIncarnation);
+        requestSlot(keyspaceIncarnation);
       }
     };
   }
@@ -39,7 +39,7 @@ public final class KeyspaceScheduler {
     return backlog.size() == 1;
   }
 
-  private void requestTurn(int keyspace) {
+  private void requestSlot(int keyspace) {
     pool.execute(() -> runNext(keyspace));
   }
 
@@ -56,7 +56,7 @@ public final class KeyspaceScheduler {
     }
     try {
       if (more) {
-        requestTurn(keyspace);
+        requestSlot(keyspace);
       }
     } catch (RejectedExecutionException shutDown) {
       // The backlog is discarded like the pool's own queue.

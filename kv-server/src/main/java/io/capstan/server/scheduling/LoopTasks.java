@@ -12,9 +12,9 @@ import org.slf4j.LoggerFactory;
 /**
  * The request work that an event loop does itself, because waking a worker would cost more.
  *
- * <p>The tasks of one turn run after the loop has read its sockets, as one {@link Flushes} series,
- * so they share messages across connections. A budget bounds each turn. A busy loop finds more work
- * per turn, and therefore leaves a growing share to the workers.
+ * <p>The tasks of one iteration run after the loop has read its sockets, as one {@link Flushes}
+ * series, so they share messages across connections. A budget bounds each iteration. A busy loop
+ * finds more work per iteration, and therefore leaves a growing share to the workers.
  *
  * <p>Thread safety: each thread has its own instance.
  */
@@ -22,11 +22,11 @@ public final class LoopTasks {
   private static final Logger LOG = LoggerFactory.getLogger(LoopTasks.class);
   private static final ThreadLocal<LoopTasks> OF_THREAD = ThreadLocal.withInitial(LoopTasks::new);
 
-  /** The budget of a turn, in the units of {@link #cost}. */
+  /** The budget of an iteration, in the units of {@link #cost}. */
   public static final int BUDGET = 512;
 
   private final Queue<Runnable> tasks = new ArrayDeque<>();
-  private final Runnable turn = this::runTurn;
+  private final Runnable iteration = this::runIteration;
   private boolean scheduled;
   private long budget;
   private long sampledNanos;
@@ -45,11 +45,11 @@ public final class LoopTasks {
   /**
    * Queues a task, which must not block, on the calling event loop.
    *
-   * @return false if the caller is not an event loop, or the task exceeds the turn's budget
+   * @return false if the caller is not an event loop, or the task exceeds the iteration's budget
    */
   public static boolean offer(long cost, Runnable task) {
     LoopTasks loop = current();
-    if (!loop.beginTurn() || cost > loop.budget) {
+    if (!loop.beginIteration() || cost > loop.budget) {
       return false;
     }
     loop.spend(cost);
@@ -72,22 +72,22 @@ public final class LoopTasks {
     }
   }
 
-  /** Returns true if this thread is in a turn that may do more work. */
+  /** Returns true if this thread is in an iteration that may do more work. */
   public boolean hasBudget() {
     return scheduled && budget > 0;
   }
 
-  /** Charges the turn for work whose cost was not known in advance. */
+  /** Charges the iteration for work whose cost was not known in advance. */
   public void spend(long cost) {
     budget -= cost;
   }
 
-  private boolean beginTurn() {
+  private boolean beginIteration() {
     // gRPC does not tell a service its event loop, and Netty has no public lookup.
     Executor loop = scheduled ? null : ThreadExecutorMap.currentExecutor();
     if (loop != null) {
       try {
-        loop.execute(turn);
+        loop.execute(iteration);
       } catch (RejectedExecutionException shutDown) {
         return false;
       }
@@ -97,13 +97,13 @@ public final class LoopTasks {
     return scheduled;
   }
 
-  private void runTurn() {
+  private void runIteration() {
     try {
       Flushes.after(this::runTasks);
     } finally {
       scheduled = false;
       if (!tasks.isEmpty()) { // a flush has offered them
-        var unused = beginTurn();
+        var unused = beginIteration();
       }
     }
   }

@@ -194,7 +194,7 @@ public final class OneNode {
             replicas::get, leaders, running, waits, guard, clock, Timers.system(), Runnable::run);
     Resolver resolver = new Resolver(this::state, replicas::get, leaders, local, ticker);
     LongSupplier ids = new AtomicLong()::incrementAndGet;
-    var pins =
+    var readViews =
         new SnapshotParticipant(
             this::state,
             replicas::get,
@@ -210,7 +210,7 @@ public final class OneNode {
         new StrongReads("n1", task -> readers.execute(task), clock, Timers.system(), waits),
         waits,
         new TransactionCoordinator(leaders, local, running, resolver, waits, ticker, 0),
-        new SnapshotCoordinator(leaders, pins, clock, ticker, Timers.system(), ids),
+        new SnapshotCoordinator(leaders, readViews, clock, ticker, Timers.system(), ids),
         ticker);
   }
 

@@ -91,14 +91,14 @@ class PackedPutsTest {
   }
 
   private PackedPutsResponse putAll(OperationRequest first, PackedPuts.Builder puts) {
-    List<PackedPutsResponse> parts = parts(first, puts);
-    assertEquals(1, parts.size());
-    return parts.get(0);
+    List<PackedPutsResponse> subpacks = subpacks(first, puts);
+    assertEquals(1, subpacks.size());
+    return subpacks.get(0);
   }
 
-  private List<PackedPutsResponse> parts(OperationRequest first, PackedPuts.Builder puts) {
+  private List<PackedPutsResponse> subpacks(OperationRequest first, PackedPuts.Builder puts) {
     return node.coordinator.putAll(first, puts.build(), System.nanoTime()).stream()
-        .map(part -> part.start().toCompletableFuture().join())
+        .map(subpack -> subpack.start().toCompletableFuture().join())
         .toList();
   }
 
@@ -212,10 +212,10 @@ class PackedPutsTest {
     node.metadata = moving.build();
     PackedPuts.Builder puts = puts("a", "b", "c", "d").setValues(2, text("third"));
 
-    List<PackedPutsResponse> parts = parts(single(header(Quorum.QUORUM_ALL), puts, 0), puts);
+    List<PackedPutsResponse> subpacks = subpacks(single(header(Quorum.QUORUM_ALL), puts, 0), puts);
 
-    assertEquals(2, parts.stream().filter(Answered.class::isInstance).count());
-    assertEquals(Deferred.UNSENT, parts.get(2));
+    assertEquals(2, subpacks.stream().filter(Answered.class::isInstance).count());
+    assertEquals(Deferred.UNSENT, subpacks.get(2));
     assertEquals(
         List.of(true, false, false, true),
         puts.getKeysList().stream().map(key -> node.n2.held(key(key)).isPresent()).toList());

@@ -73,7 +73,7 @@ class PackedRatesTest {
     PackedGets pack = PackedGets.newBuilder().addAllKeys(keys).build();
     return (int)
         node.coordinator.getAll(request(header, get(keys.get(0))), pack, System.nanoTime()).stream()
-            .flatMap(part -> part.start().toCompletableFuture().join().results().stream())
+            .flatMap(subpack -> subpack.start().toCompletableFuture().join().results().stream())
             .filter(Objects::nonNull)
             .count();
   }
@@ -90,9 +90,9 @@ class PackedRatesTest {
     OperationRequest first = request(HEADER.toBuilder().setStamp(stamp).build(), put.build());
     return node.coordinator.putAll(first, pack.build(), System.nanoTime()).stream()
         .filter(
-            part ->
-                part.start().toCompletableFuture().join() instanceof PackedPutsResponse.Answered)
-        .mapToInt(part -> part.positions().size())
+            subpack ->
+                subpack.start().toCompletableFuture().join() instanceof PackedPutsResponse.Answered)
+        .mapToInt(subpack -> subpack.positions().size())
         .sum();
   }
 

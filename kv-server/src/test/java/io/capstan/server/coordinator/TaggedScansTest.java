@@ -70,7 +70,7 @@ class TaggedScansTest {
   }
 
   @Test
-  void aPageTakesOneTurnOnAWorker() {
+  void aPageTakesOneTaskOnAWorker() {
     List.of("{a}1", "{a}2", "{a}3").forEach(name -> node.n1.with(key(name), live));
     node.n2.mute(true);
     assertEquals(List.of("{a}1", "{a}2"), firstTwo("{a}"));

@@ -55,13 +55,13 @@ class GroupTransitionTest {
 
     report(List.of("n1", "n2", "n3"));
     assertEquals(planned.getPlannedReplicasList(), shard().getNextReplicasList());
-    assertTrue(ClusterState.takesPart(shard(), "n1"));
-    assertTrue(ClusterState.takesPart(shard(), "n4"));
+    assertTrue(ClusterState.participates(shard(), "n1"));
+    assertTrue(ClusterState.participates(shard(), "n4"));
 
     report(List.of("n4", "n3", "n2"));
     assertEquals(planned.getPlannedReplicasList(), shard().getReplicasList());
     assertEquals(0, shard().getNextReplicasCount() + shard().getPlannedReplicasCount());
-    assertFalse(ClusterState.takesPart(shard(), "n1"));
+    assertFalse(ClusterState.participates(shard(), "n1"));
   }
 
   @Test
@@ -86,7 +86,7 @@ class GroupTransitionTest {
 
     report(List.of("n1", "n2", "n3"));
     assertEquals(Set.of("n1", "n2", "n3"), Set.copyOf(shard().getReplicasList()));
-    assertFalse(ClusterState.takesPart(shard(), "n4"));
+    assertFalse(ClusterState.participates(shard(), "n4"));
   }
 
   @Test

@@ -186,7 +186,7 @@ final class ExploredNode implements PurgeLimits, LogHolds.Progress {
     ClusterState state = view.get();
     Shard shard = state.shard(0);
     host.reopen(() -> {});
-    if (ClusterState.takesPart(shard, id())) {
+    if (ClusterState.participates(shard, id())) {
       var unused =
           state.hasMoved(explorer.lineage)
               ? host.openToJoin(explorer.lineage)

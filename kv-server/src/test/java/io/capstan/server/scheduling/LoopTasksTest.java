@@ -29,7 +29,7 @@ final class LoopTasksTest {
   }
 
   @Test
-  void theTasksOfATurnShareOneFlushEvenIfOneFails() {
+  void theTasksOfAnIterationShareOneFlushEvenIfOneFails() {
     Runnable flush = () -> events.add("flush");
     Runnable task =
         () -> {
@@ -37,7 +37,7 @@ final class LoopTasksTest {
           Flushes.soon(flush);
         };
 
-    loop.inTurn(
+    loop.inIteration(
         () ->
             LoopTasks.offer(1, task)
                 && LoopTasks.offer(
@@ -51,10 +51,10 @@ final class LoopTasksTest {
   }
 
   @Test
-  void eachTurnHasItsOwnBudget() {
-    for (int turn = 0; turn < 2; turn++) {
+  void eachIterationHasItsOwnBudget() {
+    for (int iteration = 0; iteration < 2; iteration++) {
       assertTrue(
-          loop.inTurn(
+          loop.inIteration(
               () -> LoopTasks.offer(LoopTasks.BUDGET, () -> {}) && !LoopTasks.offer(1, () -> {})));
     }
   }
@@ -63,7 +63,7 @@ final class LoopTasksTest {
   void aTaskThatAFlushOffersRuns() throws Exception {
     CompletableFuture<Boolean> ran = new CompletableFuture<>();
 
-    loop.inTurn(
+    loop.inIteration(
         () ->
             LoopTasks.offer(
                 1, () -> Flushes.soon(() -> LoopTasks.offer(1, () -> ran.complete(true)))));

@@ -11,8 +11,10 @@ import java.util.function.Supplier;
 public final class TestLoop implements AutoCloseable {
   private final DefaultEventLoop loop = new DefaultEventLoop(Threads.unblocked("test-loop"));
 
-  /** Runs an action in a turn of {@link LoopTasks}, and waits for the end of that turn. */
-  public <T> T inTurn(Supplier<T> action) {
+  /**
+   * Runs an action in an iteration of {@link LoopTasks}, and waits for the end of that iteration.
+   */
+  public <T> T inIteration(Supplier<T> action) {
     return CompletableFuture.supplyAsync(
             action, task -> loop.execute(() -> LoopTasks.offer(0, task)))
         .thenApplyAsync(result -> result, loop)

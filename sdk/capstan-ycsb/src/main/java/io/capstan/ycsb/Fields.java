@@ -20,8 +20,9 @@ final class Fields {
           parts.add(value);
         });
     ByteBuffer out =
-        ByteBuffer.allocate(parts.stream().mapToInt(part -> Integer.BYTES + part.length).sum());
-    parts.forEach(part -> out.putInt(part.length).put(part));
+        ByteBuffer.allocate(
+            parts.stream().mapToInt(lengthPrefixed -> Integer.BYTES + lengthPrefixed.length).sum());
+    parts.forEach(lengthPrefixed -> out.putInt(lengthPrefixed.length).put(lengthPrefixed));
     return out.array();
   }
 
@@ -33,18 +34,18 @@ final class Fields {
   static Map<String, byte[]> decode(byte[] value) {
     Map<String, byte[]> fields = new HashMap<>();
     for (ByteBuffer in = ByteBuffer.wrap(value); in.hasRemaining(); ) {
-      fields.put(new String(part(in), UTF_8), part(in));
+      fields.put(new String(lengthPrefixed(in), UTF_8), lengthPrefixed(in));
     }
     return fields;
   }
 
-  private static byte[] part(ByteBuffer in) {
+  private static byte[] lengthPrefixed(ByteBuffer in) {
     int length = in.remaining() < Integer.BYTES ? -1 : in.getInt();
     if (length < 0 || length > in.remaining()) {
       throw new IllegalArgumentException("the row is not a YCSB record; use a dedicated keyspace");
     }
-    byte[] part = new byte[length];
-    in.get(part);
-    return part;
+    byte[] lengthPrefixed = new byte[length];
+    in.get(lengthPrefixed);
+    return lengthPrefixed;
   }
 }

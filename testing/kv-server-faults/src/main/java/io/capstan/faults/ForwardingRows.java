@@ -5,7 +5,7 @@ import io.capstan.log.v1.OwnershipRecord;
 import io.capstan.server.core.Row;
 import io.capstan.server.strong.apply.HistoryReader;
 import io.capstan.server.strong.apply.PendingTransactions;
-import io.capstan.server.strong.apply.Pin;
+import io.capstan.server.strong.apply.ReadView;
 import io.capstan.server.strong.apply.RowReader;
 import io.capstan.server.strong.apply.RowReader.At;
 import io.capstan.server.strong.apply.RowReader.Page;
@@ -46,8 +46,8 @@ interface ForwardingRows extends RowReader {
   }
 
   @Override
-  default CompletionStage<Pin> pin(Pin.Mode mode) {
-    return own().pin(mode);
+  default CompletionStage<ReadView> openView(ReadView.Mode mode) {
+    return own().openView(mode);
   }
 
   @Override

@@ -5,7 +5,7 @@ import io.capstan.server.strong.shard.ShardCalls;
 
 /**
  * The fault {@code torn-snapshots}, with which a snapshot shows each shard's rows as they were when
- * it was pinned, regardless of later changes and committed intents.
+ * its view was opened, regardless of later changes and committed intents.
  *
  * <p>Violates atomicity: a scan can return part of a transaction.
  */
@@ -21,7 +21,7 @@ public final class TornSnapshots implements BrokenMode {
         own.call(shard, command.hasSnapshot() ? uncoordinated(command) : command, deadlineNanos);
   }
 
-  /** Makes every pin a pivot, which has no window. */
+  /** Makes every view a pivot, which has no window. */
   private static Command uncoordinated(Command command) {
     Command.Builder changed = command.toBuilder();
     changed.getSnapshotBuilder().clearDecisions();

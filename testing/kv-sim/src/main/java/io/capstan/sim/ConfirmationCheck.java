@@ -5,8 +5,8 @@ import io.capstan.peer.v1.ReplicaAnswer;
 import io.capstan.peer.v1.ReplicaRequest;
 import io.capstan.ring.Token;
 import io.capstan.server.eventual.merkle.KeyspaceSlice;
-import io.capstan.server.eventual.merkle.SliceParts;
 import io.capstan.server.eventual.merkle.SliceSum;
+import io.capstan.server.eventual.merkle.Subranges;
 import io.capstan.server.eventual.quorum.ReplicaKey;
 import io.capstan.server.storage.RowCodec;
 import io.capstan.server.storage.RowKey;
@@ -62,17 +62,17 @@ final class ConfirmationCheck {
   }
 
   private static SliceSum sum(RowStore disk, ReplicaKey key, int bits) {
-    SliceParts leaf = SliceParts.of(bits, List.of(Token.partOf(key.key().toByteArray(), bits)));
+    Subranges leaf = Subranges.of(bits, List.of(Token.partOf(key.key().toByteArray(), bits)));
     return sum(disk, new KeyspaceSlice(key.keyspaceIncarnation(), key.slice()), leaf);
   }
 
-  /** Returns the digest of the rows on a disk in some parts of a slice. */
-  static SliceSum sum(RowStore disk, KeyspaceSlice slice, SliceParts parts) {
+  /** Returns the digest of the rows on a disk in some subranges of a slice. */
+  static SliceSum sum(RowStore disk, KeyspaceSlice slice, Subranges subranges) {
     RowKey rows = new ShardKeys(slice.slice()).row(slice.keyspaceIncarnation(), ByteString.EMPTY);
     SliceSum sum = SliceSum.EMPTY;
     try (RowStore.View view = disk.snapshot()) {
       for (RowStore.Entry entry : view.entries(rows, PAGE)) {
-        if (parts.include(RowKey.parse(entry.key()).rest())) {
+        if (subranges.include(RowKey.parse(entry.key()).rest())) {
           sum = sum.plus(entry.key(), entry.value(), Sha256.begin());
         }
       }

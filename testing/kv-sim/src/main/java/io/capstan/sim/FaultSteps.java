@@ -73,12 +73,12 @@ final class FaultSteps {
    * Sessions rarely miss their rows at any other time.
    */
   private void addOverlapping(int count) {
-    long turn = random.nextInt(Plan.MILLIS / 4, Plan.MILLIS * 3 / 4);
-    addAlternatingCut(turn);
+    long switchAt = random.nextInt(Plan.MILLIS / 4, Plan.MILLIS * 3 / 4);
+    addAlternatingCut(switchAt);
     for (int left = count - 1; left > 0; ) {
       Fault fault = anyFault();
       if (fault != Fault.CUT) { // a second partition would end the first
-        add(fault, turn + random.nextInt(OVERLAP_WITHIN_MILLIS));
+        add(fault, switchAt + random.nextInt(OVERLAP_WITHIN_MILLIS));
         left--;
       }
     }
@@ -158,8 +158,10 @@ final class FaultSteps {
     add(new Step.Cut(at, group), new Step.Heal(end));
   }
 
-  /** Adds a partition in which clients reach only one node until {@code turn}, then the others. */
-  private void addAlternatingCut(long turn) {
+  /**
+   * Adds a partition in which clients reach only one node until {@code switchAt}, then the others.
+   */
+  private void addAlternatingCut(long switchAt) {
     String alone = anyNode();
     Set<String> others =
         IntStream.range(0, nodes)
@@ -167,9 +169,9 @@ final class FaultSteps {
             .filter(node -> !node.equals(alone))
             .collect(Collectors.toSet());
     add(
-        new Step.Cut(Math.max(WELL_MILLIS, turn - FAULT_MILLIS_MAX), others),
-        new Step.Cut(turn, Set.of(alone)),
-        new Step.Heal(turn + FAULT_MILLIS_MAX));
+        new Step.Cut(Math.max(WELL_MILLIS, switchAt - FAULT_MILLIS_MAX), others),
+        new Step.Cut(switchAt, Set.of(alone)),
+        new Step.Heal(switchAt + FAULT_MILLIS_MAX));
   }
 
   /**

@@ -7,10 +7,10 @@ import io.capstan.ring.KeySlices;
 import io.capstan.ring.Token;
 import io.capstan.server.coordinator.request.OperationRequest;
 import io.capstan.server.coordinator.request.OperationResponse;
-import io.capstan.server.coordinator.request.PackPart;
 import io.capstan.server.coordinator.request.PackedGetsResponse;
 import io.capstan.server.coordinator.request.PackedPutsResponse.Answered;
 import io.capstan.server.coordinator.request.PackedPutsResponse.Deferred;
+import io.capstan.server.coordinator.request.Subpack;
 import io.capstan.server.node.EventualNode;
 import io.capstan.session.SessionToken;
 import io.capstan.v1.GetResult;
@@ -71,20 +71,21 @@ final class PackedRequests {
     return pack.build();
   }
 
-  /** Executes only the part that has the get, because no client awaits the others. */
+  /** Executes only the subpack that has the get, because no client awaits the others. */
   private CompletionStage<OperationResponse> get(
       EventualNode node,
       OperationRequest get,
       Supplier<CompletionStage<OperationResponse>> singly) {
     PackedGets pack = pack(get);
-    PackPart<PackedGetsResponse> part =
+    Subpack<PackedGetsResponse> subpack =
         Collections.max(
             node.getPacked(get, pack),
             Comparator.comparingInt(each -> each.positions().get(each.positions().size() - 1)));
-    return part.start()
+    return subpack
+        .start()
         .thenCompose(
             packed -> {
-              GetResult result = packed.result(part.positions().size() - 1);
+              GetResult result = packed.result(subpack.positions().size() - 1);
               if (result == null) {
                 return singly.get();
               }

@@ -13,7 +13,7 @@ import io.capstan.server.coordinator.request.OperationResponse;
 import io.capstan.server.eventual.ingest.SliceSource;
 import io.capstan.server.eventual.merkle.KeyspaceSlice;
 import io.capstan.server.eventual.merkle.MerkleTree;
-import io.capstan.server.eventual.merkle.SliceParts;
+import io.capstan.server.eventual.merkle.Subranges;
 import io.capstan.server.eventual.merkle.TreeFile;
 import io.capstan.server.eventual.quorum.ReplicaKey;
 import io.capstan.server.eventual.replica.ClosedStamps;
@@ -266,7 +266,7 @@ final class SimulatedNode {
   }
 
   private void checkRestored(KeyspaceSlice slice, MerkleTree tree) {
-    if (!tree.total().equals(ConfirmationCheck.sum(disk, slice, SliceParts.ALL))) {
+    if (!tree.total().equals(ConfirmationCheck.sum(disk, slice, Subranges.ALL))) {
       cluster.judge().violated(id + " restored a Merkle tree that does not match its rows");
     }
   }

@@ -134,7 +134,7 @@ final class RangeCall {
       return;
     }
     if (request.getLimit() > 0 && rows.size() / 2 > request.getLimit()) {
-      sortAndCut();
+      sortAndLimit();
     }
     if (reserveNextPage()) {
       fetch(nextPage(page.getNext()), MemoryAccount.PAGE_BYTES);
@@ -179,7 +179,7 @@ final class RangeCall {
     return revision >= min && (max == 0 || revision <= max);
   }
 
-  private void sortAndCut() {
+  private void sortAndLimit() {
     if (rows.size() < 2) {
       return;
     }
@@ -199,7 +199,7 @@ final class RangeCall {
   }
 
   private void finish(long unread) {
-    sortAndCut();
+    sortAndLimit();
     if (request.getKeysOnly()) {
       rows.replaceAll(row -> row.toBuilder().clearValue().build());
     }

@@ -53,7 +53,7 @@ final class WriteSessions {
     }
     return opened.thenCompose(
         session ->
-            send(session, caller, pinnedTo(shard, header), write, timeLeft.get())
+            send(session, caller, boundTo(shard, header), write, timeLeft.get())
                 .thenApply(
                     response -> {
                       if (session.endsWith(response.outcome())) {
@@ -64,7 +64,7 @@ final class WriteSessions {
   }
 
   /** Names no slices, so that the session does not depend on the shards split off from this one. */
-  private static OperationHeader.Builder pinnedTo(int shard, OperationHeader header) {
+  private static OperationHeader.Builder boundTo(int shard, OperationHeader header) {
     return header.toBuilder().setShard(shard).setSlices(SliceRanges.NONE);
   }
 
@@ -103,7 +103,7 @@ final class WriteSessions {
     Duration timeout = timeLeft.compareTo(OPEN_TIMEOUT_MIN) > 0 ? timeLeft : OPEN_TIMEOUT_MIN;
     var open = Operation.newBuilder().setOpenSession(OpenSession.newBuilder().setShard(shard));
     return gateway
-        .execute(caller, pinnedTo(shard, header).build(), open.build(), timeout)
+        .execute(caller, boundTo(shard, header).build(), open.build(), timeout)
         .thenApply(response -> new Session(response.outcome()))
         .toCompletableFuture();
   }

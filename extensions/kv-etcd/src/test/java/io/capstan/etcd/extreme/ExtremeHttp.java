@@ -26,7 +26,7 @@ final class ExtremeHttp {
 
   private final Random random;
 
-  private enum Part {
+  private enum Element {
     NONE,
     KEYSPACE,
     KEY,
@@ -44,21 +44,21 @@ final class ExtremeHttp {
    */
   String next(HttpRoute route, boolean extreme) {
     boolean posts = route.takesJson();
-    Part part =
+    Element element =
         !extreme
-            ? Part.NONE
-            : posts && random.nextInt(4) > 0 ? Part.BODY : pick(List.of(Part.values()));
+            ? Element.NONE
+            : posts && random.nextInt(4) > 0 ? Element.BODY : pick(List.of(Element.values()));
     String key = route.method().matches("GET|HEAD") ? SmallNode.key(0) : "x";
     String target =
         route
             .template()
-            .replace("{key}", part == Part.KEY ? text() : key)
-            .replaceAll("\\{\\w+}", part == Part.KEYSPACE ? text() : keyspace(route));
-    target += query(route, part == Part.QUERY);
-    String header = part == Part.HEADER ? pick(HEADERS) + ": " + text() + "\r\n" : "";
+            .replace("{key}", element == Element.KEY ? text() : key)
+            .replaceAll("\\{\\w+}", element == Element.KEYSPACE ? text() : keyspace(route));
+    target += query(route, element == Element.QUERY);
+    String header = element == Element.HEADER ? pick(HEADERS) + ": " + text() + "\r\n" : "";
     String body =
-        part == Part.BODY || posts
-            ? json(route, part == Part.BODY)
+        element == Element.BODY || posts
+            ? json(route, element == Element.BODY)
             : "x"
                 .repeat(
                     route.method().equals("PUT") && !route.parameters().contains("element")

@@ -26,7 +26,7 @@ public final class Shrink {
    */
   public record Witness(History history, int operations, int tries, boolean minimal) {}
 
-  private final Parts parts;
+  private final Subhistories subhistories;
   private final Sources sources;
   private final int operations;
   private final Predicate<History> fails;
@@ -35,7 +35,7 @@ public final class Shrink {
 
   private Shrink(History original, Predicate<History> fails, int triesMax) {
     List<Operation> all = original.operations();
-    this.parts = new Parts(original);
+    this.subhistories = new Subhistories(original);
     this.sources = new Sources(all);
     this.operations = all.size();
     this.fails = fails;
@@ -59,7 +59,10 @@ public final class Shrink {
     }
     BitSet remaining = shrink.removeSingleOperations(shrink.removeChunks(all));
     return new Witness(
-        shrink.parts.of(remaining), remaining.cardinality(), shrink.tries, shrink.tries < triesMax);
+        shrink.subhistories.of(remaining),
+        remaining.cardinality(),
+        shrink.tries,
+        shrink.tries < triesMax);
   }
 
   private BitSet removeChunks(BitSet all) {
@@ -136,6 +139,6 @@ public final class Shrink {
       return false;
     }
     tries++;
-    return fails.test(parts.of(subset));
+    return fails.test(subhistories.of(subset));
   }
 }

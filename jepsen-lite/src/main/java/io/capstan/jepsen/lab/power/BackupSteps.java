@@ -51,7 +51,7 @@ final class BackupSteps {
     Ledger strong = inserts.ledger(Inserts.STRONG).acknowledgedSoFar();
     Ledger eventual = inserts.ledger(Inserts.EVENTUAL).acknowledgedSoFar();
     takeBackup();
-    cutAndRestart();
+    powerOffAndRestart();
     verify();
     nodes.kv(
         NODE,
@@ -91,7 +91,7 @@ final class BackupSteps {
     Await.sleep(CLOCK_MARGIN);
     String time = Clocks.system().instant().truncatedTo(ChronoUnit.MILLIS).toString();
     nodes.kv(NODE, command("follow", "--once"));
-    cutAndRestart();
+    powerOffAndRestart();
     verify();
     nodes.kv(NODE, restore("-k", Inserts.STRONG, "--as", "archived_copy", "--at", time));
     check("archived_copy", strong);
@@ -118,12 +118,12 @@ final class BackupSteps {
     } finally {
       var unused = kv.destroyForcibly().onExit().join();
     }
-    cutAndRestart();
+    powerOffAndRestart();
   }
 
-  private void cutAndRestart() throws IOException {
-    disk.cutPower();
-    failures.cutAll();
+  private void powerOffAndRestart() throws IOException {
+    disk.powerOff();
+    failures.powerOffAll();
     nodes.start();
     inserts.awaitProgress();
   }

@@ -17,9 +17,9 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * A lab that cuts the power of servers that skip a sync: that of the Raft log in seeds 0 and 1, and
- * that of EVENTUAL rows in seeds 2 and 3. The keyspace of that mode must lose acknowledged writes,
- * and the other one none.
+ * A lab that switches off the power of servers that skip a sync: that of the Raft log in seeds 0
+ * and 1, and that of EVENTUAL rows in seeds 2 and 3. The keyspace of that mode must lose
+ * acknowledged writes, and the other one none.
  */
 public final class BrokenPowerLab implements Lab {
   @Override
@@ -89,7 +89,7 @@ public final class BrokenPowerLab implements Lab {
       powered.power().disk(node.id()).sync();
     }
     inserts.awaitProgress();
-    powered.power().cut(powered.nodes().nodes());
+    powered.power().powerOff(powered.nodes().nodes());
     powered.nodes().start();
     inserts.awaitProgress();
     inserts.stop();

@@ -33,16 +33,16 @@ final class Failures {
     this.progress = progress;
   }
 
-  /** Cuts the power of nodes, all of which must still be running. */
-  void cut(Collection<ServerProcess> nodes) {
+  /** Switches off the power of nodes, all of which must still be running. */
+  void powerOff(Collection<ServerProcess> nodes) {
     requireNoExit();
-    List<String> torn = cluster.power().cutAndTear(nodes, random);
+    List<String> torn = cluster.power().powerOffAndTear(nodes, random);
     tornLogs += torn.size();
     torn.forEach(log -> progress.accept("  " + log));
   }
 
-  void cutAll() {
-    cut(cluster.nodes().nodes());
+  void powerOffAll() {
+    powerOff(cluster.nodes().nodes());
   }
 
   void requireNoExit() {

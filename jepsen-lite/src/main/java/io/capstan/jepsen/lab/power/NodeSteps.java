@@ -17,7 +17,9 @@ record NodeSteps(LabCluster cluster, Inserts inserts, Failures failures) {
   private static final int ELECTION_MILLIS = 1_000;
   private static final int SLICE_FILE_BYTES_MIN = 256 << 10;
 
-  /** Starts new nodes, and cuts their power once one has begun a Raft log. Leaves them down. */
+  /**
+   * Starts new nodes, and switches off their power once one has begun a Raft log. Leaves them down.
+   */
   static void duringFormation(ProcessCluster nodes, Failures failures) {
     nodes.nodes().forEach(ServerProcess::start);
     Failures.await(
@@ -30,28 +32,30 @@ record NodeSteps(LabCluster cluster, Inserts inserts, Failures failures) {
               .isPresent();
         });
     failures.pauseUpTo(ELECTION_MILLIS);
-    failures.cutAll();
+    failures.powerOffAll();
   }
 
   void underLoad() {
-    failures.cutAll();
+    failures.powerOffAll();
     cluster.nodes().start();
   }
 
   void onLeader() {
-    failures.cut(List.of(leader()));
+    failures.powerOff(List.of(leader()));
     inserts.awaitProgress();
     cluster.nodes().start();
   }
 
-  /** Kills the leader, and cuts the power as soon as a node has stored a new term or vote. */
+  /**
+   * Kills the leader, and switches off the power as soon as a node has stored a new term or vote.
+   */
   void duringElection() {
     ServerProcess leader = leader();
     List<ServerProcess> others = cluster.nodes().othersThan(leader.id());
     List<Long> before = votes(others);
     leader.kill();
     Failures.await("a node votes", () -> !votes(others).equals(before));
-    failures.cutAll();
+    failures.powerOffAll();
     cluster.nodes().start();
   }
 
@@ -70,12 +74,14 @@ record NodeSteps(LabCluster cluster, Inserts inserts, Failures failures) {
     resharder.split(resharder.shards().get(0));
     failures.pauseUpTo(1_000);
     failures.expectRunning("split", !resharder.migrations().isEmpty());
-    failures.cutAll();
+    failures.powerOffAll();
     cluster.nodes().start();
     resharder.await(shards + 1, TIMEOUT);
   }
 
-  /** Makes a node rebuild its EVENTUAL rows, and cuts the power once it has ingested a file. */
+  /**
+   * Makes a node rebuild its EVENTUAL rows, and switches off the power once it has ingested a file.
+   */
   void duringSliceIngestion() throws IOException {
     ServerProcess receiver = cluster.nodes().node("n3");
     Path rows = cluster.eventualRows(receiver.id());
@@ -91,7 +97,7 @@ record NodeSteps(LabCluster cluster, Inserts inserts, Failures failures) {
                         file.getName().endsWith(".sst") && file.length() > SLICE_FILE_BYTES_MIN));
     failures.pauseUpTo(300);
     failures.expectRunning("rebuild", Files.exists(rows.resolveSibling("eventual.lost")));
-    failures.cutAll();
+    failures.powerOffAll();
     cluster.nodes().start();
     cluster.awaitComplete(receiver.id(), TIMEOUT);
   }

@@ -18,8 +18,9 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * A lab that cuts the power at each {@link Step} while clients write. The nodes must start again
- * without an operator, and neither they nor a completed backup may lose an acknowledged write.
+ * A lab that switches off the power at each {@link Step} while clients write. The nodes must start
+ * again without an operator, and neither they nor a completed backup may lose an acknowledged
+ * write.
  */
 public final class PowerLab implements Lab {
   private static final List<Step> BRIEF = List.of(Step.FORMATION, Step.ELECTION, Step.AFTER_BACKUP);

@@ -12,7 +12,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Stream;
 
-/** Three nodes, each on a disk whose power can be cut. */
+/** Three nodes, each on a disk whose power can fail. */
 record PoweredCluster(ProcessCluster nodes, PowerSupply power) implements AutoCloseable {
   private static final int NODES = 3;
 

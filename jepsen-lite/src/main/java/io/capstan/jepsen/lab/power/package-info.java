@@ -1,4 +1,4 @@
-/** The labs that cut the power of a cluster and its backup disk. */
+/** The labs that switch off the power of a cluster and its backup disk. */
 @NullMarked
 package io.capstan.jepsen.lab.power;
 

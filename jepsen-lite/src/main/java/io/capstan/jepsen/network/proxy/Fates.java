@@ -49,18 +49,18 @@ final class Fates implements Supplier<Fate> {
     return draw(later) ? Fate.LATER : Fate.ONCE;
   }
 
-  private boolean draw(double part) {
-    return part > 0 && random.nextDouble() < part;
+  private boolean draw(double probability) {
+    return probability > 0 && random.nextDouble() < probability;
   }
 
   /** Sets the probability of loss, duplication or reordering. */
   void disturb(Disturbance how) {
     if (how instanceof Loss loss) {
-      lost = loss.part();
+      lost = loss.probability();
     } else if (how instanceof Duplicate duplicate) {
-      twice = duplicate.part();
+      twice = duplicate.probability();
     } else if (how instanceof Reorder reorder) {
-      later = reorder.part();
+      later = reorder.probability();
     } else {
       throw new AssertionError(how);
     }

@@ -123,16 +123,16 @@ final class EtcdClient implements StoreClient {
 
     private Reply writeAll() {
       TxnRequest.Builder puts = TxnRequest.newBuilder();
-      puts.addSuccessBuilder().setRequestPut(put(part("#1"), value()));
-      puts.addSuccessBuilder().setRequestPut(put(part("#2"), value()));
+      puts.addSuccessBuilder().setRequestPut(put(subkey("#1"), value()));
+      puts.addSuccessBuilder().setRequestPut(put(subkey("#2"), value()));
       return ok(null, send(kv -> kv.txn(puts.build())).getHeader());
     }
 
     private Reply readAll() {
       RangeRequest both =
           RangeRequest.newBuilder()
-              .setKey(part("#1"))
-              .setRangeEnd(part("#3"))
+              .setKey(subkey("#1"))
+              .setRangeEnd(subkey("#3"))
               .setSerializable(serializable)
               .build();
       RangeResponse answer = send(kv -> kv.range(both));
@@ -142,7 +142,7 @@ final class EtcdClient implements StoreClient {
       return ok(values.isEmpty() ? null : result, answer.getHeader());
     }
 
-    private ByteString part(String suffix) {
+    private ByteString subkey(String suffix) {
       return key.concat(ByteString.copyFromUtf8(suffix));
     }
 

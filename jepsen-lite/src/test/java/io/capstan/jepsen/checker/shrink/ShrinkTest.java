@@ -118,7 +118,7 @@ class ShrinkTest {
         BitSet some = new BitSet();
         random.ints(kept, 0, operations).forEach(some::set);
         BitSet closed = sources.with(some);
-        LaneHistory part = run.part(new Parts(run.history()).of(closed));
+        LaneHistory part = run.subhistory(new Subhistories(run.history()).of(closed));
         for (Verdict verdict : workload.judge(part, BOUNDS).verdicts().values()) {
           assertNotEquals(
               Verdict.Kind.INVALID,
@@ -148,7 +148,7 @@ class ShrinkTest {
     LaneHistory run = WorkloadStore.run(LANE, workload, flaw, 1, 800);
     Predicate<History> fails =
         part ->
-            workload.judge(run.part(part), BOUNDS).verdict(broken).orElseThrow().kind()
+            workload.judge(run.subhistory(part), BOUNDS).verdict(broken).orElseThrow().kind()
                 == Verdict.Kind.INVALID;
     Shrink.Witness witness = Shrink.of(run.history(), fails, 2000);
     assertTrue(fails.test(witness.history()));

@@ -29,12 +29,12 @@ record RangeDeleter(Terminal terminal, Keyspace rows, ScanRange range, boolean j
   }
 
   private String described() {
-    return part(" that begin with ", range.prefix().toByteArray())
-        + part(" from ", range.start().toByteArray())
-        + part(" before ", range.end().toByteArray());
+    return clause(" that begin with ", range.prefix().toByteArray())
+        + clause(" from ", range.start().toByteArray())
+        + clause(" before ", range.end().toByteArray());
   }
 
-  private static String part(String words, byte[] bound) {
+  private static String clause(String words, byte[] bound) {
     return bound.length == 0 ? "" : words + Bytes.visible(bound);
   }
 

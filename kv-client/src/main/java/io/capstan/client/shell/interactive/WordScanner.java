@@ -33,7 +33,7 @@ final class WordScanner {
       } else if (c == '#' && start < 0 && words.isEmpty()) {
         skipComment();
       } else if ((c != '{' && c != '[') || !startsArgument() || !takeJson()) {
-        takePart(c);
+        takeFragment(c);
       }
     }
     endWord();
@@ -75,7 +75,7 @@ final class WordScanner {
     return ValuePositions.follows(before);
   }
 
-  private void takePart(char c) {
+  private void takeFragment(char c) {
     boolean continuesLine = c == '\\' && at + 1 < input.length() && input.charAt(at + 1) == '\n';
     if (continuesLine) {
       at += 2;

@@ -27,40 +27,43 @@ import java.nio.ByteBuffer;
  * @param start an index that the replica had applied before the checkpoint was taken
  */
 record LogTail(RaftGroup replica, long start) {
-  /** Blocks until the replica has applied its log up to the cut. */
-  void await(CutPosition cut, long deadlineNanos) {
-    if (cut.getLineage() != replica.lineage() || !replica.running()) {
+  /** Blocks until the replica has applied its log up to the snapshot point. */
+  void await(CutPosition point, long deadlineNanos) {
+    if (point.getLineage() != replica.lineage() || !replica.running()) {
       throw CapstanException.of(
           Failure.UNAVAILABLE,
           "the replica of shard %d has been stopped, moved or recovered since the checkpoint; start a new backup"
-              .formatted(cut.getShard()));
+              .formatted(point.getShard()));
     }
-    var unused = replica.awaitApplied(cut.getIndex(), deadlineNanos).toCompletableFuture().join();
+    var unused = replica.awaitApplied(point.getIndex(), deadlineNanos).toCompletableFuture().join();
   }
 
-  /** Brings the shard in an open checkpoint to its state at the cut. Must follow {@link #await}. */
-  void replay(RowStore checkpoint, CutPosition cut, SideloadedFiles files) throws IOException {
-    ShardKeys keys = new ShardKeys(cut.getShard());
+  /**
+   * Brings the shard in an open checkpoint to its state at the snapshot point. Must follow {@link
+   * #await}.
+   */
+  void replay(RowStore checkpoint, CutPosition point, SideloadedFiles files) throws IOException {
+    ShardKeys keys = new ShardKeys(point.getShard());
     // Consistency checks compare only the replicas, so no digest is computed.
     var applier =
         new ShardApplier(checkpoint, keys, new DigestMarks(checkpoint, keys, digest -> {}), files);
     long recorded = applier.restore().index();
-    if (recorded > cut.getIndex()) {
+    if (recorded > point.getIndex()) {
       throw CapstanException.of(
           Failure.INVALID_ARGUMENT,
           "the cut of shard %d precedes the checkpoint; take it after the checkpoint"
-              .formatted(cut.getShard()));
+              .formatted(point.getShard()));
     }
     LogReplay.run(
         replica,
         Math.max(recorded, start) + 1,
-        cut.getIndex(),
+        point.getIndex(),
         (at, entry) -> applier.apply(at, requireFiles(entry, files)));
-    for (ByteString commit : cut.getCommitsList()) {
-      resolve(applier, cut.getShard(), CommitRecord.parseFrom(commit));
+    for (ByteString commit : point.getCommitsList()) {
+      resolve(applier, point.getShard(), CommitRecord.parseFrom(commit));
     }
-    if (cut.getCommitsCount() > 0) {
-      recordIndex(checkpoint, keys, cut.getIndex());
+    if (point.getCommitsCount() > 0) {
+      recordIndex(checkpoint, keys, point.getIndex());
     }
   }
 
@@ -92,7 +95,10 @@ record LogTail(RaftGroup replica, long start) {
             ByteBuffer.wrap(EntryCodec.encode(entry.build())));
   }
 
-  /** Makes the applied record name the cut rather than an added entry, and keeps its version. */
+  /**
+   * Makes the applied record name the snapshot point rather than an added entry, and keeps its
+   * version.
+   */
   private static void recordIndex(RowStore checkpoint, ShardKeys keys, long index) {
     AppliedRecord applied;
     try (RowStore.View view = checkpoint.snapshot()) {
@@ -100,7 +106,7 @@ record LogTail(RaftGroup replica, long start) {
     }
     long offset = applied.getVersionOffset() + applied.getIndex() - index;
     byte[] key = keys.applied().toBytes();
-    AppliedRecord atCut = applied.toBuilder().setIndex(index).setVersionOffset(offset).build();
-    checkpoint.write(new RowStore.Batch().put(key, RecordCodec.encode(key, atCut)));
+    AppliedRecord atPoint = applied.toBuilder().setIndex(index).setVersionOffset(offset).build();
+    checkpoint.write(new RowStore.Batch().put(key, RecordCodec.encode(key, atPoint)));
   }
 }

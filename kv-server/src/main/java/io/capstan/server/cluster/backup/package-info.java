@@ -1,4 +1,4 @@
-/** A node's part in a backup: checkpoints, cuts and pauses. */
+/** A node's part in a backup: checkpoints, snapshot points and pauses. */
 @NullMarked
 package io.capstan.server.cluster.backup;
 

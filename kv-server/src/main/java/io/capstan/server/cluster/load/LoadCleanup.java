@@ -78,7 +78,7 @@ public final class LoadCleanup {
     }
     int shard = directory.getShard();
     if (raft.group(MetadataTransition.shardLineage(state.clusterId(), shard)).isEmpty()) {
-      return state.isRetired(shard) || !ClusterState.takesPart(state.shard(shard), self);
+      return state.isRetired(shard) || !ClusterState.participates(state.shard(shard), self);
     }
     // A snapshot can be older than the replica, which then applies the same entries again.
     return !receivesSnapshot.test(shard)

@@ -79,13 +79,13 @@ public record LoadRequests(
           "keyspace '%s' is not closed for this restore, so it accepts no files"
               .formatted(keyspace.getName()));
     }
-    requirePart(state, keyspace, file);
+    requireDestination(state, keyspace, file);
     return LoadResponse.newBuilder()
         .setPosition(step(new RowCheck(keyspace, state.layout(), file), request))
         .build();
   }
 
-  private static void requirePart(ClusterState state, Keyspace keyspace, LoadFile file) {
+  private static void requireDestination(ClusterState state, Keyspace keyspace, LoadFile file) {
     boolean exists =
         keyspace.getMode() == Mode.MODE_STRONG
             ? file.hasShard()

@@ -28,7 +28,7 @@ record RowCheck(Keyspace keyspace, ShardLayout layout, LoadFile file) {
       throw invalid("an entry that is not a row");
     }
     RowKey key = RowKey.parse(entry.key());
-    if (key.keyspaceIncarnation() != keyspace.getIncarnation() || !isInPart(key)) {
+    if (key.keyspaceIncarnation() != keyspace.getIncarnation() || !isInDestination(key)) {
       throw invalid("a row of another keyspace, shard or slice");
     }
     try {
@@ -44,7 +44,7 @@ record RowCheck(Keyspace keyspace, ShardLayout layout, LoadFile file) {
     }
   }
 
-  private boolean isInPart(RowKey key) {
+  private boolean isInDestination(RowKey key) {
     int slice = KeySlices.of(keyspace, key.rest());
     return file.hasShard()
         ? key.shard() == file.getShard() && layout.shardOf(keyspace, slice).getId() == key.shard()

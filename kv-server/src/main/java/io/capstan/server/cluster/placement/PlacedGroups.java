@@ -89,7 +89,7 @@ public final class PlacedGroups {
 
   private void openMetadata(ClusterState state) {
     Shard group = state.metadataGroup();
-    if (ClusterState.takesPart(group, self) && state.hasMoved(group.getLineage())) {
+    if (ClusterState.participates(group, self) && state.hasMoved(group.getLineage())) {
       try {
         var unused = host.openToJoin(group.getLineage());
       } catch (IOException | RuntimeException e) {
@@ -100,7 +100,7 @@ public final class PlacedGroups {
 
   private boolean isRemovable(ClusterState state, long lineage) {
     boolean movedAway =
-        state.hasMoved(lineage) && !ClusterState.takesPart(state.group(lineage), self);
+        state.hasMoved(lineage) && !ClusterState.participates(state.group(lineage), self);
     return (movedAway || shardIds.apply(lineage).filter(state::isRetired).isPresent())
         && host.group(lineage).isPresent();
   }

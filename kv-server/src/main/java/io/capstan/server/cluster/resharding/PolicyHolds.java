@@ -13,7 +13,7 @@ import java.util.Optional;
 
 /** The conditions that keep the shard policy from acting, as messages for operators. */
 final class PolicyHolds {
-  private static final String TURN_ON = "; to turn it on, run: kv admin shard policy on";
+  private static final String HOW_TO_ENABLE = "; to turn it on, run: kv admin shard policy on";
   private static final String AFTER_UPGRADING =
       "; once all clients and backup jobs are upgraded, run: kv admin shard policy --earlier-clients none";
 
@@ -39,11 +39,12 @@ final class PolicyHolds {
     return switch (policy.getActivation()) {
       case ACTIVATION_ON -> ofClients(policy);
       case ACTIVATION_OFF, UNRECOGNIZED ->
-          Optional.of("an operator turned the policy off" + TURN_ON);
+          Optional.of("an operator turned the policy off" + HOW_TO_ENABLE);
       case ACTIVATION_MANUAL ->
-          Optional.of("the policy is off because an operator chose the shards" + TURN_ON);
+          Optional.of("the policy is off because an operator chose the shards" + HOW_TO_ENABLE);
       case ACTIVATION_UNSPECIFIED ->
-          Optional.of("the policy is off because an earlier release formed the cluster" + TURN_ON);
+          Optional.of(
+              "the policy is off because an earlier release formed the cluster" + HOW_TO_ENABLE);
     };
   }
 

@@ -27,7 +27,7 @@ public final class NodeSpace {
   private final RowStore eventual;
 
   /** Key ranges of one store. */
-  record Part(RowStore store, List<KeyRange> ranges) {
+  record StoreRanges(RowStore store, List<KeyRange> ranges) {
     /** Returns the usage, or zero while the store is being reopened. */
     SpaceUsage usage() {
       try {
@@ -44,18 +44,21 @@ public final class NodeSpace {
     this.eventual = eventual;
   }
 
-  /** Returns the parts that hold a keyspace or, for null, everything. */
-  List<Part> parts(@Nullable Keyspace keyspace) {
+  /** Returns the ranges that hold a keyspace or, for null, everything. */
+  List<StoreRanges> storeRanges(@Nullable Keyspace keyspace) {
     if (keyspace == null) {
       return List.of(
-          new Part(strong.get(), KeyspaceRanges.all()), new Part(eventual, KeyspaceRanges.all()));
+          new StoreRanges(strong.get(), KeyspaceRanges.all()),
+          new StoreRanges(eventual, KeyspaceRanges.all()));
     }
     RowStore store = keyspace.getMode() == Mode.MODE_EVENTUAL ? eventual : strong.get();
-    return List.of(new Part(store, KeyspaceRanges.of(keyspace.getIncarnation())));
+    return List.of(new StoreRanges(store, KeyspaceRanges.of(keyspace.getIncarnation())));
   }
 
   SpaceUsage usage(@Nullable Keyspace keyspace) {
-    return parts(keyspace).stream().map(Part::usage).reduce(SpaceUsage.NONE, SpaceUsage::plus);
+    return storeRanges(keyspace).stream()
+        .map(StoreRanges::usage)
+        .reduce(SpaceUsage.NONE, SpaceUsage::plus);
   }
 
   List<KeyspaceSpace> keyspaces() {
@@ -74,7 +77,7 @@ public final class NodeSpace {
 
   private long feedBytes(Keyspace keyspace) {
     KeyRange feed = KeyspaceRanges.of(RowKey.Kind.FEED, keyspace.getIncarnation());
-    return new Part(strong.get(), List.of(feed)).usage().liveBytes();
+    return new StoreRanges(strong.get(), List.of(feed)).usage().liveBytes();
   }
 
   public void watch(Metrics metrics) {

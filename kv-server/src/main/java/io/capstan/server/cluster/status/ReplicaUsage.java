@@ -68,7 +68,7 @@ public final class ReplicaUsage {
             .filter(FeedOptions::isOn)
             .map(keyspace -> KeyspaceRanges.feedInShard(keyspace, shard))
             .toList();
-    return ranges.isEmpty() ? 0 : new NodeSpace.Part(rows.get(), ranges).usage().liveBytes();
+    return ranges.isEmpty() ? 0 : new NodeSpace.StoreRanges(rows.get(), ranges).usage().liveBytes();
   }
 
   private long liveBytes(ClusterState state, int shard, Predicate<Keyspace> included) {
@@ -77,7 +77,7 @@ public final class ReplicaUsage {
             .filter(keyspace -> keyspace.getMode() == Mode.MODE_STRONG && included.test(keyspace))
             .flatMap(keyspace -> KeyspaceRanges.inShard(keyspace, shard))
             .toList();
-    return new NodeSpace.Part(rows.get(), ranges).usage().liveBytes();
+    return new NodeSpace.StoreRanges(rows.get(), ranges).usage().liveBytes();
   }
 
   public void watch(Metrics metrics) {
@@ -93,7 +93,7 @@ public final class ReplicaUsage {
   private Map<String, Long> byShard(BiFunction<ClusterState, Shard, Long> value) {
     ClusterState state = cluster.get();
     return state.shards().stream()
-        .filter(shard -> ClusterState.takesPart(shard, self))
+        .filter(shard -> ClusterState.participates(shard, self))
         .collect(
             Collectors.toMap(
                 shard -> Integer.toString(shard.getId()), shard -> value.apply(state, shard)));

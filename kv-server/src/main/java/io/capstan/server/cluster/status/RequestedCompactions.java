@@ -75,8 +75,8 @@ public final class RequestedCompactions {
     String failure;
     try {
       boolean hadRoom = true;
-      for (NodeSpace.Part part : space.parts(keyspace)) {
-        hadRoom &= part.store().space().compact(part.ranges(), freeBytes, this::advance);
+      for (NodeSpace.StoreRanges inStore : space.storeRanges(keyspace)) {
+        hadRoom &= inStore.store().space().compact(inStore.ranges(), freeBytes, this::advance);
       }
       failure = hadRoom ? "" : "the disk has too little free space for a compaction step";
     } catch (RuntimeException e) {

@@ -9,7 +9,7 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The permits that the rate limits have charged for one part of a pack.
+ * The permits that the rate limits have charged for one subpack.
  *
  * @param paidOffNanos the result of each limit's {@link RateLimit#charge}
  */

@@ -6,7 +6,6 @@ import io.capstan.protocol.SnapshotRequests;
 import io.capstan.runtime.Ticker;
 import io.capstan.server.coordinator.request.OperationRequest;
 import io.capstan.server.coordinator.request.OperationResponse;
-import io.capstan.server.coordinator.request.PackPart;
 import io.capstan.server.coordinator.request.PackPositions;
 import io.capstan.server.coordinator.request.PackedGetsResponse;
 import io.capstan.server.coordinator.request.PackedPutsResponse;
@@ -14,6 +13,7 @@ import io.capstan.server.coordinator.request.PackedPutsResponse.Answered;
 import io.capstan.server.coordinator.request.PackedPutsResponse.Deferred;
 import io.capstan.server.coordinator.request.PackedPutsResponse.Logged;
 import io.capstan.server.coordinator.request.RequestSpans;
+import io.capstan.server.coordinator.request.Subpack;
 import io.capstan.server.metadata.ClusterState;
 import io.capstan.server.observability.metrics.Metrics;
 import io.capstan.server.observability.tracing.Tracing;
@@ -74,18 +74,24 @@ public final class RequestAccounting {
     return new SingleCharge(RequestSpans.begin(request, tracing), beganNanos).run(work);
   }
 
-  /** Wraps a part of packed gets. Deferred gets are not recorded, because they return singly. */
-  public PackPart<PackedGetsResponse> chargeGets(
-      OperationRequest first, PackedGets gets, long beganNanos, PackPart<PackedGetsResponse> part) {
-    var charge = new GetsCharge(first, gets.getKeysList(), part.positions(), beganNanos);
-    return new PackPart<>(part.positions(), () -> charge.run(request -> charge.start(part)));
+  /** Wraps a subpack of packed gets. Deferred gets are not recorded, because they return singly. */
+  public Subpack<PackedGetsResponse> chargeGets(
+      OperationRequest first,
+      PackedGets gets,
+      long beganNanos,
+      Subpack<PackedGetsResponse> subpack) {
+    var charge = new GetsCharge(first, gets.getKeysList(), subpack.positions(), beganNanos);
+    return new Subpack<>(subpack.positions(), () -> charge.run(request -> charge.start(subpack)));
   }
 
-  /** Wraps a part of packed puts, which are likewise recorded unless they are deferred. */
-  public PackPart<PackedPutsResponse> chargePuts(
-      OperationRequest first, PackedPuts puts, long beganNanos, PackPart<PackedPutsResponse> part) {
-    var charge = new PutsCharge(first, puts, part.positions(), beganNanos);
-    return new PackPart<>(part.positions(), () -> charge.run(request -> charge.start(part)));
+  /** Wraps a subpack of packed puts, which are likewise recorded unless they are deferred. */
+  public Subpack<PackedPutsResponse> chargePuts(
+      OperationRequest first,
+      PackedPuts puts,
+      long beganNanos,
+      Subpack<PackedPutsResponse> subpack) {
+    var charge = new PutsCharge(first, puts, subpack.positions(), beganNanos);
+    return new Subpack<>(subpack.positions(), () -> charge.run(request -> charge.start(subpack)));
   }
 
   /** One request's share of the in-flight limits. It is its own callback, to save an allocation. */
@@ -199,7 +205,7 @@ public final class RequestAccounting {
     }
   }
 
-  /** The charge for a part of a pack, which also pays the rate limits before it starts. */
+  /** The charge for a subpack, which also pays the rate limits before it starts. */
   private abstract class PackCharge<R> extends Charge<R> {
     private final List<ByteString> keys;
     private final R allDeferred;
@@ -215,14 +221,14 @@ public final class RequestAccounting {
     /** Returns true if an operation returns singly, and is then charged and counted again. */
     abstract boolean isDeferred(R response, int index);
 
-    /** Starts the part, or defers it near a rate limit, which then refuses only the excess. */
-    final CompletionStage<R> start(PackPart<R> part) {
+    /** Starts the subpack, or defers it near a rate limit, which then refuses only the excess. */
+    final CompletionStage<R> start(Subpack<R> subpack) {
       Prepayment paid = rates.prepay(keyspace(), keys);
       if (paid == null) {
         return CompletableFuture.completedFuture(allDeferred);
       }
       payment = paid;
-      return part.start();
+      return subpack.start();
     }
 
     @Override
@@ -242,9 +248,14 @@ public final class RequestAccounting {
   }
 
   private final class GetsCharge extends PackCharge<PackedGetsResponse> {
-    GetsCharge(OperationRequest first, List<ByteString> keys, PackPositions part, long beganNanos) {
+    GetsCharge(
+        OperationRequest first, List<ByteString> keys, PackPositions subpack, long beganNanos) {
       super(
-          first, part.select(keys), part.bytes(keys), beganNanos, PackedGetsResponse.ALL_DEFERRED);
+          first,
+          subpack.select(keys),
+          subpack.bytes(keys),
+          beganNanos,
+          PackedGetsResponse.ALL_DEFERRED);
     }
 
     @Override
@@ -279,11 +290,11 @@ public final class RequestAccounting {
   }
 
   private final class PutsCharge extends PackCharge<PackedPutsResponse> {
-    PutsCharge(OperationRequest first, PackedPuts puts, PackPositions part, long beganNanos) {
+    PutsCharge(OperationRequest first, PackedPuts puts, PackPositions subpack, long beganNanos) {
       super(
           first,
-          part.select(puts.getKeysList()),
-          part.bytes(puts.getKeysList()) + part.bytes(puts.getValuesList()),
+          subpack.select(puts.getKeysList()),
+          subpack.bytes(puts.getKeysList()) + subpack.bytes(puts.getValuesList()),
           beganNanos,
           Deferred.UNSENT);
     }

@@ -53,7 +53,7 @@ final class LegacyPartScans implements EventualScans.CrdtPages {
 
   private CompletionStage<RowPage> expand(
       EventualContext context, List<QuorumRule> needs, PageRequest request, RowPage page) {
-    ByteString key = PartPages.cutOff(request, page).map(CrdtKey::row).orElse(null);
+    ByteString key = PartPages.straddling(request, page).map(CrdtKey::row).orElse(null);
     if (key == null) {
       return CompletableFuture.completedFuture(PartPages.expand(request, page, Optional.empty()));
     }

@@ -138,7 +138,7 @@ public final class EventualReads {
       List<ByteString> keys,
       List<Seen> before,
       Function<ByteString, CompletionStage<Seen>> read,
-      Executor turns) {
+      Executor scheduler) {
     Limits.checkAnswer(before.stream().mapToLong(Seen::bytes).sum());
     if (before.size() == keys.size()) {
       return CompletableFuture.completedFuture(before);
@@ -154,7 +154,7 @@ public final class EventualReads {
                 return rows;
               });
     }
-    return all.thenComposeAsync(rows -> readFrom(keys, rows, read, turns), turns);
+    return all.thenComposeAsync(rows -> readFrom(keys, rows, read, scheduler), scheduler);
   }
 
   private CompletionStage<Seen> read(

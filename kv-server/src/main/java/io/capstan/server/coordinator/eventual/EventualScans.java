@@ -11,7 +11,7 @@ import io.capstan.server.coordinator.request.Scans;
 import io.capstan.server.core.quorum.LastWriteWins;
 import io.capstan.server.core.quorum.QuorumRule;
 import io.capstan.server.core.quorum.Quorums;
-import io.capstan.server.eventual.merkle.SliceParts;
+import io.capstan.server.eventual.merkle.Subranges;
 import io.capstan.server.eventual.quorum.PageRequest;
 import io.capstan.server.eventual.quorum.RowPage;
 import io.capstan.server.eventual.quorum.SliceQuorums;
@@ -52,7 +52,7 @@ public final class EventualScans {
   private final ClockSkew skew;
   private final Ticker ticker;
   private final KeyspaceScheduler workers;
-  private final CrdtPages parts;
+  private final CrdtPages crdtPages;
 
   /** The presentation of the stored pages of a keyspace with siblings. */
   public interface CrdtPages {
@@ -70,7 +70,7 @@ public final class EventualScans {
   /** Merges pages on {@code workers}, as merging is too slow for the threads that receive them. */
   public EventualScans(
       SliceQuorums quorum,
-      CrdtPages parts,
+      CrdtPages crdtPages,
       ClockSkew skew,
       Ticker ticker,
       KeyspaceScheduler workers) {
@@ -78,7 +78,7 @@ public final class EventualScans {
     this.skew = skew;
     this.ticker = ticker;
     this.workers = workers;
-    this.parts = parts;
+    this.crdtPages = crdtPages;
   }
 
   /** The wait for a page's memory. */
@@ -89,8 +89,8 @@ public final class EventualScans {
   }
 
   /**
-   * Reads a page. A page of one slice from one replica is read and answered within a single turn on
-   * a worker, and reserves memory only for that turn.
+   * Reads a page. A page of one slice from one replica is read and answered within a single task on
+   * a worker, and reserves memory only for that task.
    */
   public CompletionStage<OperationResponse> scan(EventualContext context, Admission memory) {
     Level level = level(context);
@@ -143,7 +143,7 @@ public final class EventualScans {
         request -> traced.pages(request, needs, deadlineNanos);
     return read(
         first,
-        context.keyspace().getSiblings() ? parts.expanding(context, needs, stored) : stored,
+        context.keyspace().getSiblings() ? crdtPages.expanding(context, needs, stored) : stored,
         fill,
         stopNanos);
   }
@@ -155,7 +155,7 @@ public final class EventualScans {
       long stopNanos) {
     CompletableFuture<Map<String, RowPage>> responses =
         replicas.apply(request).toCompletableFuture();
-    boolean hasTurn = request.inline() && responses.isDone();
+    boolean isOnWorker = request.inline() && responses.isDone();
     return responses.thenComposeAsync(
         pages -> {
           fill.add(request, pages);
@@ -164,7 +164,7 @@ public final class EventualScans {
               .map(next -> read(next, replicas, fill, stopNanos))
               .orElseGet(() -> CompletableFuture.completedFuture(fill.page()));
         },
-        hasTurn ? Runnable::run : workers.of(request.keyspaceIncarnation()));
+        isOnWorker ? Runnable::run : workers.of(request.keyspaceIncarnation()));
   }
 
   /**
@@ -222,7 +222,7 @@ public final class EventualScans {
         Limits.SCAN_BYTES_MAX,
         // Only the payload of a state row says which parts it stands for.
         scan.getKeysOnly() && !context.keyspace().getSiblings(),
-        SliceParts.ALL,
+        Subranges.ALL,
         PageRequest.NO_TIMEOUT,
         inline);
   }

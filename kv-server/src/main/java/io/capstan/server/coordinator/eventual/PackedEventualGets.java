@@ -3,8 +3,8 @@ package io.capstan.server.coordinator.eventual;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import io.capstan.error.CapstanException;
-import io.capstan.server.coordinator.request.PackPart;
 import io.capstan.server.coordinator.request.PackedGetsResponse;
+import io.capstan.server.coordinator.request.Subpack;
 import io.capstan.server.core.Row;
 import io.capstan.server.core.quorum.LastWriteWins;
 import io.capstan.server.core.quorum.QuorumRule;
@@ -27,8 +27,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Packed gets in EVENTUAL keyspaces (quorums.md Q13). One request per replica reads the keys of a
- * part, and a key is served if its read quorum agrees on the row. Any key that needs more, such as
- * a read repair, is deferred to {@link EventualReads}. Thread-safe.
+ * subpack, and a key is served if its read quorum agrees on the row. Any key that needs more, such
+ * as a read repair, is deferred to {@link EventualReads}. Thread-safe.
  */
 public final class PackedEventualGets {
   /**
@@ -56,7 +56,7 @@ public final class PackedEventualGets {
   }
 
   /** Divides a pack that {@code PackingRules} allows by replica set and quorum. */
-  public List<PackPart<PackedGetsResponse>> getAll(EventualContext context, PackedGets gets) {
+  public List<Subpack<PackedGetsResponse>> getAll(EventualContext context, PackedGets gets) {
     Level level = EventualReads.level(context);
     List<ReplicaKey> keys = context.keys(gets.getKeysList());
     return ReplicaGroups.divide(
@@ -74,7 +74,7 @@ public final class PackedEventualGets {
                     ? gets.getSessions(position)
                     : context.header().getSession());
           }
-          return groups.parts(group -> new Read(context, level, group, keys).start());
+          return groups.subpacks(group -> new Read(context, level, group, keys).start());
         });
   }
 

@@ -5,11 +5,11 @@ import io.capstan.runtime.Futures;
 import io.capstan.runtime.Ticker;
 import io.capstan.server.coordinator.eventual.EventualWrites.CompletedWrite;
 import io.capstan.server.coordinator.request.OperationResponse;
-import io.capstan.server.coordinator.request.PackPart;
 import io.capstan.server.coordinator.request.PackPositions;
 import io.capstan.server.coordinator.request.PackedPutsResponse;
 import io.capstan.server.coordinator.request.PackedPutsResponse.Answered;
 import io.capstan.server.coordinator.request.PackedPutsResponse.Deferred;
+import io.capstan.server.coordinator.request.Subpack;
 import io.capstan.server.core.quorum.Footprints;
 import io.capstan.server.core.quorum.LastWriteWins;
 import io.capstan.server.core.quorum.QuorumRule;
@@ -57,8 +57,8 @@ public final class PackedEventualPuts {
     this.budget = budget;
   }
 
-  /** Divides a pack that {@code PackingRules} allows by replica set. No part fails. */
-  public List<PackPart<PackedPutsResponse>> putAll(EventualContext context, PackedPuts puts) {
+  /** Divides a pack that {@code PackingRules} allows by replica set. No subpack fails. */
+  public List<Subpack<PackedPutsResponse>> putAll(EventualContext context, PackedPuts puts) {
     List<ReplicaKey> keys = context.keys(puts.getKeysList());
     return ReplicaGroups.<PackedPutsResponse>divide(
         context,
@@ -66,7 +66,7 @@ public final class PackedEventualPuts {
         Deferred.UNSENT,
         set ->
             List.of(
-                new PackPart<>(set, () -> admit(context, puts, set, set.select(keys)))
+                new Subpack<>(set, () -> admit(context, puts, set, set.select(keys)))
                     .recovering(PackedEventualPuts::deferral)));
   }
 

@@ -6,22 +6,22 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 
 /**
- * A request that waits for its turn, and fails if its deadline comes first. Thread-safe.
+ * A request that waits for its grant, and fails if its deadline comes first. Thread-safe.
  *
- * @param turn completes when the request may continue
+ * @param grant completes when the request may continue
  */
 public record QueuedRequest<T>(
-    CompletableFuture<T> turn, long deadlineNanos, Supplier<CapstanException> timeout)
+    CompletableFuture<T> grant, long deadlineNanos, Supplier<CapstanException> timeout)
     implements InFlightRuns.Run {
   @Override
   public boolean hasEnded() {
-    return turn.isDone();
+    return grant.isDone();
   }
 
   @Override
   public void sweep(long nowNanos) {
     if (deadlineNanos - nowNanos <= 0) {
-      turn.completeExceptionally(timeout.get());
+      grant.completeExceptionally(timeout.get());
     }
   }
 }

@@ -1,7 +1,7 @@
 package io.capstan.server.coordinator.eventual;
 
-import io.capstan.server.coordinator.request.PackPart;
 import io.capstan.server.coordinator.request.PackPositions;
+import io.capstan.server.coordinator.request.Subpack;
 import io.capstan.server.eventual.quorum.ReplicaKey;
 import io.capstan.server.metadata.ClusterState;
 import java.util.ArrayList;
@@ -14,28 +14,28 @@ final class ReplicaGroups {
   private ReplicaGroups() {}
 
   /**
-   * Returns the parts of all replica sets.
+   * Returns the subpacks of all replica sets.
    *
    * @param deferral the response for keys whose slices are moving or are not on this node
-   * @param partsOfSet returns the parts for the keys of one set
+   * @param subpacksOfSet returns the subpacks for the keys of one set
    */
-  static <R> List<PackPart<R>> divide(
+  static <R> List<Subpack<R>> divide(
       EventualContext context,
       List<ReplicaKey> keys,
       R deferral,
-      Function<PackPositions, List<PackPart<R>>> partsOfSet) {
+      Function<PackPositions, List<Subpack<R>>> subpacksOfSet) {
     List<Group> groups = new ArrayList<>();
     PackPositions deferred = new PackPositions();
     for (int position = 0; position < keys.size(); position++) {
       Group group = findOrAdd(context, groups, keys.get(position).slice());
       (group == null ? deferred : group.positions()).add(position);
     }
-    List<PackPart<R>> parts = new ArrayList<>();
-    groups.forEach(group -> parts.addAll(partsOfSet.apply(group.positions())));
+    List<Subpack<R>> subpacks = new ArrayList<>();
+    groups.forEach(group -> subpacks.addAll(subpacksOfSet.apply(group.positions())));
     if (deferred.size() > 0) {
-      parts.add(PackPart.of(deferred, deferral));
+      subpacks.add(Subpack.of(deferred, deferral));
     }
-    return parts;
+    return subpacks;
   }
 
   private record Group(int firstSlice, PackPositions positions) {}

@@ -46,7 +46,7 @@ public final class RowBudget {
     boolean resuming;
   }
 
-  private record Queued(Lease lease, long bytes, CompletableFuture<Lease> turn) {}
+  private record Queued(Lease lease, long bytes, CompletableFuture<Lease> grant) {}
 
   /** A request, which passes the size of each row that it receives to {@code memory}. */
   public interface Work<T> {
@@ -64,12 +64,12 @@ public final class RowBudget {
       int keyspace, long reservedBytes, long deadlineNanos, Work<T> work) {
     Lease lease = new Lease(keyspace, reservedBytes < BULK_BYTES ? keyspace : ~keyspace);
     boolean uncontended = reservedBytes == 0 && !accounts.containsKey(lease.account);
-    CompletableFuture<Lease> turn = uncontended ? null : enqueue(lease, reservedBytes);
-    if (turn == null) {
+    CompletableFuture<Lease> grant = uncontended ? null : enqueue(lease, reservedBytes);
+    if (grant == null) {
       return lease.during(work);
     }
-    deadlines.add(new QueuedRequest<>(turn, deadlineNanos, this::timeout));
-    CompletionStage<T> result = turn.thenCompose(granted -> granted.during(work));
+    deadlines.add(new QueuedRequest<>(grant, deadlineNanos, this::timeout));
+    CompletionStage<T> result = grant.thenCompose(granted -> granted.during(work));
     resumeSoon(lease);
     return result;
   }
@@ -89,7 +89,7 @@ public final class RowBudget {
     return new Lease(keyspace, keyspace | Integer.MIN_VALUE).during(work);
   }
 
-  /** Reserves memory and returns null, or queues the request and returns its turn. */
+  /** Reserves memory and returns null, or queues the request and returns its grant. */
   private synchronized @Nullable CompletableFuture<Lease> enqueue(Lease lease, long bytes) {
     Account account = accounts.get(lease.account);
     if (account == null || (account.waiting.isEmpty() && hasRoom(account))) {
@@ -98,7 +98,7 @@ public final class RowBudget {
     }
     Queued queued = new Queued(lease, bytes, new CompletableFuture<>());
     account.waiting.add(queued);
-    return queued.turn();
+    return queued.grant();
   }
 
   private boolean hasRoom(Account account) {
@@ -134,7 +134,7 @@ public final class RowBudget {
       if (account == null || account.resuming) {
         return;
       }
-      while (!account.waiting.isEmpty() && account.waiting.element().turn().isDone()) {
+      while (!account.waiting.isEmpty() && account.waiting.element().grant().isDone()) {
         account.waiting.remove();
       }
       next = hasRoom(account) ? account.waiting.poll() : null;
@@ -152,7 +152,7 @@ public final class RowBudget {
 
   /** Starts one waiter at a time, because a get is charged only once it has read the local row. */
   private void resume(Account account, Queued next) {
-    if (!next.turn().complete(next.lease())) {
+    if (!next.grant().complete(next.lease())) {
       next.lease().release();
     }
     synchronized (this) {

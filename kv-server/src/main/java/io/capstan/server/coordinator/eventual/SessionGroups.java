@@ -2,9 +2,9 @@ package io.capstan.server.coordinator.eventual;
 
 import com.google.protobuf.ByteString;
 import io.capstan.error.CapstanException;
-import io.capstan.server.coordinator.request.PackPart;
 import io.capstan.server.coordinator.request.PackPositions;
 import io.capstan.server.coordinator.request.PackedGetsResponse;
+import io.capstan.server.coordinator.request.Subpack;
 import io.capstan.server.core.quorum.QuorumRule;
 import io.capstan.server.core.quorum.SessionFloor;
 import io.capstan.server.eventual.quorum.ReplicaKey;
@@ -90,15 +90,15 @@ final class SessionGroups {
     }
   }
 
-  /** Returns the parts, each of which passes its group to {@code read} when it starts. */
-  List<PackPart<PackedGetsResponse>> parts(
+  /** Returns the subpacks, each of which passes its group to {@code read} when it starts. */
+  List<Subpack<PackedGetsResponse>> subpacks(
       Function<Group, CompletionStage<PackedGetsResponse>> read) {
-    List<PackPart<PackedGetsResponse>> parts = new ArrayList<>();
+    List<Subpack<PackedGetsResponse>> subpacks = new ArrayList<>();
     for (Group group : groups.values()) {
-      parts.add(new PackPart<>(group.positions(), () -> read.apply(group)));
+      subpacks.add(new Subpack<>(group.positions(), () -> read.apply(group)));
     }
-    parts.add(PackPart.of(deferred, PackedGetsResponse.ALL_DEFERRED));
-    parts.removeIf(part -> part.positions().size() == 0);
-    return parts;
+    subpacks.add(Subpack.of(deferred, PackedGetsResponse.ALL_DEFERRED));
+    subpacks.removeIf(subpack -> subpack.positions().size() == 0);
+    return subpacks;
   }
 }

@@ -169,7 +169,7 @@ public final class Gateway {
         state -> {
           KeyspaceScan page = KeyspaceScan.of(state, keyspace, scan, reverse);
           // The relay takes the snapshot if a single initial shard has split.
-          return page.parts() > 1 && SnapshotScans.areRequired(state, request.header())
+          return page.subrequests() > 1 && SnapshotScans.areRequired(state, request.header())
               ? inSession(state, caller, SnapshotScans.latest(request, reverse))
                   .thenApply(response -> SnapshotScans.asPage(request, response))
               : split(state, caller, request, page);

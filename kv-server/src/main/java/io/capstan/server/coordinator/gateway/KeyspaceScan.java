@@ -23,15 +23,16 @@ import java.util.stream.Stream;
 /**
  * One page of a whole keyspace, merged from one page per shard or set of replicas.
  *
- * <p>The page ends at a boundary up to which every part is complete, so that key is the only state
- * between pages. Each part moves the boundary closer, and later parts read only up to it. With N
- * parts, a page of L rows therefore reads about L log N rows rather than L N.
+ * <p>The page ends at a boundary up to which every subrequest is complete, so that key is the only
+ * state between pages. Each subrequest moves the boundary closer, and later subrequests read only
+ * up to it. With N subrequests, a page of L rows therefore reads about L log N rows rather than L
+ * N.
  */
 final class KeyspaceScan implements SplitRead {
   private static final Comparator<ByteString> ASCENDING =
       ByteString.unsignedLexicographicalComparator();
 
-  private final List<Scan> parts;
+  private final List<Scan> subrequests;
   private final boolean reverse;
   private final int limit;
   private final Comparator<ByteString> order;
@@ -40,10 +41,11 @@ final class KeyspaceScan implements SplitRead {
   /** The page's exclusive end, or its inclusive start in a reverse scan. Empty if unbounded. */
   private ByteString boundary = ByteString.EMPTY;
 
-  KeyspaceScan(List<Scan> parts, boolean reverse) {
-    this.parts = parts;
+  KeyspaceScan(List<Scan> subrequests, boolean reverse) {
+    this.subrequests = subrequests;
     this.reverse = reverse;
-    this.limit = parts.get(0).getLimit() == 0 ? Limits.SCAN_ROWS_MAX : parts.get(0).getLimit();
+    this.limit =
+        subrequests.get(0).getLimit() == 0 ? Limits.SCAN_ROWS_MAX : subrequests.get(0).getLimit();
     this.order = reverse ? ASCENDING.reversed() : ASCENDING;
     this.rows = new TreeMap<>(order);
   }
@@ -57,7 +59,7 @@ final class KeyspaceScan implements SplitRead {
 
   static KeyspaceScan of(ClusterState state, String keyspace, Scan scan, boolean reverse) {
     requireWhole(scan);
-    Stream<Scan.Builder> parts =
+    Stream<Scan.Builder> subrequests =
         state.isEventual(keyspace)
             ? sliceGroups(state, state.keyspace(keyspace, 0), scan).stream()
                 .map(slices -> scan.toBuilder().addAllSlices(slices))
@@ -66,7 +68,7 @@ final class KeyspaceScan implements SplitRead {
                 .layout()
                 .initialShardsOf(state.keyspace(keyspace, 0), Scans.keys(scan))
                 .mapToObj(shard -> scan.toBuilder().setShard(shard));
-    return new KeyspaceScan(parts.map(Scan.Builder::build).toList(), reverse);
+    return new KeyspaceScan(subrequests.map(Scan.Builder::build).toList(), reverse);
   }
 
   private static List<List<Integer>> sliceGroups(ClusterState state, Keyspace keyspace, Scan scan) {
@@ -77,20 +79,20 @@ final class KeyspaceScan implements SplitRead {
   }
 
   @Override
-  public int parts() {
-    return parts.size();
+  public int subrequests() {
+    return subrequests.size();
   }
 
   @Override
-  public Operation part(int index) {
-    Scan.Builder part = parts.get(index).toBuilder();
+  public Operation subrequest(int index) {
+    Scan.Builder subrequest = subrequests.get(index).toBuilder();
     if (reverse) {
       return Operation.newBuilder()
-          .setReverseScan(boundary.isEmpty() ? part : part.setStart(boundary))
+          .setReverseScan(boundary.isEmpty() ? subrequest : subrequest.setStart(boundary))
           .build();
     }
     return Operation.newBuilder()
-        .setScan(boundary.isEmpty() ? part : part.setEnd(boundary))
+        .setScan(boundary.isEmpty() ? subrequest : subrequest.setEnd(boundary))
         .build();
   }
 

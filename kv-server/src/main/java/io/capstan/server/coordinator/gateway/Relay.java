@@ -82,7 +82,7 @@ final class Relay {
     AtomicLong held = new AtomicLong();
     IntFunction<CompletionStage<OperationResponse>> part =
         i ->
-            execute(caller, Gateway.derive(request, headers.apply(i), read.part(i)))
+            execute(caller, Gateway.derive(request, headers.apply(i), read.subrequest(i)))
                 .thenApply(response -> pending.hold(held, response));
     return new SplitCall(state, session, read, part)
         .run()

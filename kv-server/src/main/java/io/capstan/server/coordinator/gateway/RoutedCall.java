@@ -216,7 +216,7 @@ final class RoutedCall {
         && takeOver(slow)) {
       overdue.add(slow);
       environment.nodes().noteFailure(slow.node(), slow.destination(), now);
-      pinKeyspace(slow.destination());
+      bindKeyspace(slow.destination());
       attempt("");
     }
   }
@@ -343,7 +343,7 @@ final class RoutedCall {
     Failure failure = Failure.of(error.getCode());
     attempts = attempts.after(failure);
     if (attempts.mayHaveHappened() && !failure.definite()) {
-      pinKeyspace(destination);
+      bindKeyspace(destination);
     } else if (attempts.isSettledBy(failure)) {
       overdue.clear(); // they cannot change the outcome
     }
@@ -371,7 +371,7 @@ final class RoutedCall {
   }
 
   /** Keeps a retry out of a recreated keyspace, which would not know the idempotency key. */
-  private void pinKeyspace(Destination destination) {
+  private void bindKeyspace(Destination destination) {
     var header =
         request.header().toBuilder()
             .setKeyspaceIncarnation(destination.keyspace().getIncarnation());

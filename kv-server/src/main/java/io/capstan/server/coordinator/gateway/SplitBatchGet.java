@@ -14,7 +14,7 @@ import java.util.Collections;
 import java.util.Iterator;
 import java.util.List;
 
-/** A batch get in an EVENTUAL keyspace, with one part per set of replicas. */
+/** A batch get in an EVENTUAL keyspace, with one subrequest per set of replicas. */
 final class SplitBatchGet implements SplitRead {
   private final List<ByteString> keys;
   private final List<List<Integer>> positions;
@@ -29,15 +29,15 @@ final class SplitBatchGet implements SplitRead {
   }
 
   @Override
-  public int parts() {
+  public int subrequests() {
     return positions.size();
   }
 
   @Override
-  public Operation part(int index) {
-    BatchGet.Builder part = BatchGet.newBuilder();
-    positions.get(index).forEach(position -> part.addKeys(keys.get(position)));
-    return Operation.newBuilder().setBatchGet(part).build();
+  public Operation subrequest(int index) {
+    BatchGet.Builder subrequest = BatchGet.newBuilder();
+    positions.get(index).forEach(position -> subrequest.addKeys(keys.get(position)));
+    return Operation.newBuilder().setBatchGet(subrequest).build();
   }
 
   @Override

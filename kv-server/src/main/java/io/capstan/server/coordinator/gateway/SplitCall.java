@@ -15,8 +15,8 @@ import java.util.function.IntFunction;
 import java.util.stream.IntStream;
 
 /**
- * The execution of a {@link SplitRead} in waves of concurrent parts. The waves double in size, so
- * that early parts can narrow the later ones. The first error fails the read.
+ * The execution of a {@link SplitRead} in waves of concurrent subrequests. The waves double in
+ * size, so that early subrequests can narrow the later ones. The first error fails the read.
  *
  * <p>Thread safety: each wave starts after the previous one has completed.
  */
@@ -29,7 +29,10 @@ final class SplitCall {
   private final Set<String> regions = new TreeSet<>();
   private SessionToken session;
 
-  /** The header of the part with the highest staleness bound, whose receipt stands for the read. */
+  /**
+   * The header of the subrequest with the highest staleness bound, whose receipt stands for the
+   * read.
+   */
   private OutcomeHeader stalest = OutcomeHeader.getDefaultInstance();
 
   SplitCall(
@@ -48,11 +51,11 @@ final class SplitCall {
   }
 
   private CompletionStage<OperationResponse> runFrom(int first) {
-    if (first == read.parts()) {
+    if (first == read.subrequests()) {
       return CompletableFuture.completedFuture(
           Sessions.with(session, new OperationResponse(header(), read.outcome())));
     }
-    int end = Math.min(read.parts(), first + waveSize(first));
+    int end = Math.min(read.subrequests(), first + waveSize(first));
     List<CompletableFuture<OperationResponse>> wave =
         IntStream.range(first, end).mapToObj(i -> execute.apply(i).toCompletableFuture()).toList();
     return CompletableFuture.allOf(wave.toArray(CompletableFuture<?>[]::new))
@@ -83,15 +86,15 @@ final class SplitCall {
             .build();
   }
 
-  private void add(int index, OperationResponse part) {
-    if (part.outcome().hasError()) {
-      throw CapstanException.from(part.outcome().getError());
+  private void add(int index, OperationResponse subrequest) {
+    if (subrequest.outcome().hasError()) {
+      throw CapstanException.from(subrequest.outcome().getError());
     }
-    regions.addAll(part.header().getReceipt().getRegionsList());
-    read.add(index, part.outcome());
-    session = Sessions.merge(state, session, part.header());
-    if (index == 0 || staleness(part.header()) > staleness(stalest)) {
-      stalest = part.header();
+    regions.addAll(subrequest.header().getReceipt().getRegionsList());
+    read.add(index, subrequest.outcome());
+    session = Sessions.merge(state, session, subrequest.header());
+    if (index == 0 || staleness(subrequest.header()) > staleness(stalest)) {
+      stalest = subrequest.header();
     }
   }
 

@@ -10,17 +10,17 @@ import java.util.Map;
 import java.util.Set;
 import java.util.function.IntUnaryOperator;
 
-/** A read whose parts may be served by different nodes. Not thread-safe. */
+/** A read whose subrequests may be served by different nodes. Not thread-safe. */
 interface SplitRead {
-  int parts();
+  int subrequests();
 
-  /** Returns a part's operation, which may depend on the outcomes added so far. */
-  Operation part(int index);
+  /** Returns a subrequest's operation, which may depend on the outcomes added so far. */
+  Operation subrequest(int index);
 
-  /** Adds a part's successful outcome. */
+  /** Adds a subrequest's successful outcome. */
   void add(int index, Outcome outcome);
 
-  /** Returns the combined outcome, once all parts have been added. */
+  /** Returns the combined outcome, once all subrequests have been added. */
   Outcome outcome();
 
   /** Groups the numbers below {@code count} by the replicas of their slices. */

@@ -8,7 +8,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 
-/** The response to one part of packed puts. */
+/** The response to one subpack of packed puts. */
 public sealed interface PackedPutsResponse {
   /**
    * The answer to all puts.

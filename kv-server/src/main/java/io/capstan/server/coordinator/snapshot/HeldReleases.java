@@ -9,7 +9,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Semaphore;
 
 /**
- * The release of held pins. These can last a day, so a release that misses its node is repeated in
+ * The release of held views. These can last a day, so a release that misses its node is repeated in
  * the background, for about 17 minutes. Thread-safe.
  */
 final class HeldReleases {
@@ -17,14 +17,14 @@ final class HeldReleases {
   private static final Duration LAST_DELAY = Duration.ofSeconds(512);
   private static final int REPEATING_MAX = 4096;
 
-  private final PinCalls calls;
+  private final ViewCalls calls;
   private final Semaphore repeating = new Semaphore(REPEATING_MAX);
 
-  HeldReleases(PinCalls calls) {
+  HeldReleases(ViewCalls calls) {
     this.calls = calls;
   }
 
-  /** Releases a pin. The stage ends with the first attempt, and never fails. */
+  /** Releases a view. The stage ends with the first attempt, and never fails. */
   CompletionStage<?> release(int shard, String node, long id) {
     SnapshotCommand release =
         SnapshotCommand.newBuilder().setId(id).setNode(node).setRelease(true).build();
@@ -52,7 +52,7 @@ final class HeldReleases {
   /** Returns true if the release failed, and may succeed later. */
   private CompletionStage<Boolean> attempt(int shard, SnapshotCommand release) {
     return calls
-        .send(shard, release, calls.ticker().nanos() + PinCalls.RELEASE_TIMEOUT.toNanos())
+        .send(shard, release, calls.ticker().nanos() + ViewCalls.RELEASE_TIMEOUT.toNanos())
         .handle(
             (done, thrown) ->
                 thrown != null && CapstanException.from(thrown).failure().retryable());

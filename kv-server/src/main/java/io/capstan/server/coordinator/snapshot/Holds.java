@@ -20,11 +20,12 @@ import java.util.function.LongSupplier;
 /**
  * The taking, confirmation and release of held snapshots. Thread-safe.
  *
- * <p>Each copy of a request gets its own cut and id. Under a shared id, two shards could keep pins
- * of different cuts.
+ * <p>Each copy of a request gets its own snapshot point and id. Under a shared id, two shards could
+ * keep views of different snapshot points.
  */
-record Holds(PinCalls calls, PausedCuts paused, HeldReleases releases, LongSupplier randomIds) {
-  /** Holds a new cut of all shards, or of the query's if the request says so. */
+record Holds(
+    ViewCalls calls, PausedSnapshotPoints paused, HeldReleases releases, LongSupplier randomIds) {
+  /** Holds a new snapshot point of all shards, or of the query's if the request says so. */
   CompletionStage<SnapshotHandle> take(
       ClusterState state, SnapshotQuery query, OperationRequest request, long deadline) {
     List<SnapshotHandle.Part> parts = SnapshotHandles.parts(state.layout());
@@ -36,13 +37,13 @@ record Holds(PinCalls calls, PausedCuts paused, HeldReleases releases, LongSuppl
     List<Integer> keyspaces =
         query.keyspaces().stream().map(Keyspace::getIncarnation).distinct().toList();
     var search =
-        new CutSearch<>(
+        new SnapshotPointSearch<>(
             calls,
             paused,
             shards,
             0,
             deadline,
-            (cut, pins) -> holdPins(handle(parts, shards, terms, cut), terms, pins));
+            (point, readViews) -> holdViews(handle(parts, shards, terms, point), terms, readViews));
     return calls
         .tick(shards, deadline)
         .thenCompose(done -> search.run())
@@ -62,24 +63,24 @@ record Holds(PinCalls calls, PausedCuts paused, HeldReleases releases, LongSuppl
   }
 
   private SnapshotHandle handle(
-      List<SnapshotHandle.Part> parts, Set<Integer> shards, Hold terms, Cut cut) {
+      List<SnapshotHandle.Part> parts, Set<Integer> shards, Hold terms, SnapshotPoint point) {
     var handle = SnapshotHandle.newBuilder().setId(randomIds.getAsLong());
     for (SnapshotHandle.Part part : parts) {
       int shard = part.getShard();
-      handle.addParts(part.toBuilder().setNode(shards.contains(shard) ? cut.node(shard) : ""));
+      handle.addParts(part.toBuilder().setNode(shards.contains(shard) ? point.node(shard) : ""));
     }
-    boolean outlastsTheWait = terms.getMillis() > PinTable.PROVISIONAL_LIFETIME.toMillis();
+    boolean outlastsTheWait = terms.getMillis() > ReadViewTable.PROVISIONAL_LIFETIME.toMillis();
     return handle.setProvisional(terms.getProvisional() && outlastsTheWait).build();
   }
 
-  private CompletionStage<SnapshotHandle> holdPins(
-      SnapshotHandle handle, Hold terms, PinReader pins) {
+  private CompletionStage<SnapshotHandle> holdViews(
+      SnapshotHandle handle, Hold terms, ViewReader readViews) {
     Map<Integer, SliceRange> slices = heldSlices(handle);
     Hold.Builder hold = terms.toBuilder().setId(handle.getId());
-    return PinCalls.each(
+    return ViewCalls.each(
             slices.keySet(),
             shard ->
-                pins.send(
+                readViews.send(
                     shard, SnapshotCommand.newBuilder().setHold(hold.setSlices(slices.get(shard)))))
         .whenComplete(
             (done, failure) -> {
@@ -98,17 +99,17 @@ record Holds(PinCalls calls, PausedCuts paused, HeldReleases releases, LongSuppl
     return slices;
   }
 
-  /** Extends all pins to their full lifetime, and returns a handle that needs no confirmation. */
+  /** Extends all views to their full lifetime, and returns a handle that needs no confirmation. */
   CompletionStage<SnapshotHandle> confirm(SnapshotHandle handle, long deadline) {
-    PinReader pins = pinsOf(handle, deadline);
-    return PinCalls.each(
+    ViewReader readViews = viewsOf(handle, deadline);
+    return ViewCalls.each(
             handle.getProvisional() ? heldSlices(handle).keySet() : Set.of(),
-            shard -> pins.send(shard, SnapshotCommand.newBuilder().setKeep(true)))
+            shard -> readViews.send(shard, SnapshotCommand.newBuilder().setKeep(true)))
         .thenApply(done -> handle.toBuilder().clearProvisional().build());
   }
 
   /** All rows of a held snapshot were validated when it was taken. */
-  PinReader pinsOf(SnapshotHandle handle, long deadline) {
+  ViewReader viewsOf(SnapshotHandle handle, long deadline) {
     return (shard, command) ->
         calls.send(
             shard,
@@ -121,17 +122,17 @@ record Holds(PinCalls calls, PausedCuts paused, HeldReleases releases, LongSuppl
    * fails.
    */
   CompletionStage<?> release(SnapshotHandle handle) {
-    return PinCalls.each(
+    return ViewCalls.each(
         heldSlices(handle).keySet(),
         shard -> releases.release(shard, SnapshotHandles.node(handle, shard), handle.getId()));
   }
 
-  /** Releases the provisional pins that the leaders have for a hold id. The stage never fails. */
+  /** Releases the provisional views that the leaders have for a hold id. The stage never fails. */
   CompletionStage<?> abandon(ShardLayout layout, OperationRequest request) {
     long holdId = request.operation().getTransact().getHoldId();
     var hold = Hold.newBuilder().setHoldId(holdId).setOwner(request.user());
     SnapshotCommand abandon = SnapshotCommand.newBuilder().setAbandon(hold).build();
-    return PinCalls.each(
+    return ViewCalls.each(
         SnapshotHandles.parts(layout).stream().map(SnapshotHandle.Part::getShard).toList(),
         shard -> calls.release(shard, abandon));
   }

@@ -15,7 +15,7 @@ import java.util.concurrent.PriorityBlockingQueue;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One page of a range, merged from the pins of its shards. Each shard first sends a little more
+ * One page of a range, merged from the views of its shards. Each shard first sends a little more
  * than its share, and is asked again when the merge reaches the end of that.
  */
 final class MergedScan {
@@ -24,7 +24,7 @@ final class MergedScan {
   /** The check of a small range allows fewer bytes than there are shards. */
   private static final int SHARE_BYTES_MIN = 4 << 10;
 
-  private final PinReader pins;
+  private final ViewReader readViews;
   private final SnapshotCommand.Range range;
   private final Map<Integer, SliceRange> shards;
   private final PriorityBlockingQueue<Item> items;
@@ -34,8 +34,8 @@ final class MergedScan {
   /** A row, or without one, the key at which a shard continues. */
   private record Item(int shard, ByteString key, ScanResult.@Nullable Row row) {}
 
-  MergedScan(PinReader pins, SnapshotCommand.Range range, Map<Integer, SliceRange> shards) {
-    this.pins = pins;
+  MergedScan(ViewReader readViews, SnapshotCommand.Range range, Map<Integer, SliceRange> shards) {
+    this.readViews = readViews;
     this.range = range;
     this.shards = shards;
     // A shard can continue at a key that it has not yet deleted after a migration.
@@ -54,7 +54,7 @@ final class MergedScan {
     int rows =
         Math.min(range.getRowsMax(), range.getRowsMax() * 5 / 4 / shards.size() + SPARE_ROWS);
     int share = Math.max(SHARE_BYTES_MIN, range.getBytesMax() * 5 / 4 / shards.size());
-    return PinCalls.each(shards.keySet(), shard -> fetch(shard, range.getKeys(), rows, share))
+    return ViewCalls.each(shards.keySet(), shard -> fetch(shard, range.getKeys(), rows, share))
         .thenCompose(done -> merge(refillsMax));
   }
 
@@ -65,7 +65,8 @@ final class MergedScan {
             .setKeys(keys)
             .setRowsMax(rowsMax)
             .setBytesMax(Math.min(bytesMax, Limits.SCAN_BYTES_MAX));
-    return pins.send(shard, SnapshotCommand.newBuilder().setScan(part))
+    return readViews
+        .send(shard, SnapshotCommand.newBuilder().setScan(part))
         .thenAccept(
             reply -> {
               reply

@@ -6,7 +6,7 @@ import java.util.concurrent.TimeUnit;
 
 /**
  * A token bucket for each shard, which keeps pauses to a tenth of the time however many nodes take
- * cuts. Thread-safe.
+ * snapshot points. Thread-safe.
  */
 final class PauseBudget {
   private static final int NANOS_PER_PAUSED_NANO = 10;

@@ -22,7 +22,7 @@ import java.util.stream.IntStream;
 /** The evaluation of a query on one snapshot. Thread-safe. */
 final class QueryResult {
   private final SnapshotQuery query;
-  private final PinReader pins;
+  private final ViewReader readViews;
 
   // Guarded by this.
   private final TransactResult.StepResult[] results;
@@ -31,16 +31,16 @@ final class QueryResult {
   private long earliestExpiryMillis = Long.MAX_VALUE;
   private long bytes;
 
-  private QueryResult(SnapshotQuery query, PinReader pins) {
+  private QueryResult(SnapshotQuery query, ViewReader readViews) {
     this.query = query;
-    this.pins = (shard, command) -> pins.send(shard, command).thenApply(this::addFloors);
+    this.readViews = (shard, command) -> readViews.send(shard, command).thenApply(this::addFloors);
     this.results = new TransactResult.StepResult[query.steps().size()];
   }
 
   /** Reads all keys in parallel, and then one range at a time, which bounds the memory. */
-  static CompletionStage<QueryResult> of(SnapshotQuery query, PinReader pins) {
-    QueryResult result = new QueryResult(query, pins);
-    CompletionStage<?> read = PinCalls.each(query.keys().keySet(), result::readKeys);
+  static CompletionStage<QueryResult> of(SnapshotQuery query, ViewReader readViews) {
+    QueryResult result = new QueryResult(query, readViews);
+    CompletionStage<?> read = ViewCalls.each(query.keys().keySet(), result::readKeys);
     for (var range : query.ranges().entrySet()) {
       read = read.thenCompose(done -> result.readRange(range.getKey(), range.getValue()));
     }
@@ -51,7 +51,8 @@ final class QueryResult {
     List<Integer> positions = query.keys().getOrDefault(shard, List.of());
     var keys = SnapshotCommand.Keys.newBuilder();
     positions.forEach(position -> keys.addKeys(query.key(position)));
-    return pins.send(shard, SnapshotCommand.newBuilder().setGet(keys))
+    return readViews
+        .send(shard, SnapshotCommand.newBuilder().setGet(keys))
         .thenAccept(
             reply -> {
               for (int i = 0; i < positions.size(); i++) {
@@ -63,7 +64,7 @@ final class QueryResult {
   private CompletionStage<?> readRange(int position, Map<Integer, SliceRange> shards) {
     // A shard needs a second refill only if it skips many rows. A check must reach the end anyway.
     int refillsMax = query.steps().get(position).hasScan() ? 2 * shards.size() : Integer.MAX_VALUE;
-    return new MergedScan(pins, query.range(position), shards)
+    return new MergedScan(readViews, query.range(position), shards)
         .read(refillsMax)
         .thenAccept(page -> addPage(position, page));
   }

@@ -35,8 +35,8 @@ public final class SnapshotCoordinator implements SnapshotRunner {
   private static final int TICKS_MAX = 2;
 
   private final Leaders leaders;
-  private final PinCalls calls;
-  private final PausedCuts paused;
+  private final ViewCalls calls;
+  private final PausedSnapshotPoints paused;
   private final InstantSource clock;
   private final Holds holds;
 
@@ -48,8 +48,8 @@ public final class SnapshotCoordinator implements SnapshotRunner {
       Timers timers,
       LongSupplier randomIds) {
     this.leaders = leaders;
-    this.calls = new PinCalls(shards, ticker, timers);
-    this.paused = new PausedCuts(calls);
+    this.calls = new ViewCalls(shards, ticker, timers);
+    this.paused = new PausedSnapshotPoints(calls);
     this.clock = clock;
     this.holds = new Holds(calls, paused, new HeldReleases(calls), randomIds);
   }
@@ -92,14 +92,15 @@ public final class SnapshotCoordinator implements SnapshotRunner {
   private CompletionStage<QueryResult> readOnce(
       SnapshotQuery query, int pivot, int ticksLeft, long deadline) {
     long startMillis = clock.millis();
-    return new CutSearch<>(
+    return new SnapshotPointSearch<>(
             calls,
             paused,
             query.shards(),
             pivot,
             deadline,
-            (cut, pins) ->
-                QueryResult.of(query, pins).thenApply(rows -> Map.entry(rows, cut.timeMillis())))
+            (point, readViews) ->
+                QueryResult.of(query, readViews)
+                    .thenApply(rows -> Map.entry(rows, point.timeMillis())))
         .run()
         .thenCompose(
             read ->
@@ -110,10 +111,11 @@ public final class SnapshotCoordinator implements SnapshotRunner {
                     : CompletableFuture.completedFuture(read.getKey()));
   }
 
-  /** Returns the log positions of all shards at one instant, and keeps no pins. */
+  /** Returns the log positions of all shards at one instant, and keeps no views. */
   public CompletionStage<List<CutPosition>> positions(ShardLayout layout, long deadlineNanos) {
-    CutPositions positions = new CutPositions(layout);
-    return new CutSearch<>(calls, paused, positions.shards(), 0, deadlineNanos, positions::read)
+    BackupPositions positions = new BackupPositions(layout);
+    return new SnapshotPointSearch<>(
+            calls, paused, positions.shards(), 0, deadlineNanos, positions::read)
         .run();
   }
 
@@ -131,7 +133,7 @@ public final class SnapshotCoordinator implements SnapshotRunner {
         .take(state, query, request, deadline)
         .thenCompose(
             handle ->
-                QueryResult.of(query, holds.pinsOf(handle, deadline))
+                QueryResult.of(query, holds.viewsOf(handle, deadline))
                     .whenComplete(
                         (rows, failure) -> {
                           if (failure != null || !rows.isApplied()) {
@@ -167,7 +169,7 @@ public final class SnapshotCoordinator implements SnapshotRunner {
         (rows, failure) -> {
           if (failure != null
               && CapstanException.from(failure).failure() == Failure.SNAPSHOT_EXPIRED) {
-            holds.release(handle); // the other shards' pins are of no use now
+            holds.release(handle); // the other shards' views are of no use now
           }
         });
   }
@@ -180,13 +182,13 @@ public final class SnapshotCoordinator implements SnapshotRunner {
     for (int shard : query.shards()) {
       if (state.isLost(SnapshotHandles.node(handle, shard))) {
         return CompletableFuture.failedFuture(
-            PinTable.expired(new PinTable.Id(shard, handle.getId())));
+            ReadViewTable.expired(new ReadViewTable.Id(shard, handle.getId())));
       }
     }
     return holds
         .confirm(handle, deadline)
         .thenCombine(
-            QueryResult.of(query, holds.pinsOf(handle, deadline)),
+            QueryResult.of(query, holds.viewsOf(handle, deadline)),
             (kept, rows) ->
                 result(
                     handle.getProvisional() ? with(kept, rows.toProto()) : rows.toProto(),

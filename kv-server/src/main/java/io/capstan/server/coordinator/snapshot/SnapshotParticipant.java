@@ -16,9 +16,9 @@ import io.capstan.server.core.ShardTime;
 import io.capstan.server.metadata.ClusterState;
 import io.capstan.server.scheduling.KeyspaceScheduler;
 import io.capstan.server.storage.StoreClosedException;
-import io.capstan.server.strong.apply.Pin;
-import io.capstan.server.strong.apply.PinWindow;
-import io.capstan.server.strong.apply.Pins;
+import io.capstan.server.strong.apply.ReadView;
+import io.capstan.server.strong.apply.ReadViews;
+import io.capstan.server.strong.apply.ViewWindow;
 import io.capstan.server.strong.request.ReadPoint;
 import io.capstan.server.strong.shard.ShardCalls;
 import io.capstan.server.strong.shard.ShardReplica;
@@ -38,8 +38,8 @@ import org.jspecify.annotations.Nullable;
 
 /** The execution of snapshot commands on this node's replicas. Thread-safe. */
 public final class SnapshotParticipant implements ShardCalls {
-  /** The time after which a pin that is not held is closed, in case its release is lost. */
-  private static final Duration PIN_LIFETIME = Duration.ofSeconds(10);
+  /** The time after which a view that is not held is closed, in case its release is lost. */
+  private static final Duration READ_VIEW_LIFETIME = Duration.ofSeconds(10);
 
   private static final SnapshotReply DONE = SnapshotReply.getDefaultInstance();
 
@@ -50,8 +50,8 @@ public final class SnapshotParticipant implements ShardCalls {
   private final Timers timers;
   private final Executor workers;
   private final LongSupplier randomIds;
-  private final KeyspaceScheduler turns;
-  private final PinTable pins;
+  private final KeyspaceScheduler scheduler;
+  private final ReadViewTable readViews;
   private final PauseBudget budget = new PauseBudget();
   private final LongAdder pauses = new LongAdder();
 
@@ -72,17 +72,17 @@ public final class SnapshotParticipant implements ShardCalls {
     this.timers = timers;
     this.workers = workers;
     this.randomIds = randomIds;
-    this.turns = new KeyspaceScheduler(workers);
-    this.pins = new PinTable(hasDiskSpace, ticker, timers, workers);
+    this.scheduler = new KeyspaceScheduler(workers);
+    this.readViews = new ReadViewTable(hasDiskSpace, ticker, timers, workers);
   }
 
-  /** Returns the number of open pins. */
-  public int pins() {
-    return pins.size();
+  /** Returns the number of open views. */
+  public int readViews() {
+    return readViews.size();
   }
 
-  public PinTable table() {
-    return pins;
+  public ReadViewTable table() {
+    return readViews;
   }
 
   /** Returns the number of pauses that delayed an entry. */
@@ -99,30 +99,32 @@ public final class SnapshotParticipant implements ShardCalls {
   @Override
   public CompletionStage<WriteOutcome> call(int shard, Command command, long deadlineNanos) {
     SnapshotCommand message = command.getSnapshot();
-    return execute(new PinTable.Id(shard, message.getId()), message, deadlineNanos)
+    return execute(new ReadViewTable.Id(shard, message.getId()), message, deadlineNanos)
         .thenApply(reply -> WriteOutcome.newBuilder().setApplied(true).setSnapshot(reply).build());
   }
 
   private CompletionStage<SnapshotReply> execute(
-      PinTable.Id id, SnapshotCommand message, long deadlineNanos) {
+      ReadViewTable.Id id, SnapshotCommand message, long deadlineNanos) {
     return switch (message.getKindCase()) {
       case TICK -> led(id.shard()).log().tick(deadlineNanos).thenApply(point -> DONE);
       case OPEN ->
           open(
-              new PinTable.Id(id.shard(), randomIds.getAsLong()), message.getOpen(), deadlineNanos);
+              new ReadViewTable.Id(id.shard(), randomIds.getAsLong()),
+              message.getOpen(),
+              deadlineNanos);
       case CONFIRM -> confirm(id, deadlineNanos);
       case GET ->
           CompletableFuture.supplyAsync(
               () -> read(id, message, rows -> rows.get(message.getGet().getKeysList())),
-              turns.of(message.getGet().getKeys(0).getKeyspaceIncarnation()));
+              scheduler.of(message.getGet().getKeys(0).getKeyspaceIncarnation()));
       case SCAN ->
           CompletableFuture.supplyAsync(
               () -> read(id, message, rows -> rows.scan(message.getScan())),
-              turns.of(message.getScan().getKeyspaceIncarnation()));
+              scheduler.of(message.getScan().getKeyspaceIncarnation()));
       case HOLD -> CompletableFuture.supplyAsync(() -> hold(id, message), Flushes.hereOr(workers));
-      case RELEASE -> onWorker(() -> pins.release(id));
-      case KEEP -> onWorker(() -> pins.keep(id));
-      case ABANDON -> onWorker(() -> pins.abandon(id.shard(), message.getAbandon()));
+      case RELEASE -> onWorker(() -> readViews.release(id));
+      case KEEP -> onWorker(() -> readViews.keep(id));
+      case ABANDON -> onWorker(() -> readViews.abandon(id.shard(), message.getAbandon()));
       case KIND_NOT_SET ->
           throw CapstanException.of(
               Failure.OPERATION_UNSUPPORTED, "unknown kind of snapshot command");
@@ -143,19 +145,19 @@ public final class SnapshotParticipant implements ShardCalls {
   }
 
   private CompletionStage<SnapshotReply> open(
-      PinTable.Id id, SnapshotCommand.Open open, long deadlineNanos) {
+      ReadViewTable.Id id, SnapshotCommand.Open open, long deadlineNanos) {
     ShardReplica replica = led(id.shard());
     return replica
         .log()
         .readPoint(Level.LEVEL_EVENTUAL, 0, 0, deadlineNanos)
         .thenCompose(local -> awaitReady(replica, local, deadlineNanos))
-        .thenComposeAsync(point -> pin(id, open, replica, point), Flushes.hereOr(workers));
+        .thenComposeAsync(point -> openView(id, open, replica, point), Flushes.hereOr(workers));
   }
 
-  /** Confirms a read before a term's first pin, which must include all earlier terms' entries. */
+  /** Confirms a read before a term's first view, which must include all earlier terms' entries. */
   private static CompletionStage<ReadPoint> awaitReady(
       ShardReplica replica, ReadPoint local, long deadlineNanos) {
-    Pins own = replica.rows().transactions().pins();
+    ReadViews own = replica.rows().transactions().readViews();
     if (local.byLeader() && own.isReadyIn(local.term())) {
       return CompletableFuture.completedFuture(local);
     }
@@ -169,51 +171,52 @@ public final class SnapshotParticipant implements ShardCalls {
             });
   }
 
-  private CompletionStage<SnapshotReply> pin(
-      PinTable.Id id, SnapshotCommand.Open open, ShardReplica replica, ReadPoint point) {
-    Pin.Mode mode = modeOf(open);
+  private CompletionStage<SnapshotReply> openView(
+      ReadViewTable.Id id, SnapshotCommand.Open open, ShardReplica replica, ReadPoint point) {
+    ReadView.Mode mode = modeOf(open);
     return replica
         .rows()
-        .pin(mode)
+        .openView(mode)
         .thenApplyAsync(
-            pin -> {
-              if (replica.rows().transactions().pins().isPast(point.term())) {
-                pin.close();
+            readView -> {
+              if (replica.rows().transactions().readViews().isPast(point.term())) {
+                readView.close();
                 throw StrongReads.leaderChanged(id.shard());
               }
-              if (mode == Pin.Mode.PAUSING) {
-                pin.window().resumeAfter(Duration.ofMillis(open.getPauseMillis()), timers);
+              if (mode == ReadView.Mode.PAUSING) {
+                readView.window().resumeAfter(Duration.ofMillis(open.getPauseMillis()), timers);
               }
-              var entry = new PinTable.Entry(replica, pin, point.term(), ticker.nanos(), null);
-              pins.add(id, entry, PIN_LIFETIME);
+              var entry =
+                  new ReadViewTable.Entry(replica, readView, point.term(), ticker.nanos(), null);
+              readViews.add(id, entry, READ_VIEW_LIFETIME);
               return describe(id, entry);
             },
             Flushes.hereOr(workers));
   }
 
-  private static Pin.Mode modeOf(SnapshotCommand.Open open) {
+  private static ReadView.Mode modeOf(SnapshotCommand.Open open) {
     if (open.getPivot()) {
-      return Pin.Mode.PIVOT;
+      return ReadView.Mode.PIVOT;
     }
-    return open.getPauseMillis() > 0 ? Pin.Mode.PAUSING : Pin.Mode.WATCHING;
+    return open.getPauseMillis() > 0 ? ReadView.Mode.PAUSING : ReadView.Mode.WATCHING;
   }
 
-  private SnapshotReply describe(PinTable.Id id, PinTable.Entry entry) {
-    Pin pin = entry.pin();
-    ShardTime time = ShardTime.of(pin.applied());
+  private SnapshotReply describe(ReadViewTable.Id id, ReadViewTable.Entry entry) {
+    ReadView readView = entry.readView();
+    ShardTime time = ShardTime.of(readView.applied());
     return SnapshotReply.newBuilder()
         .setNode(leaders.self())
         .setTerm(entry.term())
         .setId(id.snapshot())
         .setTimeMillis(time.toWall(time.millis()))
-        .addAllIntents(pin.intents().stream().map(Intent::getAttempt).toList())
-        .addAllCommits(pin.commits())
+        .addAllIntents(readView.intents().stream().map(Intent::getAttempt).toList())
+        .addAllCommits(readView.commits())
         .build();
   }
 
-  private CompletionStage<SnapshotReply> confirm(PinTable.Id id, long deadlineNanos) {
-    PinTable.Entry entry = pins.get(id);
-    PinWindow window = entry.pin().window();
+  private CompletionStage<SnapshotReply> confirm(ReadViewTable.Id id, long deadlineNanos) {
+    ReadViewTable.Entry entry = readViews.get(id);
+    ViewWindow window = entry.readView().window();
     window.end();
     long backoffNanos = window.hasDelayed() ? chargePause(id, entry) : 0;
     return entry
@@ -232,42 +235,42 @@ public final class SnapshotParticipant implements ShardCalls {
             });
   }
 
-  private long chargePause(PinTable.Id id, PinTable.Entry entry) {
+  private long chargePause(ReadViewTable.Id id, ReadViewTable.Entry entry) {
     pauses.increment();
     long now = ticker.nanos();
     return budget.charge(id.shard(), now - entry.sinceNanos(), now);
   }
 
   private SnapshotReply read(
-      PinTable.Id id, SnapshotCommand message, Function<PinnedRows, SnapshotReply> read) {
-    PinTable.Entry entry = pins.get(id);
-    if (!entry.pin().retain()) {
-      throw PinTable.expired(id);
+      ReadViewTable.Id id, SnapshotCommand message, Function<ViewRows, SnapshotReply> read) {
+    ReadViewTable.Entry entry = readViews.get(id);
+    if (!entry.readView().retain()) {
+      throw ReadViewTable.expired(id);
     }
-    try (Pin pin = entry.pin()) {
+    try (ReadView readView = entry.readView()) {
       return read.apply(
-          new PinnedRows(
+          new ViewRows(
               entry.replica().shard(),
               cluster.get().layout().initialSlices(id.shard()),
-              pin,
+              readView,
               Objects.requireNonNullElse(entry.held(), message.getDecisions())));
     } catch (StoreClosedException reopened) {
-      pins.release(id);
-      throw PinTable.expired(id);
+      readViews.release(id);
+      throw ReadViewTable.expired(id);
     }
   }
 
-  private SnapshotReply hold(PinTable.Id id, SnapshotCommand message) {
+  private SnapshotReply hold(ReadViewTable.Id id, SnapshotCommand message) {
     SnapshotCommand.Hold hold = message.getHold();
-    PinTable.Entry entry = pins.get(id);
+    ReadViewTable.Entry entry = readViews.get(id);
     return read(
         id,
         message,
         rows -> {
           SnapshotReply reply = rows.all(hold.getSlices());
-          if (hold.getMillis() > 0 && PinnedRows.isValid(reply) && entry.pin().retain()) {
-            pins.add(
-                new PinTable.Id(id.shard(), hold.getId()),
+          if (hold.getMillis() > 0 && ViewRows.isValid(reply) && entry.readView().retain()) {
+            readViews.add(
+                new ReadViewTable.Id(id.shard(), hold.getId()),
                 entry.heldWith(message.getDecisions()),
                 hold);
           }

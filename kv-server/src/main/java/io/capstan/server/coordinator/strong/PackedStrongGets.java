@@ -3,10 +3,10 @@ package io.capstan.server.coordinator.strong;
 import com.google.protobuf.ByteString;
 import io.capstan.error.CapstanException;
 import io.capstan.server.coordinator.request.OperationRequest;
-import io.capstan.server.coordinator.request.PackPart;
 import io.capstan.server.coordinator.request.PackPositions;
 import io.capstan.server.coordinator.request.PackedGetsResponse;
 import io.capstan.server.coordinator.request.Routing;
+import io.capstan.server.coordinator.request.Subpack;
 import io.capstan.server.metadata.ClusterState;
 import io.capstan.server.strong.shard.ShardReplica;
 import io.capstan.v1.Keyspace;
@@ -22,8 +22,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The division of packed gets in a STRONG keyspace (quorums.md Q13). The gets of a shard share one
- * part, except that each session floor that the replica has not reached gets its own. Confined to
- * one thread.
+ * subpack, except that each session floor that the replica has not reached gets its own. Confined
+ * to one thread.
  */
 final class PackedStrongGets {
   private final ClusterState state;
@@ -42,19 +42,21 @@ final class PackedStrongGets {
     this.hasFloors = Routing.level(first.header(), keyspace) == Level.LEVEL_SESSION;
   }
 
-  /** Returns the parts. Gets with a wrong shard or token are deferred, for errors of their own. */
-  List<PackPart<PackedGetsResponse>> divide(
+  /**
+   * Returns the subpacks. Gets with a wrong shard or token are deferred, for errors of their own.
+   */
+  List<Subpack<PackedGetsResponse>> divide(
       IntFunction<@Nullable ShardReplica> replicas, StrongReads reads) {
     for (int position = 0; position < gets.getKeysCount(); position++) {
       ShardGets shard = shardOf(position, replicas);
-      (shard == null ? deferred : shard.partFor(token(position))).add(position);
+      (shard == null ? deferred : shard.subpackFor(token(position))).add(position);
     }
-    List<PackPart<PackedGetsResponse>> parts = new ArrayList<>();
-    shards.values().forEach(shard -> shard.addParts(parts, reads));
+    List<Subpack<PackedGetsResponse>> subpacks = new ArrayList<>();
+    shards.values().forEach(shard -> shard.addSubpacks(subpacks, reads));
     if (deferred.size() > 0) {
-      parts.add(PackPart.of(deferred, PackedGetsResponse.ALL_DEFERRED));
+      subpacks.add(Subpack.of(deferred, PackedGetsResponse.ALL_DEFERRED));
     }
-    return parts;
+    return subpacks;
   }
 
   /** Returns null unless the get names its key's shard, and that shard is open on this node. */
@@ -87,33 +89,33 @@ final class PackedStrongGets {
 
     // The gets of one session repeat its token, which is then parsed once.
     private @Nullable ByteString lastToken;
-    private PackPositions lastPart = deferred;
+    private PackPositions lastSubpack = deferred;
 
     ShardGets(ShardReplica replica) {
       this.replica = replica;
       this.reached = hasFloors ? replica.log().appliedIndex() : 0;
     }
 
-    PackPositions partFor(ByteString token) {
+    PackPositions subpackFor(ByteString token) {
       if (!token.equals(lastToken)) {
         lastToken = token;
         try {
           long floor = state.session(token).strongFloor(replica.shard().getLineage());
-          lastPart =
+          lastSubpack =
               byFloor.computeIfAbsent(Math.max(floor, reached), unused -> new PackPositions());
         } catch (CapstanException invalid) {
-          lastPart = deferred;
+          lastSubpack = deferred;
         }
       }
-      return lastPart;
+      return lastSubpack;
     }
 
-    void addParts(List<PackPart<PackedGetsResponse>> parts, StrongReads reads) {
+    void addSubpacks(List<Subpack<PackedGetsResponse>> subpacks, StrongReads reads) {
       byFloor.forEach(
           (floor, positions) -> {
             List<ByteString> keys = positions.select(gets.getKeysList());
-            parts.add(
-                new PackPart<>(
+            subpacks.add(
+                new Subpack<>(
                     positions, () -> reads.getAll(state, replica, keyspace, first, floor, keys)));
           });
     }

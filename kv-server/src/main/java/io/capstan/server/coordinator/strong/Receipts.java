@@ -52,7 +52,8 @@ final class Receipts {
         OutcomeHeader.newBuilder()
             .setSession(
                 withFloors(
-                    sessionPart(written.position().index()), written.outcome().getFloorsList()));
+                    sessionFragment(written.position().index()),
+                    written.outcome().getFloorsList()));
     if (request.header().getWantReceipt()) {
       header.setReceipt(
           common()
@@ -76,7 +77,7 @@ final class Receipts {
    */
   OperationResponse read(
       ReadPoint point, Level given, long index, ByteString version, Outcome outcome) {
-    var header = OutcomeHeader.newBuilder().setSession(sessionPart(index));
+    var header = OutcomeHeader.newBuilder().setSession(sessionFragment(index));
     if (request.header().getWantReceipt()) {
       Receipt.Builder receipt =
           common()
@@ -122,7 +123,8 @@ final class Receipts {
     }
     return new OperationResponse(
         OutcomeHeader.newBuilder()
-            .setSession(withFloors(sessionPart(replica.log().visibleIndex()), rows.getFloorsList()))
+            .setSession(
+                withFloors(sessionFragment(replica.log().visibleIndex()), rows.getFloorsList()))
             .build(),
         outcome.build());
   }
@@ -141,7 +143,7 @@ final class Receipts {
 
   /** Advances the header's session token, for a response with rows read at a later index. */
   OutcomeHeader upTo(OutcomeHeader header, long index) {
-    return header.toBuilder().setSession(sessionPart(index)).build();
+    return header.toBuilder().setSession(sessionFragment(index)).build();
   }
 
   private static Receipt.Path path(ReadPoint.Path path) {
@@ -171,7 +173,7 @@ final class Receipts {
   }
 
   /** Returns the session token fragment for a log index; empty if no entry has been applied. */
-  private ByteString sessionPart(long index) {
+  private ByteString sessionFragment(long index) {
     if (index <= 0) {
       return ByteString.EMPTY;
     }

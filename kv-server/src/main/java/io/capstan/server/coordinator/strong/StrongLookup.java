@@ -269,9 +269,9 @@ final class StrongLookup {
 
   /** Returns null if an intent conflicts with the claim at any time during the read. */
   private @Nullable OperationResponse readIfFree(ReadPoint point, Claim claim) {
-    try (LockQueue.Turn turn = locks.enter(claim, false)) {
-      OperationResponse response = turn.obstacle() == null ? read(point) : null;
-      return turn.wasOvertaken() ? null : response;
+    try (LockQueue.Ticket ticket = locks.enter(claim, false)) {
+      OperationResponse response = ticket.obstacle() == null ? read(point) : null;
+      return ticket.wasOvertaken() ? null : response;
     }
   }
 
@@ -343,7 +343,8 @@ final class StrongLookup {
 
   /** Returns true if a STRONG read may have seen a later leader's entry (snapshots.md R25). */
   boolean isDeposed(ReadPoint point) {
-    return given == Level.LEVEL_STRONG && replica.rows().transactions().pins().isPast(point.term());
+    return given == Level.LEVEL_STRONG
+        && replica.rows().transactions().readViews().isPast(point.term());
   }
 
   private OperationResponse readRows(ReadPoint point) {

@@ -12,10 +12,10 @@ import io.capstan.ring.ShardLayout.Part;
 import io.capstan.runtime.Ticker;
 import io.capstan.server.coordinator.request.OperationRequest;
 import io.capstan.server.coordinator.request.OperationResponse;
-import io.capstan.server.coordinator.request.PackPart;
 import io.capstan.server.coordinator.request.PackedGetsResponse;
 import io.capstan.server.coordinator.request.PackedPutsResponse.Logged;
 import io.capstan.server.coordinator.request.RequestSpans;
+import io.capstan.server.coordinator.request.Subpack;
 import io.capstan.server.core.SessionTable;
 import io.capstan.server.core.transaction.Plan;
 import io.capstan.server.metadata.ClusterState;
@@ -85,7 +85,7 @@ public final class StrongOperations {
   }
 
   /** Divides packed gets by shard and session floor. */
-  public List<PackPart<PackedGetsResponse>> getAll(
+  public List<Subpack<PackedGetsResponse>> getAll(
       ClusterState state, Keyspace keyspace, OperationRequest first, PackedGets gets) {
     return new PackedStrongGets(state, keyspace, first, gets).divide(replicas, reads);
   }

@@ -56,7 +56,7 @@ import java.util.concurrent.Executor;
  */
 public final class StrongReads {
   private final StrongLookup.Environment node;
-  private final KeyspaceScheduler turns;
+  private final KeyspaceScheduler scheduler;
 
   /** Creates the read path. Reads that wait for their read point resume on {@code readers}. */
   public StrongReads(
@@ -74,7 +74,7 @@ public final class StrongReads {
             waits,
             new RecentChanges<>(),
             new CoalescedGets());
-    this.turns = new KeyspaceScheduler(readers);
+    this.scheduler = new KeyspaceScheduler(readers);
   }
 
   CompletionStage<OperationResponse> read(
@@ -101,7 +101,7 @@ public final class StrongReads {
       return lookup
           .begin()
           .thenComposeAsync(
-              at -> lookup.unlessLate(at, ticker), turns.of(keyspace.getIncarnation()));
+              at -> lookup.unlessLate(at, ticker), scheduler.of(keyspace.getIncarnation()));
     }
     return lookup.afterReadPoint(
         request.operation().hasReadChanges() ? at -> lookup.changes(at, ticker) : lookup::at);
@@ -144,7 +144,10 @@ public final class StrongReads {
     return node.gets().coalesced();
   }
 
-  /** Returns true if a read can copy megabytes, and so takes turns with other keyspaces. */
+  /**
+   * Returns true if a read can copy megabytes, and so shares the workers fairly with other
+   * keyspaces.
+   */
   private static boolean isBulk(Operation read) {
     return switch (OperationTraits.of(read).rows()) {
       case BATCH, RANGE -> true;
@@ -183,7 +186,7 @@ public final class StrongReads {
           Row row = replica.rows().get(served.keyspace().getIncarnation(), compareAndSet.getKey());
           if (row == null
               || !row.isLiveAt(node.clock().millis())
-              || replica.rows().transactions().pins().isPast(term)
+              || replica.rows().transactions().readViews().isPast(term)
               || !served.servedSince(before, operation)) {
             return response;
           }

@@ -51,7 +51,7 @@ final class BackupPauses {
       return CompletableFuture.completedFuture(atEnd);
     }
     // Entering as a prepare also waits for the prepares that are in flight.
-    LockQueue.Turn turn = pending.locks().enter(Claim.ALL_SHARED, true);
+    LockQueue.Ticket ticket = pending.locks().enter(Claim.ALL_SHARED, true);
     CompletableFuture<Boolean> end = new CompletableFuture<>();
     active.put(id, end);
     Futures.reportFailure(
@@ -60,10 +60,10 @@ final class BackupPauses {
             .thenRun(
                 () -> {
                   active.remove(id, end);
-                  turn.close();
+                  ticket.close();
                 }));
     return waits
-        .read(turn, deadlineNanos, () -> markWithoutIntents(replica))
+        .read(ticket, deadlineNanos, () -> markWithoutIntents(replica))
         .thenCompose(mark -> awaitApplied(replica.log(), deadlineNanos).thenApply(point -> mark))
         .whenComplete(
             (outcome, failure) -> {
@@ -82,7 +82,7 @@ final class BackupPauses {
   }
 
   /**
-   * Checks the locks again, because the turn of a pause that has expired no longer notices new
+   * Checks the locks again, because the ticket of a pause that has expired no longer notices new
    * intents.
    */
   private static WriteOutcome markWithoutIntents(ShardReplica replica) {

@@ -60,7 +60,7 @@ final class LockingRead {
     this.shards = shards;
     this.ticker = ticker;
     this.startNanos = ticker.nanos();
-    this.order = List.copyOf(plan.parts().keySet());
+    this.order = List.copyOf(plan.stepsByShard().keySet());
     this.exclusive = Set.copyOf(request.getExclusiveList());
   }
 

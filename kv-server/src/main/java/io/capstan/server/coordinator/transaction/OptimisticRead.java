@@ -41,15 +41,16 @@ record OptimisticRead(Plan plan, ShardCalls shards, long deadlineNanos) {
    * its request.
    */
   private boolean needsOneRound() {
-    List<TransactionStep> steps = plan.parts().values().stream().flatMap(List::stream).toList();
+    List<TransactionStep> steps =
+        plan.stepsByShard().values().stream().flatMap(List::stream).toList();
     return steps.stream().allMatch(step -> step.getWrite().getCheck().hasVersion())
-        || (plan.parts().size() == 1
+        || (plan.stepsByShard().size() == 1
             && steps.stream().map(TransactionStep::getKeyspaceIncarnation).distinct().count() == 1);
   }
 
   private CompletionStage<Map<Integer, WriteOutcome>> round(UnaryOperator<TransactionStep> form) {
     Map<Integer, Command> reads = new TreeMap<>();
-    plan.parts()
+    plan.stepsByShard()
         .forEach(
             (shard, steps) ->
                 reads.put(

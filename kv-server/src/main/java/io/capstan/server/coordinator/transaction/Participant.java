@@ -188,7 +188,7 @@ public final class Participant implements ShardCalls {
             () -> rows.withoutLocks(clock.millis()))
         .thenApply(
             outcome -> {
-              if (replica.rows().transactions().pins().isPast(term)) {
+              if (replica.rows().transactions().readViews().isPast(term)) {
                 throw StrongReads.leaderChanged(replica.shard().getId());
               }
               return withFloors(replica, outcome);

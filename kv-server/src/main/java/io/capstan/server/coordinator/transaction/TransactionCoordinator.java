@@ -81,7 +81,9 @@ public final class TransactionCoordinator implements TransactionRunner {
     leaders.requireLeading(plan.primary());
     Execution execution = new Execution(plan, primary, deadlineNanos);
     CompletionStage<WriteOutcome> outcome =
-        plan.parts().size() == 1 ? execution.decide(plan.asOneCommand()) : execution.acrossShards();
+        plan.stepsByShard().size() == 1
+            ? execution.decide(plan.asOneCommand())
+            : execution.acrossShards();
     return outcome.thenApply(done -> new CommandResult(countOutcome(done), execution.decidedAt));
   }
 
@@ -89,7 +91,7 @@ public final class TransactionCoordinator implements TransactionRunner {
   public CompletionStage<WriteOutcome> reserve(Plan plan, Reserve request, long deadlineNanos) {
     leaders.requireLeading(plan.primary());
     if (request.getCancel()) {
-      LockingRead.release(request.getId(), plan.parts().keySet(), shards, ticker);
+      LockingRead.release(request.getId(), plan.stepsByShard().keySet(), shards, ticker);
       return CompletableFuture.completedFuture(Steps.NONE_YET);
     }
     ShardCalls observed =
@@ -179,7 +181,7 @@ public final class TransactionCoordinator implements TransactionRunner {
           .whenComplete(
               (outcome, failure) -> {
                 if (reservation != 0 && (failure != null || !outcome.getApplied())) {
-                  LockingRead.release(reservation, plan.parts().keySet(), shards, ticker);
+                  LockingRead.release(reservation, plan.stepsByShard().keySet(), shards, ticker);
                 }
               });
     }

@@ -63,9 +63,9 @@ public record CommitRun(
   /** Starts an attempt in the given order, or in one that waits more at no extra cost. */
   public static CommitRun start(AttemptId attempt, Plan plan, Order wanted) {
     Order order =
-        wanted == Order.PARALLEL && plan.parts().size() == 2 ? Order.PRIMARY_LAST : wanted;
+        wanted == Order.PARALLEL && plan.stepsByShard().size() == 2 ? Order.PRIMARY_LAST : wanted;
     if (order == Order.PRIMARY_LAST
-        && (plan.parts().lastKey() == plan.primary() || !plan.writes())) {
+        && (plan.stepsByShard().lastKey() == plan.primary() || !plan.writes())) {
       order = Order.BY_ID;
     }
     return new CommitRun(attempt, plan, order, Stage.PREPARE, new TreeMap<>(), Steps.NONE_YET);
@@ -137,8 +137,8 @@ public record CommitRun(
   /** The primary needs an intent only if its keys are read, or locked before another shard's. */
   private List<Integer> nextToPrepare() {
     boolean decideLocks =
-        plan.writes() && (order != Order.BY_ID || plan.parts().lastKey() == plan.primary());
-    return plan.parts().keySet().stream()
+        plan.writes() && (order != Order.BY_ID || plan.stepsByShard().lastKey() == plan.primary());
+    return plan.stepsByShard().keySet().stream()
         .filter(shard -> !intents.containsKey(shard) && !(decideLocks && shard == plan.primary()))
         .limit(waits() ? 1 : Long.MAX_VALUE)
         .toList();

@@ -12,15 +12,16 @@ import java.util.SortedMap;
  *
  * @param primary the shard of the first key
  * @param identity a command without a kind, which holds the request id or idempotency key
- * @param parts the steps of each shard, in the order of the request
+ * @param stepsByShard the steps of each shard, in the order of the request
  */
-public record Plan(int primary, Command identity, SortedMap<Integer, List<TransactionStep>> parts) {
+public record Plan(
+    int primary, Command identity, SortedMap<Integer, List<TransactionStep>> stepsByShard) {
   public List<TransactionStep> steps(int shard) {
-    return parts.getOrDefault(shard, List.of());
+    return stepsByShard.getOrDefault(shard, List.of());
   }
 
   public boolean writes() {
-    return parts.values().stream().anyMatch(Steps::anyWrites);
+    return stepsByShard.values().stream().anyMatch(Steps::anyWrites);
   }
 
   /** Returns the only command of a transaction within one shard. */

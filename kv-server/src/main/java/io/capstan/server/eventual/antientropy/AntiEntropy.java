@@ -187,7 +187,7 @@ public final class AntiEntropy implements AutoCloseable {
 
   private void compare(String node, Replica remote, AntiEntropySchedule schedule) {
     List<KeyspaceSlice> due =
-        schedule.due(shared.apply(node), each -> distant.turn(node, each.slice()), ticker.nanos());
+        schedule.due(shared.apply(node), each -> distant.rank(node, each.slice()), ticker.nanos());
     try {
       new Pass(node, remote, schedule).run(due);
     } catch (InterruptedException e) {

@@ -22,14 +22,15 @@ final class AntiEntropySchedule {
   private static final long LAST_PAIR_NANOS = TimeUnit.SECONDS.toNanos(15);
 
   private final long intervalNanos;
-  private final Map<KeyspaceSlice, Turn> turns = new HashMap<>();
+  private final Map<KeyspaceSlice, SliceState> states = new HashMap<>();
   private boolean peerWasUnreachable = true;
   private boolean isPassRequested;
   // When all slices were last made due.
   private long passNanos;
   // When to refresh the set of shared slices.
   private long refreshAtNanos;
-  // The earliest of the refresh and all turns, or null if one has changed since it was computed.
+  // The earliest of the refresh and all due times, or null if one has changed since it was
+  // computed.
   private @Nullable Long nextNanos;
 
   /**
@@ -38,14 +39,14 @@ final class AntiEntropySchedule {
    * @param comparedNanos the time of the last successful comparison, or initially the time the
    *     slice was added
    */
-  private record Turn(long dueNanos, int failures, long comparedNanos, boolean isCompared) {
+  private record SliceState(long dueNanos, int failures, long comparedNanos, boolean isCompared) {
     /** Moves the due time up to {@code nanos}, unless the slice is backing off after a failure. */
-    Turn by(long nanos) {
+    SliceState by(long nanos) {
       return failures == 0 && dueNanos - nanos > 0 ? at(nanos) : this;
     }
 
-    Turn at(long nanos) {
-      return new Turn(nanos, failures, comparedNanos, isCompared);
+    SliceState at(long nanos) {
+      return new SliceState(nanos, failures, comparedNanos, isCompared);
     }
   }
 
@@ -62,8 +63,8 @@ final class AntiEntropySchedule {
   synchronized boolean isDue(long nowNanos) {
     if (nextNanos == null) {
       nextNanos =
-          turns.values().stream()
-              .mapToLong(Turn::dueNanos)
+          states.values().stream()
+              .mapToLong(SliceState::dueNanos)
               .reduce(refreshAtNanos, (a, b) -> a - b <= 0 ? a : b);
     }
     return peerWasUnreachable || isPassRequested || nextNanos - nowNanos <= 0;
@@ -77,29 +78,29 @@ final class AntiEntropySchedule {
     isPassRequested |= passNanos - nanos < 0;
     return !isPassRequested
         && !peerWasUnreachable
-        && turns.values().stream()
-            .allMatch(turn -> turn.isCompared && turn.comparedNanos - nanos >= 0);
+        && states.values().stream()
+            .allMatch(state -> state.isCompared && state.comparedNanos - nanos >= 0);
   }
 
   /**
    * Returns the due slices among those that both nodes now hold, the most overdue first.
    *
-   * @param order returns a slice's {@link DistantPeers#turn}
+   * @param order returns a slice's {@link DistantPeers#rank}
    */
   synchronized List<KeyspaceSlice> due(
       List<KeyspaceSlice> shared, ToDoubleFunction<KeyspaceSlice> order, long nowNanos) {
     nextNanos = null;
     refreshAtNanos = nowNanos + intervalNanos;
-    turns.keySet().retainAll(Set.copyOf(shared));
-    shared.forEach(each -> turns.putIfAbsent(each, new Turn(nowNanos, 0, nowNanos, false)));
+    states.keySet().retainAll(Set.copyOf(shared));
+    shared.forEach(each -> states.putIfAbsent(each, new SliceState(nowNanos, 0, nowNanos, false)));
     if (peerWasUnreachable || isPassRequested) {
-      turns.replaceAll(
-          (slice, turn) -> {
+      states.replaceAll(
+          (slice, state) -> {
             long delay =
                 (long) (order.applyAsDouble(slice) * Math.min(intervalNanos, LAST_PAIR_NANOS));
             return peerWasUnreachable && delay > 0
-                ? turn.at(nowNanos + delay)
-                : turn.by(nowNanos + delay);
+                ? state.at(nowNanos + delay)
+                : state.by(nowNanos + delay);
           });
       peerWasUnreachable = false;
       isPassRequested = false;
@@ -112,40 +113,44 @@ final class AntiEntropySchedule {
   }
 
   private long waitedNanos(KeyspaceSlice slice, long nowNanos) {
-    Turn turn = turns.get(slice);
-    return turn == null ? 0 : nowNanos - turn.dueNanos;
+    SliceState state = states.get(slice);
+    return state == null ? 0 : nowNanos - state.dueNanos;
   }
 
   synchronized void compared(KeyspaceSlice slice, long nowNanos) {
     nextNanos = null;
-    turns.put(slice, new Turn(nowNanos + intervalNanos, 0, nowNanos, true));
+    states.put(slice, new SliceState(nowNanos + intervalNanos, 0, nowNanos, true));
   }
 
   /** Schedules the retry of a failed comparison, and returns the consecutive failure count. */
   synchronized int failed(KeyspaceSlice slice, long nowNanos) {
-    Turn turn = turns.get(slice);
-    int before = turn == null ? 0 : turn.failures;
+    SliceState state = states.get(slice);
+    int before = state == null ? 0 : state.failures;
     long pause = RETRY_NANOS_MIN << Math.min(before, DOUBLINGS_MAX);
-    long compared = turn == null ? nowNanos : turn.comparedNanos;
+    long compared = state == null ? nowNanos : state.comparedNanos;
     nextNanos = null;
-    turns.put(
-        slice, new Turn(nowNanos + Math.min(pause, intervalNanos), before + 1, compared, false));
+    states.put(
+        slice,
+        new SliceState(nowNanos + Math.min(pause, intervalNanos), before + 1, compared, false));
     return before + 1;
   }
 
   synchronized boolean isEmpty() {
-    return turns.isEmpty();
+    return states.isEmpty();
   }
 
   /** Returns the number of slices that are due or have failed. */
   synchronized long left(long nowNanos) {
-    return turns.values().stream()
-        .filter(turn -> peerWasUnreachable || turn.failures > 0 || turn.dueNanos - nowNanos <= 0)
+    return states.values().stream()
+        .filter(state -> peerWasUnreachable || state.failures > 0 || state.dueNanos - nowNanos <= 0)
         .count();
   }
 
   /** Returns the longest time that any slice has gone without a successful comparison. */
   synchronized long ageNanos(long nowNanos) {
-    return turns.values().stream().mapToLong(turn -> nowNanos - turn.comparedNanos).max().orElse(0);
+    return states.values().stream()
+        .mapToLong(state -> nowNanos - state.comparedNanos)
+        .max()
+        .orElse(0);
   }
 }

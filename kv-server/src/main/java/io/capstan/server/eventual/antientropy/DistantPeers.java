@@ -12,10 +12,10 @@ public interface DistantPeers {
   }
 
   /**
-   * Returns the turn of this node and a peer among the pairs that repair a slice after an outage,
+   * Returns the rank of this node and a peer among the pairs that repair a slice after an outage,
    * from 0 for the first to 1 for the last. Pairs that start together would send the same rows.
    */
-  default double turn(String peer, int slice) {
+  default double rank(String peer, int slice) {
     return 0;
   }
 

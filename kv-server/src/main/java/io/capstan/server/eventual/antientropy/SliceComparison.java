@@ -5,8 +5,8 @@ import io.capstan.limits.Limits;
 import io.capstan.ring.CrdtKey;
 import io.capstan.server.core.Row;
 import io.capstan.server.core.quorum.LastWriteWins;
-import io.capstan.server.eventual.merkle.SliceParts;
 import io.capstan.server.eventual.merkle.SliceSum;
+import io.capstan.server.eventual.merkle.Subranges;
 import io.capstan.server.eventual.quorum.KnownRows;
 import io.capstan.server.eventual.quorum.PageRequest;
 import io.capstan.server.eventual.quorum.PeerTimeout;
@@ -150,25 +150,25 @@ public final class SliceComparison {
     }
     // Only routine repair runs again, and can afford to miss a difference now and then.
     if (purpose == Purpose.REPAIR) {
-      SliceParts parts =
-          new DifferingParts(local, List.of(remote), timeout, false)
+      Subranges subranges =
+          new DifferingSubranges(local, List.of(remote), timeout, false)
               .find(keyspaceIncarnation, slice, sums.salt());
-      if (parts.equals(SliceParts.ALL)) {
-        return walk(keyspaceIncarnation, slice, parts);
+      if (subranges.equals(Subranges.ALL)) {
+        return walk(keyspaceIncarnation, slice, subranges);
       }
-      int repaired = parts.isEmpty() ? 0 : exchange(keyspaceIncarnation, slice, parts);
+      int repaired = subranges.isEmpty() ? 0 : exchange(keyspaceIncarnation, slice, subranges);
       if (repaired > 0 || !sums.equals(sums(keyspaceIncarnation, slice))) {
         return repaired;
       }
       // Short hashes have collided, or one replica has purged rows that the other is about to.
     }
-    SliceParts parts =
-        new DifferingParts(local, List.of(remote), timeout, true)
+    Subranges subranges =
+        new DifferingSubranges(local, List.of(remote), timeout, true)
             .find(keyspaceIncarnation, slice, sums.salt());
-    if (parts.isEmpty() && sums.equals(sums(keyspaceIncarnation, slice))) {
-      parts = SliceParts.ALL; // the roots are unchanged, so the digests collided
+    if (subranges.isEmpty() && sums.equals(sums(keyspaceIncarnation, slice))) {
+      subranges = Subranges.ALL; // the roots are unchanged, so the digests collided
     }
-    return parts.isEmpty() ? 0 : walk(keyspaceIncarnation, slice, parts);
+    return subranges.isEmpty() ? 0 : walk(keyspaceIncarnation, slice, subranges);
   }
 
   private Sums sums(int keyspaceIncarnation, int slice)
@@ -223,13 +223,13 @@ public final class SliceComparison {
   }
 
   /** Scans some parts of both replicas and copies the rows whose versions differ. */
-  private int walk(int keyspaceIncarnation, int slice, SliceParts parts)
+  private int walk(int keyspaceIncarnation, int slice, Subranges subranges)
       throws ReplicaLostException, InterruptedException {
     int repaired = 0;
     ByteString from = ByteString.EMPTY;
     while (from != null) {
       PageRequest page =
-          page(keyspaceIncarnation, slice, from, Limits.SCAN_BYTES_MAX, true).of(parts);
+          page(keyspaceIncarnation, slice, from, Limits.SCAN_BYTES_MAX, true).of(subranges);
       CompletionStage<RowPage> remotePage = remote.page(page);
       RowPage mine = timeout.answer(local.page(page));
       RowPage other = timeout.answer(remotePage);
@@ -243,8 +243,8 @@ public final class SliceComparison {
     return repaired;
   }
 
-  /** Sends the peer a summary of the local rows in the parts, and repairs what it reports. */
-  private int exchange(int keyspaceIncarnation, int slice, SliceParts parts)
+  /** Sends the peer a summary of the local rows in the subranges, and repairs what it reports. */
+  private int exchange(int keyspaceIncarnation, int slice, Subranges subranges)
       throws ReplicaLostException, InterruptedException {
     int repaired = 0;
     ByteString from = ByteString.EMPTY;
@@ -252,10 +252,10 @@ public final class SliceComparison {
       RowPage mine =
           timeout.answer(
               local.page(
-                  KnownRows.page(keyspaceIncarnation, slice, parts, from, ByteString.EMPTY)));
+                  KnownRows.page(keyspaceIncarnation, slice, subranges, from, ByteString.EMPTY)));
       KnownRows.Others others =
           timeout.answer(
-              remote.others(KnownRows.of(keyspaceIncarnation, slice, parts, from, mine)));
+              remote.others(KnownRows.of(keyspaceIncarnation, slice, subranges, from, mine)));
       List<RowPage.Entry> missing =
           mine.rows().stream()
               .filter(entry -> others.missing().contains(KnownRows.hash(entry)))

@@ -46,13 +46,13 @@ public record CrdtHints(Replica local, ToLongFunction<ReplicaKey> horizons, Exec
         if (!hint.isCrdt()) {
           return super.store(key, hint);
         }
-        CompletionStage<?> turn =
+        CompletionStage<?> mayStart =
             inFlight.size() < STATES_AT_ONCE
                 ? CompletableFuture.completedFuture(null)
                 : inFlight.remove();
         CompletableFuture<Void> released = new CompletableFuture<>();
         CompletionStage<Stored> sent =
-            turn.thenComposeAsync(done -> send(key, target, released), workers);
+            mayStart.thenComposeAsync(done -> send(key, target, released), workers);
         Futures.onCompletion(sent, (stored, failure) -> released.complete(null));
         inFlight.add(released);
         return sent;

@@ -59,7 +59,7 @@ public final class PartPages {
    * Returns the CRDT whose state row lies below the range that a page covers, although its parts
    * may lie within that range.
    */
-  public static Optional<CrdtKey> cutOff(PageRequest request, RowPage page) {
+  public static Optional<CrdtKey> straddling(PageRequest request, RowPage page) {
     ByteString next = request.order() == ScanOrder.REVERSE ? page.next() : null;
     ByteString lowest = Collections.max(List.of(request.prefix(), request.start()), ORDER);
     return CrdtKey.containing(next == null ? lowest : next)
@@ -73,12 +73,13 @@ public final class PartPages {
    * not see into a tombstone. The result may exceed the limits of the request.
    *
    * @param page a page with payloads
-   * @param cutOff the state row of the CRDT returned by {@link #cutOff}, if there is one
+   * @param straddling the state row of the CRDT returned by {@link #straddling}, if there is one
    */
-  public static RowPage expand(PageRequest request, RowPage page, Optional<RowPage.Entry> cutOff) {
+  public static RowPage expand(
+      PageRequest request, RowPage page, Optional<RowPage.Entry> straddling) {
     Map<CrdtKey, Row> states = new HashMap<>();
     Map<CrdtKey, List<Part>> stored = new HashMap<>();
-    for (RowPage.Entry entry : Stream.concat(cutOff.stream(), page.rows().stream()).toList()) {
+    for (RowPage.Entry entry : Stream.concat(straddling.stream(), page.rows().stream()).toList()) {
       CrdtKey.containing(entry.key())
           .ifPresent(
               crdt -> {

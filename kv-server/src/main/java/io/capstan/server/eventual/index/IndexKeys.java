@@ -13,10 +13,10 @@ import java.nio.ByteBuffer;
 final class IndexKeys {
   static final byte[] NO_VALUE = {};
 
-  /** The depth of the parts in the leaf index, which no Merkle tree may exceed. */
-  private static final int PART_BITS = 24;
+  /** The depth of the subranges in the leaf index, which no Merkle tree may exceed. */
+  private static final int SUBRANGE_BITS = 24;
 
-  private static final int PART_BYTES = PART_BITS / Byte.SIZE;
+  private static final int SUBRANGE_BYTES = SUBRANGE_BITS / Byte.SIZE;
 
   private IndexKeys() {}
 
@@ -32,24 +32,26 @@ final class IndexKeys {
   }
 
   static byte[] leaf(RowKey row) {
-    return leaf(row, Token.partOf(row.rest().toByteArray(), PART_BITS));
+    return leaf(row, Token.partOf(row.rest().toByteArray(), SUBRANGE_BITS));
   }
 
-  private static byte[] leaf(RowKey row, int part) {
-    return start(Kind.LEAF_INDEX, row, row.shard(), PART_BYTES)
-        .put((byte) (part >>> Short.SIZE))
-        .putShort((short) part)
+  private static byte[] leaf(RowKey row, int subrange) {
+    return start(Kind.LEAF_INDEX, row, row.shard(), SUBRANGE_BYTES)
+        .put((byte) (subrange >>> Short.SIZE))
+        .putShort((short) subrange)
         .array();
   }
 
-  /** Returns the range of the leaf entries of the parts [from, to) at a depth of {@code bits}. */
+  /**
+   * Returns the range of the leaf entries of the subranges [from, to) at a depth of {@code bits}.
+   */
   static KeyRange leaves(KeyspaceSlice slice, int bits, int from, int to) {
     RowKey rows = prefix(Kind.ROW, slice);
     return new KeyRange(
-        leaf(rows, from << (PART_BITS - bits)),
+        leaf(rows, from << (SUBRANGE_BITS - bits)),
         to == 1 << bits
             ? prefix(Kind.LEAF_INDEX, slice).toPrefixEndBytes()
-            : leaf(rows, to << (PART_BITS - bits)));
+            : leaf(rows, to << (SUBRANGE_BITS - bits)));
   }
 
   static byte[] ordered(RowKey row) {
@@ -72,7 +74,7 @@ final class IndexKeys {
     if (key.kind() == Kind.KEY_INDEX) {
       return new RowKey(Kind.ROW, keyspace, sliceOfOrdered(entry), key.rest());
     }
-    int infixBytes = key.kind() == Kind.LEAF_INDEX ? PART_BYTES : 1 + Long.BYTES;
+    int infixBytes = key.kind() == Kind.LEAF_INDEX ? SUBRANGE_BYTES : 1 + Long.BYTES;
     return new RowKey(Kind.ROW, keyspace, key.shard(), key.rest().substring(infixBytes));
   }
 

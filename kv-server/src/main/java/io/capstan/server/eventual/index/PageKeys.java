@@ -2,7 +2,7 @@ package io.capstan.server.eventual.index;
 
 import io.capstan.ring.Token;
 import io.capstan.server.eventual.merkle.KeyspaceSlice;
-import io.capstan.server.eventual.merkle.SliceParts;
+import io.capstan.server.eventual.merkle.Subranges;
 import io.capstan.server.eventual.quorum.PageRequest;
 import io.capstan.server.storage.RowKey;
 import io.capstan.server.storage.RowKey.Kind;
@@ -30,10 +30,10 @@ import org.slf4j.LoggerFactory;
 public final class PageKeys {
   private static final Logger LOG = LoggerFactory.getLogger(PageKeys.class);
 
-  /** Parts are looked up only if they make up at most one in this many of their slice. */
-  private static final int PARTS_PER_WANTED_MIN = 4;
+  /** Subranges are looked up only if they make up at most one in this many of their slice. */
+  private static final int SUBRANGES_PER_WANTED_MIN = 4;
 
-  /** Each page reads all leaf entries of its parts, so beyond this many a scan is cheaper. */
+  /** Each page reads all leaf entries of its subranges, so beyond this many a scan is cheaper. */
   private static final int LEAF_ENTRIES_MAX = 1 << 16;
 
   /** With fewer slices than this, a seek in each is cheaper than the key index. */
@@ -49,11 +49,11 @@ public final class PageKeys {
 
   /** Returns false if the request is better served by a scan, whatever the store holds. */
   public static boolean applyTo(PageRequest request) {
-    SliceParts parts = request.parts();
+    Subranges subranges = request.subranges();
     return request.slices().size() == 1
-        ? parts.numbers().cardinality() * PARTS_PER_WANTED_MIN <= 1 << parts.bits()
+        ? subranges.numbers().cardinality() * SUBRANGES_PER_WANTED_MIN <= 1 << subranges.bits()
         : request.slices().size() >= SLICES_MIN
-            && parts.equals(SliceParts.ALL)
+            && subranges.equals(Subranges.ALL)
             && RowIndexes.hasKeyIndex(request.keyspaceIncarnation());
   }
 
@@ -117,7 +117,7 @@ public final class PageKeys {
     NavigableSet<RowKey> keys =
         new TreeSet<>(Comparator.comparing(RowKey::rest, request.order().comparator()));
     int entries = 0;
-    for (KeyRange leaves : leaves(slice, request.parts())) {
+    for (KeyRange leaves : leaves(slice, request.subranges())) {
       for (Entry entry : view.entries(leaves.from(), leaves.to(), STEP)) {
         if (++entries > LEAF_ENTRIES_MAX) {
           return Optional.empty();
@@ -131,14 +131,14 @@ public final class PageKeys {
     return Optional.of(List.copyOf(keys));
   }
 
-  /** Returns one range of the leaf index for each run of adjacent parts. */
-  private static List<KeyRange> leaves(KeyspaceSlice slice, SliceParts parts) {
+  /** Returns one range of the leaf index for each run of adjacent subranges. */
+  private static List<KeyRange> leaves(KeyspaceSlice slice, Subranges subranges) {
     List<KeyRange> ranges = new ArrayList<>();
-    int from = parts.numbers().nextSetBit(0);
+    int from = subranges.numbers().nextSetBit(0);
     while (from >= 0) {
-      int to = parts.numbers().nextClearBit(from);
-      ranges.add(IndexKeys.leaves(slice, parts.bits(), from, to));
-      from = parts.numbers().nextSetBit(to);
+      int to = subranges.numbers().nextClearBit(from);
+      ranges.add(IndexKeys.leaves(slice, subranges.bits(), from, to));
+      from = subranges.numbers().nextSetBit(to);
     }
     return ranges;
   }

@@ -4,16 +4,16 @@ package io.capstan.server.eventual.merkle;
 public final class LeafRead {
   private final LiveTree source;
   private final WriteMarks marks;
-  private final int part;
+  private final int subrange;
   private final long mark;
   private final Leaf leaf;
 
-  LeafRead(LiveTree source, WriteMarks marks, int part, int bitsMax) {
+  LeafRead(LiveTree source, WriteMarks marks, int subrange, int bitsMax) {
     this.source = source;
     this.marks = marks;
-    this.part = part;
-    this.mark = marks.get(part);
-    this.leaf = source.tree.leaf(part, bitsMax);
+    this.subrange = subrange;
+    this.mark = marks.get(subrange);
+    this.leaf = source.tree.leaf(subrange, bitsMax);
   }
 
   public Leaf leaf() {
@@ -22,6 +22,6 @@ public final class LeafRead {
 
   /** Returns true if the leaf covers the row that the key has had ever since the leaf was read. */
   public boolean isValid() {
-    return WriteMarks.isIdle(mark) && marks.get(part) == mark && !source.isDiscarded();
+    return WriteMarks.isIdle(mark) && marks.get(subrange) == mark && !source.isDiscarded();
   }
 }

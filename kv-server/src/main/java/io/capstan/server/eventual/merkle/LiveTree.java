@@ -7,8 +7,8 @@ import org.jspecify.annotations.Nullable;
 
 /** A Merkle tree that receives the writes of its slice, until it is discarded. Thread-safe. */
 final class LiveTree {
-  /** Loading all leaves is cheaper than more reads of single parts than this. */
-  private static final int PART_READS_MAX = 128;
+  /** Loading all leaves is cheaper than more reads of single subranges than this. */
+  private static final int SUBRANGE_READS_MAX = 128;
 
   final MerkleTree tree;
 
@@ -17,7 +17,7 @@ final class LiveTree {
 
   private final @Nullable SavedTree saved;
   private final AtomicBoolean isLoadRequested = new AtomicBoolean();
-  private final AtomicInteger partReads = new AtomicInteger();
+  private final AtomicInteger subrangeReads = new AtomicInteger();
   private volatile boolean isDiscarded;
 
   LiveTree(MerkleTree tree, long scannedNanos, @Nullable SavedTree saved) {
@@ -43,7 +43,8 @@ final class LiveTree {
   MerkleResponse answer(MerkleRequest request) throws IOException {
     if (saved == null
         || tree.hasLeaves()
-        || partReads.addAndGet(request.parts().numbers().cardinality()) > PART_READS_MAX) {
+        || subrangeReads.addAndGet(request.subranges().numbers().cardinality())
+            > SUBRANGE_READS_MAX) {
       load();
       return tree.answer(request);
     }

@@ -6,7 +6,7 @@ import java.util.List;
  * The Merkle tree digests returned for a {@link MerkleRequest}.
  *
  * @param leafBits the depth of the responding replica's tree
- * @param sums the digests in part order: 16 bits each, or 64 bits for a proof
+ * @param sums the digests in subrange order: 16 bits each, or 64 bits for a proof
  */
 public record MerkleResponse(int leafBits, List<Long> sums) {
   public MerkleResponse {

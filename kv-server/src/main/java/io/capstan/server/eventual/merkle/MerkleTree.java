@@ -72,7 +72,7 @@ public final class MerkleTree {
    * @param sha256 a scratch digest that must not be used concurrently
    */
   public void add(byte[] diskKey, EncodedRow row, MessageDigest sha256) {
-    add(HashedRow.of(diskKey, HashedRow.partOf(RowKey.parse(diskKey)), row, sha256));
+    add(HashedRow.of(diskKey, HashedRow.subrangeOf(RowKey.parse(diskKey)), row, sha256));
   }
 
   synchronized void add(HashedRow row) {
@@ -108,7 +108,7 @@ public final class MerkleTree {
 
   private void change(HashedRow row, int sign) {
     allocate();
-    int leaf = row.part() >>> (BITS_MAX - bits);
+    int leaf = row.subrange() >>> (BITS_MAX - bits);
     addTo(leaves, leaf, sign * row.sum().high(), sign * row.sum().low());
     total = sign > 0 ? total.plus(row.sum()) : total.minus(row.sum());
     deleted += row.isDeleted() ? sign : 0;
@@ -193,16 +193,16 @@ public final class MerkleTree {
   }
 
   /**
-   * Returns the deepest node above a part whose depth is at most {@code bitsMax}. Each word of the
-   * digest covers every row that is not being changed; other rows may be old, new or left out.
+   * Returns the deepest node above a subrange whose depth is at most {@code bitsMax}. Each word of
+   * the digest covers every row that is not being changed; other rows may be old, new or left out.
    */
-  Leaf leaf(int part, int bitsMax) {
+  Leaf leaf(int subrange, int bitsMax) {
     AtomicLongArray words = leaves;
     if (words.length() == 0) {
       return new Leaf(Math.min(bits, bitsMax), 0, 0);
     }
     int depth = Math.min(depthOf(words), bitsMax);
-    return node(words, depth, part >>> (BITS_MAX - depth));
+    return node(words, depth, subrange >>> (BITS_MAX - depth));
   }
 
   private static int depthOf(AtomicLongArray words) {
@@ -260,7 +260,7 @@ public final class MerkleTree {
     sweptExpiresMillis = Math.min(sweptExpiresMillis, expiresMillis);
   }
 
-  /** Returns the salted digests of the requested parts. Requires {@link #hasLeaves}. */
+  /** Returns the salted digests of the requested subranges. Requires {@link #hasLeaves}. */
   public MerkleResponse answer(MerkleRequest request) {
     return answer(request, List.of());
   }
@@ -273,9 +273,9 @@ public final class MerkleTree {
     allocate();
     int below = request.below();
     List<Long> sums = new ArrayList<>();
-    for (int part : request.parts().numbers().stream().toArray()) {
-      for (int child = part << below; child < (part + 1) << below; child++) {
-        Leaf node = node(leaves, request.parts().bits() + below, child);
+    for (int subrange : request.subranges().numbers().stream().toArray()) {
+      for (int child = subrange << below; child < (subrange + 1) << below; child++) {
+        Leaf node = node(leaves, request.subranges().bits() + below, child);
         long sum = salted(hasLeaves ? node : node.plus(saved.get(sums.size())), request.salt());
         sums.add(request.isProof() ? sum : sum >>> 48);
       }
@@ -284,8 +284,8 @@ public final class MerkleTree {
   }
 
   void requireDepth(MerkleRequest request) {
-    int wanted = request.parts().bits() + request.below();
-    if (request.below() < 0 || request.below() > bits - request.parts().bits()) {
+    int wanted = request.subranges().bits() + request.below();
+    if (request.below() < 0 || request.below() > bits - request.subranges().bits()) {
       throw CapstanException.of(
           Failure.UNAVAILABLE,
           "the Merkle tree of slice %d has depth %d, but depth %d was requested; restart from the root"

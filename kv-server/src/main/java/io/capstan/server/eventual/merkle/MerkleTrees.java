@@ -99,58 +99,58 @@ public final class MerkleTrees {
   /** Writes a batch and updates the trees. Batches of different slices run concurrently. */
   public void write(RowStore.Batch batch, List<Change> changes) {
     BitSet slices = new BitSet(Token.SLICES);
-    int[] parts = new int[changes.size()];
-    for (int i = 0; i < parts.length; i++) {
+    int[] subranges = new int[changes.size()];
+    for (int i = 0; i < subranges.length; i++) {
       slices.set(changes.get(i).key().shard());
-      parts[i] = HashedRow.partOf(changes.get(i).key());
+      subranges[i] = HashedRow.subrangeOf(changes.get(i).key());
     }
-    locks.holding(slices, () -> write(batch, changes, parts, slices));
+    locks.holding(slices, () -> write(batch, changes, subranges, slices));
   }
 
-  private void write(RowStore.Batch batch, List<Change> changes, int[] parts, BitSet slices) {
+  private void write(RowStore.Batch batch, List<Change> changes, int[] subranges, BitSet slices) {
     boolean applied = false;
-    for (int part : parts) {
-      marks.begin(part);
+    for (int subrange : subranges) {
+      marks.begin(subrange);
     }
     try {
       store.write(batch);
       MessageDigest sha256 = Sha256.begin();
-      for (int i = 0; i < parts.length; i++) {
-        apply(changes.get(i), parts[i], sha256);
+      for (int i = 0; i < subranges.length; i++) {
+        apply(changes.get(i), subranges[i], sha256);
       }
       applied = true;
     } finally {
       if (!applied) { // a failed write may have taken effect
         forget(slice -> slices.get(slice.slice()));
       }
-      for (int part : parts) {
-        marks.end(part);
+      for (int subrange : subranges) {
+        marks.end(subrange);
       }
     }
   }
 
-  private void apply(Change change, int part, MessageDigest sha256) {
+  private void apply(Change change, int subrange, MessageDigest sha256) {
     KeyspaceSlice slice =
         new KeyspaceSlice(change.key().keyspaceIncarnation(), change.key().shard());
     LiveTree live = table.get(slice);
-    apply(change, part, live, sha256);
-    apply(change, part, table.building(slice), sha256);
+    apply(change, subrange, live, sha256);
+    apply(change, subrange, table.building(slice), sha256);
     if (live == null || (change.before() == null && table.needsScan(live))) {
       wantScan();
     }
   }
 
   private static void apply(
-      Change change, int part, @Nullable LiveTree live, MessageDigest sha256) {
+      Change change, int subrange, @Nullable LiveTree live, MessageDigest sha256) {
     if (live == null) {
       return;
     }
     byte[] diskKey = change.key().toBytes();
     HashedRow unread =
-        change.unread() == null ? null : HashedRow.replacedValue(part, change.unread());
+        change.unread() == null ? null : HashedRow.replacedValue(subrange, change.unread());
     live.tree.replace(
-        change.before() == null ? unread : HashedRow.of(diskKey, part, change.before(), sha256),
-        change.after() == null ? null : HashedRow.of(diskKey, part, change.after(), sha256));
+        change.before() == null ? unread : HashedRow.of(diskKey, subrange, change.before(), sha256),
+        change.after() == null ? null : HashedRow.of(diskKey, subrange, change.after(), sha256));
   }
 
   /** Discards the trees of some slices, and runs a bulk change of their rows, such as a removal. */

@@ -56,14 +56,14 @@ record SavedTree(MerkleTree.Summary saved, Source source) {
     return read(saved.bits(), 0, 1 << saved.bits());
   }
 
-  /** Returns the nodes that a request asks for, in order, with one read per part. */
+  /** Returns the nodes that a request asks for, in order, with one read per subrange. */
   List<Leaf> nodes(MerkleRequest request) throws IOException {
-    int depth = request.parts().bits() + request.below();
+    int depth = request.subranges().bits() + request.below();
     int level = Math.min(saved.bits(), ((depth - 1) / BLOCK_BITS + 1) * BLOCK_BITS);
-    int perPart = 1 << (level - request.parts().bits());
+    int perSubrange = 1 << (level - request.subranges().bits());
     List<Leaf> nodes = new ArrayList<>();
-    for (int part : request.parts().numbers().stream().toArray()) {
-      ByteBuffer stored = read(level, part * perPart, perPart);
+    for (int subrange : request.subranges().numbers().stream().toArray()) {
+      ByteBuffer stored = read(level, subrange * perSubrange, perSubrange);
       while (stored.hasRemaining()) {
         Leaf sum = new Leaf(depth, 0, 0);
         for (int i = 0; i < 1 << (level - depth); i++) {

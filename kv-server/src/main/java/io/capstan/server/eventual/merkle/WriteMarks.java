@@ -12,16 +12,16 @@ final class WriteMarks {
 
   private final AtomicLongArray marks = new AtomicLongArray(STRIPES);
 
-  void begin(int part) {
-    marks.incrementAndGet(part % STRIPES);
+  void begin(int subrange) {
+    marks.incrementAndGet(subrange % STRIPES);
   }
 
-  void end(int part) {
-    marks.addAndGet(part % STRIPES, (1L << Integer.SIZE) - 1);
+  void end(int subrange) {
+    marks.addAndGet(subrange % STRIPES, (1L << Integer.SIZE) - 1);
   }
 
-  long get(int part) {
-    return marks.get(part % STRIPES);
+  long get(int subrange) {
+    return marks.get(subrange % STRIPES);
   }
 
   static boolean isIdle(long mark) {

@@ -5,9 +5,9 @@ import io.capstan.limits.Limits;
 import io.capstan.server.core.Row;
 import io.capstan.server.core.quorum.ExpiryMark;
 import io.capstan.server.core.quorum.LastWriteWins;
-import io.capstan.server.eventual.antientropy.DifferingParts;
-import io.capstan.server.eventual.merkle.SliceParts;
+import io.capstan.server.eventual.antientropy.DifferingSubranges;
 import io.capstan.server.eventual.merkle.SliceSum;
+import io.capstan.server.eventual.merkle.Subranges;
 import io.capstan.server.eventual.quorum.PageRequest;
 import io.capstan.server.eventual.quorum.PeerTimeout;
 import io.capstan.server.eventual.quorum.Replica;
@@ -109,13 +109,14 @@ public record PurgeCheck(PeerTimeout timeout, RandomGenerator random, Pace pace)
     /** Compares the trees before each batch, because expiry sweeps soon make them equal again. */
     boolean finish() throws ReplicaLostException, InterruptedException {
       while (!haveSameDigests(keyspace, slice, replicas)) {
-        SliceParts parts =
-            new DifferingParts(replicas.get(0), replicas.subList(1, replicas.size()), timeout, true)
+        Subranges subranges =
+            new DifferingSubranges(
+                    replicas.get(0), replicas.subList(1, replicas.size()), timeout, true)
                 .find(keyspace, slice, random.nextLong());
-        if (!parts.isEmpty() && !agreeOnBatch(parts)) {
+        if (!subranges.isEmpty() && !agreeOnBatch(subranges)) {
           return false;
         }
-        if (parts.isEmpty() || from == null) {
+        if (subranges.isEmpty() || from == null) {
           return recent.copy();
         }
         if (!pace.mayContinue(batchBytes)) {
@@ -125,14 +126,14 @@ public record PurgeCheck(PeerTimeout timeout, RandomGenerator random, Pace pace)
       return true;
     }
 
-    private boolean agreeOnBatch(SliceParts parts)
+    private boolean agreeOnBatch(Subranges subranges)
         throws ReplicaLostException, InterruptedException {
       int pageRows =
           replicas.stream().anyMatch(Replica::isDistant) ? DISTANT_PAGE_ROWS : Limits.SCAN_ROWS_MAX;
       batchBytes = 0;
       for (int rows = 0; from != null && rows < BATCH_ROWS; rows += pageRows) {
         NavigableMap<ByteString, List<Found>> found = new TreeMap<>(ORDER);
-        from = read(page(keyspace, slice, from, pageRows).of(parts), replicas, found);
+        from = read(page(keyspace, slice, from, pageRows).of(subranges), replicas, found);
         for (Map.Entry<ByteString, List<Found>> each : found.entrySet()) {
           batchBytes += each.getKey().size() + VERSION_BYTES;
           if (!agree(new ReplicaKey(keyspace, slice, each.getKey()), each.getValue())) {

@@ -8,7 +8,7 @@ import io.capstan.server.eventual.index.DueRows;
 import io.capstan.server.eventual.index.RowIndexes;
 import io.capstan.server.eventual.merkle.KeyspaceSlice;
 import io.capstan.server.eventual.merkle.MerkleTree;
-import io.capstan.server.eventual.merkle.SliceParts;
+import io.capstan.server.eventual.merkle.Subranges;
 import io.capstan.server.eventual.quorum.KnownRows;
 import io.capstan.server.eventual.quorum.PeerTimeout;
 import io.capstan.server.eventual.quorum.Replica;
@@ -76,7 +76,7 @@ record SliceSweep(KeyspaceSlice slice, MerkleTree tree, long purgedMillis, long 
                   KnownRows.page(
                       slice.keyspaceIncarnation(),
                       slice.slice(),
-                      SliceParts.ALL,
+                      Subranges.ALL,
                       from,
                       ByteString.EMPTY)));
       rows += page.rows().size();

@@ -56,7 +56,7 @@ final class BulkReadRun<T> extends QuorumRun<PageEffect> {
   }
 
   /** Starts a read that asks further nodes once the first has responded, or a hedge is due. */
-  void beginInTurn(String node, CompletionStage<T> response) {
+  void beginWithOne(String node, CompletionStage<T> response) {
     synchronized (this) {
       postponed = beginWithout(node);
     }

@@ -4,7 +4,7 @@ import com.google.protobuf.ByteString;
 import io.capstan.limits.Limits;
 import io.capstan.ring.Token;
 import io.capstan.server.core.quorum.LastWriteWins;
-import io.capstan.server.eventual.merkle.SliceParts;
+import io.capstan.server.eventual.merkle.Subranges;
 import io.capstan.server.storage.ScanOrder;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -13,8 +13,8 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A summary of one replica's rows in some parts of a slice, sent to another replica to obtain the
- * differences.
+ * A summary of one replica's rows in some subranges of a slice, sent to another replica to obtain
+ * the differences.
  *
  * @param start the inclusive lower bound; empty means unbounded
  * @param end the exclusive upper bound; empty means unbounded
@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
 public record KnownRows(
     int keyspaceIncarnation,
     int slice,
-    SliceParts parts,
+    Subranges subranges,
     ByteString start,
     ByteString end,
     Set<Integer> rows) {
@@ -32,9 +32,9 @@ public record KnownRows(
     rows = Set.copyOf(rows);
   }
 
-  /** Returns a request for a versions-only page of the given parts. */
+  /** Returns a request for a versions-only page of the given subranges. */
   public static PageRequest page(
-      int keyspaceIncarnation, int slice, SliceParts parts, ByteString start, ByteString end) {
+      int keyspaceIncarnation, int slice, Subranges subranges, ByteString start, ByteString end) {
     return new PageRequest(
             keyspaceIncarnation,
             List.of(slice),
@@ -45,21 +45,21 @@ public record KnownRows(
             Limits.SCAN_ROWS_MAX,
             Limits.SCAN_BYTES_MAX,
             true)
-        .of(parts);
+        .of(subranges);
   }
 
   /** Summarizes a page that begins at {@code start}. */
   public static KnownRows of(
-      int keyspaceIncarnation, int slice, SliceParts parts, ByteString start, RowPage page) {
+      int keyspaceIncarnation, int slice, Subranges subranges, ByteString start, RowPage page) {
     Set<Integer> rows = new HashSet<>();
     page.rows().forEach(entry -> rows.add(hash(entry)));
     ByteString end = page.next() == null ? ByteString.EMPTY : page.next();
-    return new KnownRows(keyspaceIncarnation, slice, parts, start, end, rows);
+    return new KnownRows(keyspaceIncarnation, slice, subranges, start, end, rows);
   }
 
   /** Returns the request with which the receiving replica reads the same range. */
   PageRequest page() {
-    return page(keyspaceIncarnation, slice, parts, start, end);
+    return page(keyspaceIncarnation, slice, subranges, start, end);
   }
 
   /** Returns the differences between this summary and a page of the same range. */

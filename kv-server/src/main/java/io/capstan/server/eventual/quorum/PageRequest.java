@@ -1,7 +1,7 @@
 package io.capstan.server.eventual.quorum;
 
 import com.google.protobuf.ByteString;
-import io.capstan.server.eventual.merkle.SliceParts;
+import io.capstan.server.eventual.merkle.Subranges;
 import io.capstan.server.storage.ScanOrder;
 import java.util.List;
 
@@ -16,7 +16,7 @@ import java.util.List;
  * @param rows the maximum number of rows
  * @param bytes the size of keys and payloads at which the page ends early
  * @param versionsOnly whether to omit payloads
- * @param parts the parts of the slices to include
+ * @param subranges the subranges of the slices to include
  * @param timeoutMillis how long the caller waits for the page
  * @param inline whether this node's replica reads on the calling thread. Later pages do not inherit
  *     this
@@ -31,7 +31,7 @@ public record PageRequest(
     int rows,
     long bytes,
     boolean versionsOnly,
-    SliceParts parts,
+    Subranges subranges,
     long timeoutMillis,
     boolean inline) {
   public static final long NO_TIMEOUT = Long.MAX_VALUE;
@@ -54,7 +54,7 @@ public record PageRequest(
       int rows,
       long bytes,
       boolean versionsOnly,
-      SliceParts parts,
+      Subranges subranges,
       long timeoutMillis) {
     this(
         keyspaceIncarnation,
@@ -66,7 +66,7 @@ public record PageRequest(
         rows,
         bytes,
         versionsOnly,
-        parts,
+        subranges,
         timeoutMillis,
         false);
   }
@@ -92,7 +92,7 @@ public record PageRequest(
         rows,
         bytes,
         versionsOnly,
-        SliceParts.ALL,
+        Subranges.ALL,
         NO_TIMEOUT);
   }
 
@@ -107,7 +107,7 @@ public record PageRequest(
         rows,
         bytes,
         versionsOnly,
-        parts,
+        subranges,
         millis,
         inline);
   }
@@ -125,12 +125,12 @@ public record PageRequest(
         rowsMax,
         bytes,
         versionsOnly,
-        parts,
+        subranges,
         timeoutMillis);
   }
 
-  /** Returns a copy restricted to the given parts. */
-  public PageRequest of(SliceParts subset) {
+  /** Returns a copy restricted to the given subranges. */
+  public PageRequest of(Subranges subset) {
     return new PageRequest(
         keyspaceIncarnation,
         slices,

@@ -317,7 +317,7 @@ public final class QuorumOperations implements SliceQuorums, AutoCloseable {
         new BulkReadRun<>(
             this, read, KeyRows::footprint, new PageQuorum(List.of(need)), deadlineNanos);
     var result = run.result();
-    run.beginInTurn(need.replicas().get(0), nearest);
+    run.beginWithOne(need.replicas().get(0), nearest);
     runs.add(run);
     return result;
   }

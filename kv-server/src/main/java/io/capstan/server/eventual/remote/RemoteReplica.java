@@ -200,9 +200,9 @@ public final class RemoteReplica implements Replica {
             .setEnd(request.end())
             .setLimit(request.rows())
             .setVersionsOnly(request.versionsOnly());
-    if (request.parts().bits() > 0) {
-      page.setPartBits(request.parts().bits())
-          .addAllParts(request.parts().numbers().stream().boxed().toList());
+    if (request.subranges().bits() > 0) {
+      page.setPartBits(request.subranges().bits())
+          .addAllParts(request.subranges().numbers().stream().boxed().toList());
     }
     if (request.timeoutMillis() <= Integer.MAX_VALUE) {
       page.setTimeoutMillis((int) request.timeoutMillis());
@@ -230,8 +230,8 @@ public final class RemoteReplica implements Replica {
     var wanted =
         TreeParts.newBuilder()
             .setSlice(request.slice())
-            .setPartBits(request.parts().bits())
-            .addAllParts(request.parts().numbers().stream().boxed().toList())
+            .setPartBits(request.subranges().bits())
+            .addAllParts(request.subranges().numbers().stream().boxed().toList())
             .setBelow(request.below())
             .setSalt(request.salt())
             .setProof(request.isProof());
@@ -255,8 +255,8 @@ public final class RemoteReplica implements Replica {
     var message =
         io.capstan.peer.v1.KnownRows.newBuilder()
             .setSlice(known.slice())
-            .setPartBits(known.parts().bits())
-            .addAllParts(known.parts().numbers().stream().boxed().toList())
+            .setPartBits(known.subranges().bits())
+            .addAllParts(known.subranges().numbers().stream().boxed().toList())
             .setStart(known.start())
             .setEnd(known.end())
             .addAllRows(known.rows())

@@ -22,8 +22,8 @@ import io.capstan.server.eventual.merkle.KeyspaceSlice;
 import io.capstan.server.eventual.merkle.Leaf;
 import io.capstan.server.eventual.merkle.MerkleRequest;
 import io.capstan.server.eventual.merkle.MerkleResponse;
-import io.capstan.server.eventual.merkle.SliceParts;
 import io.capstan.server.eventual.merkle.SliceSum;
+import io.capstan.server.eventual.merkle.Subranges;
 import io.capstan.server.eventual.purge.PurgeParticipant;
 import io.capstan.server.eventual.quorum.KnownRows;
 import io.capstan.server.eventual.quorum.PageRequest;
@@ -277,8 +277,8 @@ public final class ReplicaRequests {
         Limits.SCAN_BYTES_MAX,
         page.getVersionsOnly(),
         page.getPartBits() == 0
-            ? SliceParts.ALL
-            : SliceParts.of(page.getPartBits(), page.getPartsList()),
+            ? Subranges.ALL
+            : Subranges.of(page.getPartBits(), page.getPartsList()),
         page.getTimeoutMillis() == 0 ? PageRequest.NO_TIMEOUT : page.getTimeoutMillis());
   }
 
@@ -309,7 +309,7 @@ public final class ReplicaRequests {
     return new MerkleRequest(
         keyspaceIncarnation,
         message.getSlice(),
-        SliceParts.of(message.getPartBits(), message.getPartsList()),
+        Subranges.of(message.getPartBits(), message.getPartsList()),
         message.getBelow(),
         message.getSalt(),
         message.getProof());
@@ -330,7 +330,7 @@ public final class ReplicaRequests {
     return new KnownRows(
         keyspaceIncarnation,
         message.getSlice(),
-        SliceParts.of(message.getPartBits(), message.getPartsList()),
+        Subranges.of(message.getPartBits(), message.getPartsList()),
         message.getStart(),
         message.getEnd(),
         Set.copyOf(message.getRowsList()));

@@ -43,7 +43,7 @@ final class ReadAhead {
   private final Executor readers;
 
   /**
-   * The stored rows of the first tasks of a turn.
+   * The stored rows of the first tasks of a pass.
    *
    * @param tasks the number of tasks that were covered before the batch was full
    * @param values the value of each key, or empty if it has no row. Unreadable keys are omitted

@@ -40,11 +40,11 @@ public final class RepairingReplica extends ForwardingReplica {
   private final LocalReplica own;
   private final Function<ReplicaKey, Others> others;
   private final ClosedStamps closed;
-  private final IntFunction<Part> parts;
+  private final IntFunction<Coverage> coverage;
   private final LocalReplica takingOldRows;
 
   /** The completeness of this node's copy of a slice. */
-  public enum Part {
+  public enum Coverage {
     /** The slice has moved away, so rows stored now would never be removed. */
     NONE,
     /** The node is still missing rows, so the absence of a row proves nothing. */
@@ -69,18 +69,18 @@ public final class RepairingReplica extends ForwardingReplica {
    * Wraps the local replica.
    *
    * @param closed counts the rows rejected as too old
-   * @param parts returns how much of a slice this node currently holds
+   * @param coverage returns how much of a slice this node currently holds
    */
   public RepairingReplica(
       LocalReplica own,
       Function<ReplicaKey, Others> others,
       ClosedStamps closed,
-      IntFunction<Part> parts) {
+      IntFunction<Coverage> coverage) {
     super(own);
     this.own = own;
     this.others = others;
     this.closed = closed;
-    this.parts = parts;
+    this.coverage = coverage;
     this.takingOldRows = own.takingOldRows();
   }
 
@@ -156,7 +156,7 @@ public final class RepairingReplica extends ForwardingReplica {
     return readFromAll(key, peers)
         .thenCompose(
             found -> {
-              int own = parts.apply(key.slice()) == Part.WHOLE ? 1 : 0;
+              int own = coverage.apply(key.slice()) == Coverage.WHOLE ? 1 : 0;
               long voting = (long) peers.replicas().size() - found.incomplete() + own;
               List<Row> matching = found.asLateAs(row);
               Row latest = matching.stream().reduce(row, RepairingReplica::later);
@@ -183,7 +183,7 @@ public final class RepairingReplica extends ForwardingReplica {
       Others peers,
       Throwable refusal,
       Sink sink) {
-    int own = parts.apply(key.slice()) == Part.WHOLE ? 1 : 0;
+    int own = coverage.apply(key.slice()) == Coverage.WHOLE ? 1 : 0;
     long voting = (long) peers.replicas().size() - found.incomplete() + own;
     List<Row> states = found.rows().stream().flatMap(Optional::stream).filter(Row::isCrdt).toList();
     long having = states.size() + (isStored ? own : 0L);
@@ -224,7 +224,7 @@ public final class RepairingReplica extends ForwardingReplica {
   /** Stores a row, unless the slice moved away while the other replicas were polled. */
   private CompletionStage<Stored> storeIfHeld(
       ReplicaKey key, Supplier<CompletionStage<Stored>> store) {
-    return parts.apply(key.slice()) == Part.NONE
+    return coverage.apply(key.slice()) == Coverage.NONE
         ? CompletableFuture.failedFuture(
             CapstanException.of(
                 Failure.EPOCH_STALE, "slice %d has moved to other nodes".formatted(key.slice())))

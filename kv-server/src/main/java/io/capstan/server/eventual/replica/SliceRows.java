@@ -40,7 +40,7 @@ public final class SliceRows {
   /** A page that is restricted to some parts of a slice ends after skipping this many rows. */
   private static final int SKIPPED_MAX = 1 << 16;
 
-  /** A page without payloads ends after reading this much, so that other pages get a turn. */
+  /** A page without payloads ends after reading this much, so that other pages can run. */
   private static final long READ_BYTES_MAX = 64L << 20;
 
   private final RowStore store;
@@ -129,7 +129,7 @@ public final class SliceRows {
       if (page.isFull() || skipped == SKIPPED_MAX) {
         return page.endingAt(first.key());
       }
-      if (request.parts().include(first.key())) {
+      if (request.subranges().include(first.key())) {
         page.add(first.key(), first.row());
       } else {
         skipped++;

@@ -6,8 +6,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
 /**
- * The writer of a subset of the slices. Each turn merges queued rows with the stored ones, writes
- * one batch of bounded size and passes it to the {@link GroupCommit}. The turns of a partition run
+ * The writer of a subset of the slices. Each pass merges queued rows with the stored ones, writes
+ * one batch of bounded size and passes it to the {@link GroupCommit}. The passes of a partition run
  * one at a time, which makes read-merge-write atomic. Thread-safe.
  */
 final class WriterPartition {
@@ -27,7 +27,7 @@ final class WriterPartition {
     this.disk = runtime.stalls().writer();
     this.queue =
         new WriterQueue(
-            runtime.threads(), () -> runtime.lock().share(this::turn), runtime.budget());
+            runtime.threads(), () -> runtime.lock().share(this::pass), runtime.budget());
   }
 
   WriterQueue queue() {
@@ -47,12 +47,12 @@ final class WriterPartition {
         : CompletableFuture.failedFuture(WriterRuntime.stopped());
   }
 
-  private void turn() {
+  private void pass() {
     try {
       process(queue.take());
     } finally {
       runtime.lock().release();
-      queue.endTurn(); // before the sync, so that another thread can write the next batch
+      queue.endPass(); // before the sync, so that another thread can write the next batch
     }
     commit.advance();
   }

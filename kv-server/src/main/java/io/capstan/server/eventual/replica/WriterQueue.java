@@ -11,15 +11,15 @@ import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The work queue of a {@link WriterPartition}. While work is pending, exactly one turn is scheduled
+ * The work queue of a {@link WriterPartition}. While work is pending, exactly one pass is scheduled
  * or running. Thread-safe; callers never block.
  */
 final class WriterQueue {
-  private static final int TURN_ROWS_MAX = 8192;
+  private static final int PASS_ROWS_MAX = 8192;
 
   private final Executor threads;
-  private final Runnable turn;
-  private final Runnable scheduleTurn = this::scheduleTurn;
+  private final Runnable pass;
+  private final Runnable schedulePass = this::schedulePass;
   private final WriterBudget budget;
 
   // Guarded by this.
@@ -31,7 +31,7 @@ final class WriterQueue {
   private volatile boolean isActive;
 
   /**
-   * The work of one turn.
+   * The work of one pass.
    *
    * @param job a task that needs the partition for itself, or null
    */
@@ -40,11 +40,11 @@ final class WriterQueue {
   /**
    * Creates an empty queue.
    *
-   * @param turn the task that processes the queue; it must finish by calling {@link #endTurn}
+   * @param pass the task that processes the queue; it must finish by calling {@link #endPass}
    */
-  WriterQueue(Executor threads, Runnable turn, WriterBudget budget) {
+  WriterQueue(Executor threads, Runnable pass, WriterBudget budget) {
     this.threads = threads;
-    this.turn = turn;
+    this.pass = pass;
     this.budget = budget;
   }
 
@@ -57,7 +57,7 @@ final class WriterQueue {
       }
       tasks.addLast(task);
     }
-    Flushes.soon(scheduleTurn);
+    Flushes.soon(schedulePass);
     return null;
   }
 
@@ -65,33 +65,33 @@ final class WriterQueue {
   synchronized boolean offerJob(Runnable job) {
     if (!closed) {
       jobs.addLast(job);
-      scheduleTurn();
+      schedulePass();
     }
     return !closed;
   }
 
-  /** Requests a sync after the next turn. */
+  /** Requests a sync after the next pass. */
   synchronized CompletableFuture<Void> flush() {
     if (closed) {
       return CompletableFuture.failedFuture(WriterRuntime.stopped());
     }
     CompletableFuture<Void> flushed = new CompletableFuture<>();
     flushes.add(flushed);
-    scheduleTurn();
+    schedulePass();
     return flushed;
   }
 
-  private synchronized void scheduleTurn() {
+  private synchronized void schedulePass() {
     if (!isActive) {
-      endTurn();
+      endPass();
     }
   }
 
-  /** Schedules the next turn if work is pending. */
-  synchronized void endTurn() {
+  /** Schedules the next pass if work is pending. */
+  synchronized void endPass() {
     isActive = !closed && hasWork();
     if (isActive) {
-      threads.execute(turn);
+      threads.execute(pass);
     }
   }
 
@@ -99,15 +99,15 @@ final class WriterQueue {
     return !tasks.isEmpty() || !jobs.isEmpty() || !flushes.isEmpty();
   }
 
-  /** Returns true if a turn is scheduled or running. */
+  /** Returns true if a pass is scheduled or running. */
   boolean isActive() {
     return isActive;
   }
 
-  /** Removes and returns the work of the next turn. */
+  /** Removes and returns the work of the next pass. */
   synchronized Work take() {
-    List<Task> batch = new ArrayList<>(Math.min(tasks.size(), TURN_ROWS_MAX));
-    while (!tasks.isEmpty() && batch.size() < TURN_ROWS_MAX) {
+    List<Task> batch = new ArrayList<>(Math.min(tasks.size(), PASS_ROWS_MAX));
+    while (!tasks.isEmpty() && batch.size() < PASS_ROWS_MAX) {
       Task task = tasks.removeFirst();
       batch.add(task);
       if (task.removesAll()) {
@@ -119,14 +119,14 @@ final class WriterQueue {
     return work;
   }
 
-  /** Returns tasks of the current turn to the front of the queue, in the given order. */
+  /** Returns tasks of the current pass to the front of the queue, in the given order. */
   synchronized void putBack(List<Task> unwritten) {
     for (int i = unwritten.size() - 1; i >= 0; i--) {
       tasks.addFirst(unwritten.get(i));
     }
   }
 
-  /** Rejects all further work, and schedules no more turns. */
+  /** Rejects all further work, and schedules no more passes. */
   synchronized void close() {
     closed = true;
   }

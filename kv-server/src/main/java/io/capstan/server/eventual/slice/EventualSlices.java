@@ -6,7 +6,7 @@ import io.capstan.server.core.quorum.QuorumRule;
 import io.capstan.server.core.quorum.Quorums;
 import io.capstan.server.eventual.antientropy.Rebuild.Held;
 import io.capstan.server.eventual.merkle.KeyspaceSlice;
-import io.capstan.server.eventual.replica.RepairingReplica.Part;
+import io.capstan.server.eventual.replica.RepairingReplica.Coverage;
 import io.capstan.server.metadata.ClusterState;
 import io.capstan.server.metadata.MembershipView;
 import io.capstan.server.metadata.SliceHolders;
@@ -55,12 +55,12 @@ public record EventualSlices(String self, MembershipView view) {
   }
 
   /** Returns how much of a slice this node has, given whether the node has lost rows. */
-  public Part part(int slice, boolean lacksRows) {
+  public Coverage coverage(int slice, boolean lacksRows) {
     SliceHolders holders = view.get().holdersOfSlice(slice);
     if (!holders.include(self)) {
-      return Part.NONE;
+      return Coverage.NONE;
     }
-    return lacksRows || holders.awaitRowsAt(self) ? Part.SOME : Part.WHOLE;
+    return lacksRows || holders.awaitRowsAt(self) ? Coverage.SOME : Coverage.WHOLE;
   }
 
   /**

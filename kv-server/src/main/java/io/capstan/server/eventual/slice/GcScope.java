@@ -61,11 +61,11 @@ final class GcScope {
   List<String> nodes(List<Integer> slices) {
     return state.nodes().stream()
         .map(Node::getId)
-        .filter(node -> !failed.contains(node) && takesPart(node, slices))
+        .filter(node -> !failed.contains(node) && participates(node, slices))
         .toList();
   }
 
-  private boolean takesPart(String node, List<Integer> slices) {
+  private boolean participates(String node, List<Integer> slices) {
     return state.supports(Feature.PARTIAL_TOMBSTONE_GC)
         ? slices.stream().anyMatch(slice -> state.replicasOfSlice(slice).contains(node))
         : !slices.isEmpty() && state.holdsAnything(node);

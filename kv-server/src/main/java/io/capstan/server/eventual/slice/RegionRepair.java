@@ -35,7 +35,7 @@ public record RegionRepair(
 
   /** Lets one node per region go first, and pairs the regions as in a round-robin tournament. */
   @Override
-  public double turn(String peer, int slice) {
+  public double rank(String peer, int slice) {
     if (region(peer).isEmpty()) {
       return 0;
     }

@@ -10,7 +10,7 @@ import io.capstan.server.eventual.replica.Completeness;
 import io.capstan.server.eventual.replica.CountedReplica;
 import io.capstan.server.eventual.replica.LocalReplica;
 import io.capstan.server.eventual.replica.RepairingReplica;
-import io.capstan.server.eventual.replica.RepairingReplica.Part;
+import io.capstan.server.eventual.replica.RepairingReplica.Coverage;
 import io.capstan.server.metadata.MembershipView;
 import io.capstan.server.metadata.SliceHolders;
 import java.util.List;
@@ -56,11 +56,11 @@ public final class SliceReplicas {
                 localReplica,
                 this::others,
                 closed,
-                slice -> slices.part(slice, completeness.loss().isPresent())));
+                slice -> slices.coverage(slice, completeness.loss().isPresent())));
     // A slice that has moved away is merged with the other replicas before it is deleted.
     copying =
         new RepairingReplica(
-            localReplica.takingOldRows(), this::others, closed, slice -> Part.SOME);
+            localReplica.takingOldRows(), this::others, closed, slice -> Coverage.SOME);
     counted = new CountedReplica(fileRepair.guard(local), completeness);
   }
 

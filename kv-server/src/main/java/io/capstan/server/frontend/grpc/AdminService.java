@@ -11,7 +11,7 @@ import io.capstan.server.cluster.admin.LocalAdministration;
 import io.capstan.server.cluster.admin.LocalNode;
 import io.capstan.server.cluster.resharding.EarlierClientDetector;
 import io.capstan.server.cluster.resharding.ShardChanges;
-import io.capstan.server.coordinator.snapshot.PinTable;
+import io.capstan.server.coordinator.snapshot.ReadViewTable;
 import io.capstan.server.metadata.ClusterState;
 import io.capstan.server.metadata.KeyspaceRollout;
 import io.capstan.server.metadata.MemberChanges;
@@ -104,7 +104,7 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
   private final LocalAdministration admin;
   private final Access access;
   private final UserAccounts users;
-  private final PinTable pins;
+  private final ReadViewTable readViews;
   private final Executor workers;
 
   public AdminService(
@@ -121,7 +121,7 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
       Access access,
       UserAccounts users,
       DropWaits drops,
-      PinTable pins,
+      ReadViewTable readViews,
       Executor workers) {
     this.discovery = new ClusterDiscovery(self, cluster, metadata, local, earlierClients);
     this.digests = new DigestStreams(admin, access, workers);
@@ -135,7 +135,7 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
     this.admin = admin;
     this.access = access;
     this.users = users;
-    this.pins = pins;
+    this.readViews = readViews;
     this.workers = workers;
   }
 
@@ -332,7 +332,9 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
   @Override
   public void listSnapshots(ListSnapshotsRequest request, StreamObserver<HeldSnapshots> answer) {
     onWorker(
-        Need.of(Role.ROLE_ADMIN, ""), () -> CompletableFuture.completedFuture(pins.held()), answer);
+        Need.of(Role.ROLE_ADMIN, ""),
+        () -> CompletableFuture.completedFuture(readViews.held()),
+        answer);
   }
 
   @Override
@@ -340,7 +342,7 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
       ReleaseSnapshotRequest request, StreamObserver<HeldSnapshots> answer) {
     onWorker(
         Need.admin("release snapshot %016x".formatted(request.getId())),
-        () -> CompletableFuture.completedFuture(pins.revoke(request.getId())),
+        () -> CompletableFuture.completedFuture(readViews.revoke(request.getId())),
         answer);
   }
 

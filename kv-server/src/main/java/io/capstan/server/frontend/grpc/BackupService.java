@@ -1,8 +1,8 @@
 package io.capstan.server.frontend.grpc;
 
 import io.capstan.server.cluster.admin.Checkpoints;
-import io.capstan.server.cluster.admin.Cuts;
 import io.capstan.server.cluster.admin.Pauses;
+import io.capstan.server.cluster.admin.SnapshotPoints;
 import io.capstan.server.security.Access;
 import io.capstan.server.security.Caller;
 import io.capstan.server.security.Need;
@@ -39,7 +39,7 @@ public final class BackupService extends BackupGrpc.BackupImplBase {
   private static final Need UNAUDITED_BACKUP = Need.of(Role.ROLE_BACKUP, "");
 
   private final Checkpoints checkpoints;
-  private final Cuts cuts;
+  private final SnapshotPoints points;
   private final Pauses pauses;
   private final Function<LoadRequest, CompletionStage<LoadResponse>> loads;
   private final UserAccounts users;
@@ -48,14 +48,14 @@ public final class BackupService extends BackupGrpc.BackupImplBase {
 
   public BackupService(
       Checkpoints checkpoints,
-      Cuts cuts,
+      SnapshotPoints points,
       Pauses pauses,
       Function<LoadRequest, CompletionStage<LoadResponse>> loads,
       UserAccounts users,
       Access access,
       Executor blocking) {
     this.checkpoints = checkpoints;
-    this.cuts = cuts;
+    this.points = points;
     this.pauses = pauses;
     this.loads = loads;
     this.users = users;
@@ -70,20 +70,20 @@ public final class BackupService extends BackupGrpc.BackupImplBase {
         new Need(Role.ROLE_BACKUP, "", "back up", "store=" + request.getStore()),
         () ->
             request.getAdvances()
-                ? CompletableFuture.completedFuture(cuts.begin(request))
+                ? CompletableFuture.completedFuture(points.begin(request))
                 : checkpoints.begin(request),
         answer);
   }
 
   @Override
   public void takeCut(TakeCutRequest request, StreamObserver<TakeCutResponse> answer) {
-    runAsync(UNAUDITED_BACKUP, cuts::take, answer);
+    runAsync(UNAUDITED_BACKUP, points::take, answer);
   }
 
   @Override
   public void advanceCheckpoint(
       AdvanceCheckpointRequest request, StreamObserver<BeginCheckpointResponse> answer) {
-    run(UNAUDITED_BACKUP, () -> cuts.advance(request), answer);
+    run(UNAUDITED_BACKUP, () -> points.advance(request), answer);
   }
 
   @Override

@@ -156,12 +156,12 @@ final class PackedItems {
     return answer.build();
   }
 
-  /** Returns the item that answers all puts of a part. */
-  static ResponseFrame.Item answered(PackedPuts puts, PackPositions part, Answered response) {
+  /** Returns the item that answers all puts of a subpack. */
+  static ResponseFrame.Item answered(PackedPuts puts, PackPositions subpack, Answered response) {
     var results =
         PackedPutResults.newBuilder().addAllSuperseded(new TreeSet<>(response.superseded()));
-    for (int i = 0; i < part.size(); i++) {
-      results.addIds(puts.getIds(part.get(i)));
+    for (int i = 0; i < subpack.size(); i++) {
+      results.addIds(puts.getIds(subpack.get(i)));
     }
     return ResponseFrame.Item.newBuilder()
         .setHeader(response.shared().header())
@@ -170,30 +170,30 @@ final class PackedItems {
         .build();
   }
 
-  /** Returns the item that answers the written puts of a part, which may be none. */
-  static ResponseFrame.Item answered(PackedPuts puts, PackPositions part, Logged response) {
+  /** Returns the item that answers the written puts of a subpack, which may be none. */
+  static ResponseFrame.Item answered(PackedPuts puts, PackPositions subpack, Logged response) {
     var results = PackedPutResults.newBuilder();
-    for (int i = 0; i < part.size(); i++) {
+    for (int i = 0; i < subpack.size(); i++) {
       ByteString version = response.versions().get(i);
       if (!version.isEmpty()) {
-        results.addIds(puts.getIds(part.get(i))).addVersions(version);
+        results.addIds(puts.getIds(subpack.get(i))).addVersions(version);
       }
     }
     return ResponseFrame.Item.newBuilder().setHeader(response.header()).setPuts(results).build();
   }
 
-  /** Returns the item that answers a part's gets that were not deferred, which may be none. */
+  /** Returns the item that answers a subpack's gets that were not deferred, which may be none. */
   static ResponseFrame.Item answered(
-      PackedGets gets, PackPositions part, PackedGetsResponse response) {
+      PackedGets gets, PackPositions subpack, PackedGetsResponse response) {
     var results = PackedGetResults.newBuilder();
     var item = ResponseFrame.Item.newBuilder();
     Error error = response.error();
-    for (int i = 0; i < part.size(); i++) {
+    for (int i = 0; i < subpack.size(); i++) {
       GetResult result = response.result(i);
       if (result != null) {
-        results.addIds(gets.getIds(part.get(i))).addResults(result);
+        results.addIds(gets.getIds(subpack.get(i))).addResults(result);
       } else if (error != null) {
-        results.addIds(gets.getIds(part.get(i)));
+        results.addIds(gets.getIds(subpack.get(i)));
       }
     }
     if (error != null) {

@@ -42,7 +42,7 @@ final class PipelineIntake {
     }
   }
 
-  /** Sets whether a frame has unstarted {@link FrameParts}, which retain the whole frame. */
+  /** Sets whether a frame has unstarted {@link Subframes}, which retain the whole frame. */
   void setDividing(boolean dividing) {
     this.dividing = dividing;
   }

@@ -10,13 +10,13 @@ import io.capstan.server.coordinator.admission.InboundQueue;
 import io.capstan.server.coordinator.gateway.Gateway;
 import io.capstan.server.coordinator.request.OperationRequest;
 import io.capstan.server.coordinator.request.OperationResponse;
-import io.capstan.server.coordinator.request.PackPart;
 import io.capstan.server.coordinator.request.PackPositions;
 import io.capstan.server.coordinator.request.PackedGetsResponse;
 import io.capstan.server.coordinator.request.PackedPutsResponse;
 import io.capstan.server.coordinator.request.PackedPutsResponse.Answered;
 import io.capstan.server.coordinator.request.PackedPutsResponse.Deferred;
 import io.capstan.server.coordinator.request.PackedPutsResponse.Logged;
+import io.capstan.server.coordinator.request.Subpack;
 import io.capstan.server.security.Caller;
 import io.capstan.server.security.ForwardedCallers;
 import io.capstan.v1.OperationHeader;
@@ -109,7 +109,7 @@ final class PipelineItems {
     frame.backlog().admit(item.getOperation());
   }
 
-  /** The execution of a packed item, whose parts are answered as they finish. */
+  /** The execution of a packed item, whose subpacks are answered as they finish. */
   private final class Pack {
     private final Frame frame;
     private final int index;
@@ -121,7 +121,7 @@ final class PipelineItems {
       this.item = item;
     }
 
-    /** Starts all parts. Permissions are per keyspace, so the first operation stands for all. */
+    /** Starts all subpacks. Permissions are per keyspace, so the first operation stands for all. */
     void start() {
       RequestFrame.Item first = PackedItems.single(item, 0);
       try {
@@ -139,43 +139,43 @@ final class PipelineItems {
       }
     }
 
-    private <R> void start(List<PackPart<R>> parts, BiConsumer<PackPositions, R> finish) {
-      for (PackPart<R> part : parts) {
+    private <R> void start(List<Subpack<R>> subpacks, BiConsumer<PackPositions, R> finish) {
+      for (Subpack<R> subpack : subpacks) {
         abortOnFailure(
-            frame, part.start().thenAccept(done -> finish.accept(part.positions(), done)));
+            frame, subpack.start().thenAccept(done -> finish.accept(subpack.positions(), done)));
       }
     }
 
-    private void finishGets(PackPositions part, PackedGetsResponse done) {
-      ResponseFrame.Item answer = PackedItems.answered(item.getGets(), part, done);
+    private void finishGets(PackPositions subpack, PackedGetsResponse done) {
+      ResponseFrame.Item answer = PackedItems.answered(item.getGets(), subpack, done);
       if (frame.backlog().overflows(answer)) {
         answer =
             PackedItems.answered(
                 item.getGets(),
-                part,
+                subpack,
                 PackedGetsResponse.refused(frame.backlog().refusal().error()));
       }
       int answered = PackedItems.operations(answer);
       if (answered > 0) {
         frame.answer(index, answer);
       }
-      if (answered < part.size()) {
-        unpack(part.filter(i -> done.result(i) == null), this::startAlone);
+      if (answered < subpack.size()) {
+        unpack(subpack.filter(i -> done.result(i) == null), this::startAlone);
       }
     }
 
-    private void finishPuts(PackPositions part, PackedPutsResponse done) {
+    private void finishPuts(PackPositions subpack, PackedPutsResponse done) {
       if (done instanceof Answered answered) {
-        frame.answer(index, PackedItems.answered(item.getPuts(), part, answered));
+        frame.answer(index, PackedItems.answered(item.getPuts(), subpack, answered));
       } else if (done instanceof Logged logged) {
-        finishLogged(part, logged);
+        finishLogged(subpack, logged);
       } else {
-        unpack(part, done == Deferred.UNSENT ? this::startAlone : this::startAgain);
+        unpack(subpack, done == Deferred.UNSENT ? this::startAlone : this::startAgain);
       }
     }
 
-    private void finishLogged(PackPositions part, Logged done) {
-      ResponseFrame.Item answer = PackedItems.answered(item.getPuts(), part, done);
+    private void finishLogged(PackPositions subpack, Logged done) {
+      ResponseFrame.Item answer = PackedItems.answered(item.getPuts(), subpack, done);
       int written = answer.getPuts().getIdsCount();
       if (written > 0) {
         frame.answer(index, answer);
@@ -186,10 +186,10 @@ final class PipelineItems {
                 var failed =
                     new OperationResponse(
                         done.header(), Outcome.newBuilder().setError(error).build());
-                frame.answer(index, answered(item.getPuts().getIds(part.get(i)), failed));
+                frame.answer(index, answered(item.getPuts().getIds(subpack.get(i)), failed));
               });
-      if (written + done.errors().size() < part.size()) {
-        unpack(part.filter(done::isDeferred), this::startAlone);
+      if (written + done.errors().size() < subpack.size()) {
+        unpack(subpack.filter(done::isDeferred), this::startAlone);
       }
     }
 

@@ -132,9 +132,9 @@ final class PipelineStream implements StreamObserver<RequestFrame> {
     long operationBytes = memory.messageBytes() / Math.max(1, operations);
     if (!memory.requests().tryAdd(operations * operationBytes)) {
       refuse(receive(frame, now, 0), frame.getItemsList());
-    } else if (operations > FrameParts.OPERATIONS_MAX) {
+    } else if (operations > Subframes.OPERATIONS_MAX) {
       intake.setDividing(true);
-      workers.execute(() -> startPart(new FrameParts(frame), now, operationBytes));
+      workers.execute(() -> startSubframe(new Subframes(frame), now, operationBytes));
       return;
     } else if (operations > 0) {
       start(receive(frame, now, operationBytes), frame, operations);
@@ -167,7 +167,7 @@ final class PipelineStream implements StreamObserver<RequestFrame> {
     // With a message each, the refusals of a very large frame would be larger than the frame.
     OperationResponse shortage =
         OperationResponse.refused(
-            items.size() > FrameParts.OPERATIONS_MAX
+            items.size() > Subframes.OPERATIONS_MAX
                 ? error.toBuilder().clearMessage().build()
                 : error);
     Flushes.after(
@@ -178,14 +178,14 @@ final class PipelineStream implements StreamObserver<RequestFrame> {
         });
   }
 
-  private void startPart(FrameParts parts, long arrivedNanos, long operationBytes) {
-    RequestFrame part = parts.next();
-    Received received = receive(part, arrivedNanos, operationBytes);
-    intake.setDividing(parts.hasNext());
-    execution.start(received, part.getItemsList());
+  private void startSubframe(Subframes subframes, long arrivedNanos, long operationBytes) {
+    RequestFrame subframe = subframes.next();
+    Received received = receive(subframe, arrivedNanos, operationBytes);
+    intake.setDividing(subframes.hasNext());
+    execution.start(received, subframe.getItemsList());
     whenThereIsRoom(
-        parts.hasNext()
-            ? () -> workers.execute(() -> startPart(parts, arrivedNanos, operationBytes))
+        subframes.hasNext()
+            ? () -> workers.execute(() -> startSubframe(subframes, arrivedNanos, operationBytes))
             : this::requestFrame);
   }
 

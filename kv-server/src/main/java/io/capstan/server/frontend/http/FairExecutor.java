@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class FairExecutor implements AutoCloseable {
   private final ExecutorService pool;
-  // In the order of their turns. No queue is empty.
+  // In round-robin order. No queue is empty.
   private final Map<String, Queue<Runnable>> queues = new LinkedHashMap<>();
   private int idleThreads;
 

@@ -11,7 +11,7 @@ import java.util.concurrent.CompletableFuture;
 
 /** HTTP/1.1 on connections that a listener has accepted, under shared limits. Thread-safe. */
 public final class HttpService {
-  /** The input that one connection may deliver per turn of the event loop. */
+  /** The input that one connection may deliver per iteration of the event loop. */
   private static final int READ_BYTES = 8 << 10;
 
   private final HttpLimits limits;

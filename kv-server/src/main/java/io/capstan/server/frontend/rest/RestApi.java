@@ -14,11 +14,11 @@ import io.capstan.server.frontend.http.WebRequest;
 import io.capstan.server.frontend.http.WebResponse;
 import io.capstan.server.frontend.rest.call.Backend;
 import io.capstan.server.frontend.rest.call.Call;
-import io.capstan.server.frontend.rest.call.CutKeys;
 import io.capstan.server.frontend.rest.call.Errors;
 import io.capstan.server.frontend.rest.call.Query;
 import io.capstan.server.frontend.rest.call.Scalars;
 import io.capstan.server.frontend.rest.call.Target;
+import io.capstan.server.frontend.rest.call.TruncatedKeys;
 import io.capstan.server.frontend.rest.watch.EventSources;
 import io.capstan.server.observability.metrics.ClientRequest;
 import io.capstan.server.observability.metrics.ClientRequest.Kind;
@@ -180,7 +180,7 @@ public final class RestApi implements AutoCloseable {
             route.operation(), OperationHeader.newBuilder().setKeyspace(target.keyspace()).build());
     Caller caller = authorize(head, route, target);
     Query query = Query.parse(head.query(), route.parameters());
-    CutKeys.checkEnd(target, head.rawPath(), head.query());
+    TruncatedKeys.checkEnd(target, head.rawPath(), head.query());
     checkHeaders(head, route);
     if (route.bodyBytesMax() > 0 && head.hasOtherValue("Content-Encoding", "identity")) {
       return refused(

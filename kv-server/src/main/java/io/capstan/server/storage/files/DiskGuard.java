@@ -24,7 +24,7 @@ import org.slf4j.LoggerFactory;
  */
 public final class DiskGuard implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(DiskGuard.class);
-  private static final int RECOVERY_PART = 100;
+  private static final int RECOVERY_DIVISOR = 100;
   private static final long IDLE_INTERVAL_NANOS = Duration.ofSeconds(1).toNanos();
 
   private final FileOps files;
@@ -151,7 +151,7 @@ public final class DiskGuard implements AutoCloseable {
     long reserved = reserve.of(total);
     return writesAllowed
         ? usable >= reserved
-        : total == 0 || usable > reserved + total / RECOVERY_PART;
+        : total == 0 || usable > reserved + total / RECOVERY_DIVISOR;
   }
 
   private void decide(boolean allowed) {

@@ -101,8 +101,8 @@ final class EmptyRanges {
       this.since = since;
     }
 
-    Gap part(byte[] partFrom, byte[] partTo) {
-      return new Gap(partFrom, partTo, firstWrite, since);
+    Gap within(byte[] lower, byte[] upper) {
+      return new Gap(lower, upper, firstWrite, since);
     }
 
     long bytes() {
@@ -256,8 +256,8 @@ final class EmptyRanges {
   /** Keeps a gap's two ends. They count as unused, because one may have no tombstones. */
   private void replace(Gap gap, byte[] leftTo, byte[] rightFrom) {
     remove(gap);
-    add(gap.part(gap.from, leftTo));
-    add(gap.part(rightFrom, gap.to));
+    add(gap.within(gap.from, leftTo));
+    add(gap.within(rightFrom, gap.to));
   }
 
   private @Nullable Gap containing(byte[] key) {

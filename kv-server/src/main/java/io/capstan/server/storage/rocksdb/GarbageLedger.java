@@ -114,12 +114,12 @@ final class GarbageLedger {
   /**
    * Saves the ledger if it has changed. A failure, such as a full disk, is ignored.
    *
-   * @param pinned further garbage, which open views keep and a restart makes reclaimable
+   * @param retained further garbage, which open views keep and a restart makes reclaimable
    */
-  void save(List<GarbageEstimate> pinned) {
+  void save(List<GarbageEstimate> retained) {
     synchronized (saving) {
       List<GarbageEstimate> now =
-          Stream.concat(all().stream(), pinned.stream()).map(GarbageEstimate::settled).toList();
+          Stream.concat(all().stream(), retained.stream()).map(GarbageEstimate::settled).toList();
       if (now.equals(saved)) {
         return;
       }

@@ -44,10 +44,10 @@ final class RocksSpace implements DiskSpace {
 
   private volatile boolean hasCompacted;
   private volatile long lastSequence = Long.MAX_VALUE;
-  private final Queue<Pinned> pinned = new ConcurrentLinkedQueue<>();
+  private final Queue<Retained> retained = new ConcurrentLinkedQueue<>();
 
   /** Garbage that survived a compaction, because a view from before the sequence was open. */
-  private record Pinned(List<GarbageEstimate> garbage, long sequence) {}
+  private record Retained(List<GarbageEstimate> garbage, long sequence) {}
 
   private record State(List<GarbageEstimate> garbage, boolean isDiskFull) {}
 
@@ -100,7 +100,7 @@ final class RocksSpace implements DiskSpace {
   }
 
   void save() {
-    ledger.save(pinned.stream().flatMap(each -> each.garbage().stream()).toList());
+    ledger.save(retained.stream().flatMap(each -> each.garbage().stream()).toList());
   }
 
   @Override
@@ -139,7 +139,7 @@ final class RocksSpace implements DiskSpace {
 
   @Override
   public boolean reclaim(boolean isDiskFull, LongSupplier freeBytes) {
-    retryUnpinned();
+    retryReleased();
     deleteObsoleteFiles();
     State state = new State(ledger.settle(quietRuns()), isDiskFull);
     if (state.equals(idle) || !store.isCompactable()) {
@@ -191,7 +191,7 @@ final class RocksSpace implements DiskSpace {
       return false;
     }
     flushMemtables();
-    boolean isPinned = store.whileOpen(open -> open.hasSnapshotBefore(sequence));
+    boolean isRetained = store.whileOpen(open -> open.hasSnapshotBefore(sequence));
     List<Table> tables = tables();
     long rewritten = CompactionPlan.bytes(span.overlapping(tables));
     long reclaimable = store.whileOpen(open -> usage(open, span)).reclaimableBytes();
@@ -208,8 +208,8 @@ final class RocksSpace implements DiskSpace {
       progress.accept(bytes);
     }
     ledger.subtract(garbage);
-    if (isPinned) {
-      pinned.add(new Pinned(garbage, sequence));
+    if (isRetained) {
+      retained.add(new Retained(garbage, sequence));
     }
     return true;
   }
@@ -247,11 +247,11 @@ final class RocksSpace implements DiskSpace {
   }
 
   /** Returns garbage to the ledger once the views that kept it are closed. */
-  private void retryUnpinned() {
-    for (Pinned each : List.copyOf(pinned)) {
+  private void retryReleased() {
+    for (Retained each : List.copyOf(retained)) {
       if (!store.whileOpen(open -> open.hasSnapshotBefore(each.sequence()))) {
         record(each.garbage());
-        pinned.remove(each);
+        retained.remove(each);
       }
     }
   }

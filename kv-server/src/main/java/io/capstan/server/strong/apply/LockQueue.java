@@ -39,7 +39,7 @@ public final class LockQueue {
   // Guarded by this.
   private final Map<AttemptId, HeldIntent> byAttempt = new LinkedHashMap<>();
   private final ClaimIndex<HeldIntent> intents = new ClaimIndex<>();
-  private final ClaimIndex<Turn> turns = new ClaimIndex<>();
+  private final ClaimIndex<Ticket> tickets = new ClaimIndex<>();
 
   private CompletableFuture<Boolean> nextFlush = new CompletableFuture<>();
 
@@ -85,7 +85,7 @@ public final class LockQueue {
   /** Returns true if a write would have to wait for another transaction's decision. */
   public synchronized boolean isContended(Claim claim) {
     return intents.conflicts(claim).stream().anyMatch(held -> held.resolution == null)
-        || turns.conflicts(claim).stream().anyMatch(turn -> turn.isPrepare && turn.writes);
+        || tickets.conflicts(claim).stream().anyMatch(ticket -> ticket.isPrepare && ticket.writes);
   }
 
   /** Returns a future for the time from which {@link #latest} reflects the conflicting intents. */
@@ -170,7 +170,7 @@ public final class LockQueue {
    */
   public synchronized CompletableFuture<Boolean> whenNeeded(AttemptId attempt) {
     HeldIntent held = byAttempt.get(attempt);
-    return held == null || held.awaited || !turns.conflicts(held.claim).isEmpty()
+    return held == null || held.awaited || !tickets.conflicts(held.claim).isEmpty()
         ? CompletableFuture.completedFuture(true)
         : nextFlush.copy();
   }
@@ -185,27 +185,27 @@ public final class LockQueue {
     due.complete(true);
   }
 
-  /** Queues a request, which must close its turn when it is done. */
-  public Turn enter(Claim claim, boolean isPrepare) {
+  /** Queues a request, which must close its ticket when it is done. */
+  public Ticket enter(Claim claim, boolean isPrepare) {
     return enter(claim, isPrepare, false);
   }
 
-  private synchronized Turn enter(Claim claim, boolean isPrepare, boolean writes) {
-    Turn turn =
-        new Turn(
+  private synchronized Ticket enter(Claim claim, boolean isPrepare, boolean writes) {
+    Ticket ticket =
+        new Ticket(
             claim,
             isPrepare,
             writes,
             allOf(
                 isPrepare
-                    ? turns.conflicts(claim).stream().map(earlier -> earlier.closed)
+                    ? tickets.conflicts(claim).stream().map(earlier -> earlier.closed)
                     : Stream.empty()));
-    turns.add(turn, claim);
-    return turn;
+    tickets.add(ticket, claim);
+    return ticket;
   }
 
   /** Like {@link #enter}, for a command that goes through the log. */
-  public Turn enterToWrite(Claim claim, boolean isPrepare) {
+  public Ticket enterToWrite(Claim claim, boolean isPrepare) {
     return enter(claim, isPrepare, true);
   }
 
@@ -224,7 +224,7 @@ public final class LockQueue {
       byAttempt.put(intent.getAttempt(), held);
     }
     intents.add(held, held.claim);
-    turns.conflicts(held.claim).forEach(turn -> turn.overtaken = true);
+    tickets.conflicts(held.claim).forEach(ticket -> ticket.overtaken = true);
   }
 
   /**
@@ -262,7 +262,7 @@ public final class LockQueue {
   }
 
   /** A request's place in the queue. */
-  public final class Turn implements AutoCloseable {
+  public final class Ticket implements AutoCloseable {
     private final Claim claim;
     private final boolean isPrepare;
     private final boolean writes;
@@ -271,7 +271,7 @@ public final class LockQueue {
     private volatile boolean overtaken;
     private volatile boolean waited;
 
-    private Turn(Claim claim, boolean isPrepare, boolean writes, CompletableFuture<?> earlier) {
+    private Ticket(Claim claim, boolean isPrepare, boolean writes, CompletableFuture<?> earlier) {
       this.isPrepare = isPrepare;
       this.writes = writes;
       this.claim = claim;
@@ -305,7 +305,7 @@ public final class LockQueue {
     /** A waiting read needs a moment without intents, which a handover to a prepare would skip. */
     private boolean acceptsHandover() {
       return writes
-          && (!isPrepare || turns.conflicts(claim).stream().allMatch(turn -> turn.writes));
+          && (!isPrepare || tickets.conflicts(claim).stream().allMatch(ticket -> ticket.writes));
     }
 
     /**
@@ -326,7 +326,7 @@ public final class LockQueue {
     @Override
     public void close() {
       synchronized (LockQueue.this) {
-        turns.remove(this, claim);
+        tickets.remove(this, claim);
       }
       closed.complete(null);
     }

@@ -14,7 +14,7 @@ import java.util.concurrent.ConcurrentSkipListMap;
 /** The state of a replica's unfinished transactions, as published by its applier. Thread-safe. */
 public final class PendingTransactions {
   private final LockQueue locks = new LockQueue();
-  private final Pins pins = new Pins();
+  private final ReadViews readViews = new ReadViews();
 
   /** Sorted, because the hash of a message differs between JVMs, and simulations must repeat. */
   private final Map<AttemptId, CommitRecord> commits =
@@ -30,8 +30,8 @@ public final class PendingTransactions {
     return locks;
   }
 
-  public Pins pins() {
-    return pins;
+  public ReadViews readViews() {
+    return readViews;
   }
 
   public List<CommitRecord> commits() {

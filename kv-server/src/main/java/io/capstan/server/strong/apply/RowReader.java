@@ -111,8 +111,11 @@ public interface RowReader {
   /** Returns one page of a range from one snapshot, in the range's order. */
   At<Page> scan(ScanRange range, ScanLimit limit);
 
-  /** Pins the replica's state, which the caller must close. May complete on the apply thread. */
-  CompletionStage<Pin> pin(Pin.Mode mode);
+  /**
+   * Opens a view of the replica's state, which the caller must close. May complete on the apply
+   * thread.
+   */
+  CompletionStage<ReadView> openView(ReadView.Mode mode);
 
   HistoryReader history();
 

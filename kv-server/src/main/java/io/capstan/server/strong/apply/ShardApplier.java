@@ -156,7 +156,7 @@ public final class ShardApplier implements LogApplier {
       flushedSinceRestore = true;
     }
     ShardEntry commands = EntryCodec.decode(entry);
-    transactions.pins().applying(at.term());
+    transactions.readViews().applying(at.term());
     if (commands.getHasFiles()) {
       ingestFiles(commands);
     }
@@ -198,9 +198,10 @@ public final class ShardApplier implements LogApplier {
       if (step.hasIngest() && state.acceptFile(command)) {
         long millis = state.time().millis();
         transactions
-            .pins()
+            .readViews()
             .write(
-                () -> PinWindow.Changes.ofAllRows(millis), () -> files.ingest(store, step, millis));
+                () -> ViewWindow.Changes.ofAllRows(millis),
+                () -> files.ingest(store, step, millis));
         if (step.getIngest().hasEarliestExpiryMillis()) {
           expiries.add(
               command.getKeyspaceIncarnation(), step.getIngest().getEarliestExpiryMillis());
@@ -432,9 +433,9 @@ public final class ShardApplier implements LogApplier {
       transactions.removing(at.index());
     }
     transactions
-        .pins()
+        .readViews()
         .write(
-            () -> PinWindow.Changes.of(rows, changes, movesSlices(), state.time().millis()),
+            () -> ViewWindow.Changes.of(rows, changes, movesSlices(), state.time().millis()),
             () ->
                 transactions.publish(
                     changes, state.transactions().lastIntent(), () -> store.write(batch)));

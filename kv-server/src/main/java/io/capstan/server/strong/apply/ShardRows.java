@@ -190,8 +190,8 @@ public final class ShardRows implements RowReader, HistoryReader {
   }
 
   @Override
-  public CompletionStage<Pin> pin(Pin.Mode mode) {
-    return transactions.pins().take(mode, () -> new Pin(this, store));
+  public CompletionStage<ReadView> openView(ReadView.Mode mode) {
+    return transactions.readViews().take(mode, () -> new ReadView(this, store));
   }
 
   @Override

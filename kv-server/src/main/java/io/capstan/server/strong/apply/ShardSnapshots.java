@@ -31,9 +31,9 @@ import java.util.random.RandomGenerator;
 public final class ShardSnapshots {
   static final Duration IDLE_MAX = Duration.ofSeconds(30);
 
-  private static final long PART_BYTES = 1 << 20;
+  private static final long CHUNK_BYTES = 1 << 20;
   private static final int ENTRY_OVERHEAD_BYTES = 16;
-  private static final PageLimit STEP = new PageLimit(1000, PART_BYTES);
+  private static final PageLimit STEP = new PageLimit(1000, CHUNK_BYTES);
 
   private final Supplier<RowStore> rows;
   private final UnaryOperator<List<RowKey>> prefixFilter;
@@ -89,7 +89,7 @@ public final class ShardSnapshots {
     }
     snapshot.usedNanos = ticker.nanos();
     holds.renew(snapshot.shard, request.getReceiver());
-    return part(snapshot, request.getFrom().toByteArray()).setSnapshot(id).build();
+    return chunk(snapshot, request.getFrom().toByteArray()).setSnapshot(id).build();
   }
 
   private void begin(long id, CopyShardRequest request) {
@@ -112,23 +112,23 @@ public final class ShardSnapshots {
     }
   }
 
-  private static CopyShardResponse.Builder part(Open snapshot, byte[] from) {
-    CopyShardResponse.Builder part = CopyShardResponse.newBuilder();
+  private static CopyShardResponse.Builder chunk(Open snapshot, byte[] from) {
+    CopyShardResponse.Builder chunk = CopyShardResponse.newBuilder();
     long bytes = 0;
     for (RowKey prefix : snapshot.prefixes) {
       byte[] start = prefix.toBytes();
       byte[] first = Arrays.compareUnsigned(from, start) > 0 ? from : start;
       for (Entry entry : snapshot.view.entries(first, prefix.toPrefixEndBytes(), STEP)) {
         ByteString key = UnsafeByteOperations.unsafeWrap(entry.key());
-        if (bytes >= PART_BYTES) {
-          return part.setNext(key);
+        if (bytes >= CHUNK_BYTES) {
+          return chunk.setNext(key);
         }
         ByteString value = UnsafeByteOperations.unsafeWrap(entry.value());
-        part.addEntriesBuilder().setKey(key).setValue(value);
+        chunk.addEntriesBuilder().setKey(key).setValue(value);
         bytes += ENTRY_OVERHEAD_BYTES + key.size() + value.size();
       }
     }
-    return part;
+    return chunk;
   }
 
   /** Returns the log entries that the receivers of snapshots still need. */

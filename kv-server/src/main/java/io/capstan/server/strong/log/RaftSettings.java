@@ -138,7 +138,7 @@ public record RaftSettings(
       LogSize kept,
       long heapBytes,
       LogBudget budget) {
-    private static final int HEAP_PART = 4;
+    private static final int HEAP_DIVISOR = 4;
     private static final int INDEX_BYTES_PER_ENTRY = 260;
 
     /** Creates limits with a budget of a quarter of the heap. */
@@ -156,7 +156,7 @@ public record RaftSettings(
           cachedBytesMax,
           replayed,
           kept,
-          Runtime.getRuntime().maxMemory() / HEAP_PART,
+          Runtime.getRuntime().maxMemory() / HEAP_DIVISOR,
           LogBudget.NONE);
     }
 

@@ -33,8 +33,8 @@ import org.jspecify.annotations.Nullable;
  */
 record MigratedItems(
     Migration migration, IntFunction<Optional<Keyspace>> keyspaces, ShardTime time) {
-  /** An outcome has at most about 20 KiB, so that a part fits in a log entry. */
-  private static final int OUTCOMES_PER_PART = 32;
+  /** An outcome has at most about 20 KiB, so that a chunk fits in a log entry. */
+  private static final int OUTCOMES_PER_CHUNK = 32;
 
   /** Returns the item for a row or an idempotency record, or empty if it does not migrate. */
   Optional<Item> of(RowKey key, Function<byte[], byte @Nullable []> values) {
@@ -85,7 +85,7 @@ record MigratedItems(
                             Item.newBuilder().setKey(id).setIdempotency(found.toByteString())));
   }
 
-  /** Returns the parts of a stored session, or none if it covers no migrating slice. */
+  /** Returns the chunks of a stored session, or none if it covers no migrating slice. */
   List<Item> ofSession(Entry stored) {
     SessionRecord row =
         SessionState.withoutRuns(
@@ -96,20 +96,21 @@ record MigratedItems(
     if (!SliceRanges.contains(migration.getSlices(), covered)) {
       return List.of();
     }
-    MigrationStep.Session.Builder part = atTarget(ShardKeys.sessionOf(stored.key()));
-    List<Item> parts = new ArrayList<>();
-    for (int from = 0; !part.getLast(); from += OUTCOMES_PER_PART) {
-      int to = Math.min(row.getRememberedCount(), from + OUTCOMES_PER_PART);
+    MigrationStep.Session.Builder chunk = atTarget(ShardKeys.sessionOf(stored.key()));
+    List<Item> chunks = new ArrayList<>();
+    for (int from = 0; !chunk.getLast(); from += OUTCOMES_PER_CHUNK) {
+      int to = Math.min(row.getRememberedCount(), from + OUTCOMES_PER_CHUNK);
       var outcomes =
           row.toBuilder()
               .clearRemembered()
               .addAllRemembered(row.getRememberedList().subList(from, to));
-      part.setRecord(outcomes.build().toByteString())
+      chunk
+          .setRecord(outcomes.build().toByteString())
           .setFirst(from == 0)
           .setLast(to == row.getRememberedCount());
-      parts.add(Item.newBuilder().setSession(part).build());
+      chunks.add(Item.newBuilder().setSession(chunk).build());
     }
-    return parts;
+    return chunks;
   }
 
   private MigrationStep.Session.Builder atTarget(SessionKey key) {

@@ -163,10 +163,10 @@ public final class LeaderReads {
     preferred = round.agreeing();
     rounds.finished();
     // Flushes run in order, so the next checks of this task's shards leave before the reads run.
-    Flushes.soon(() -> releaseInParts(round, reads, confirmed));
+    Flushes.soon(() -> releaseInBatches(round, reads, confirmed));
   }
 
-  private void releaseInParts(TermRound round, List<Read> reads, boolean confirmed) {
+  private void releaseInBatches(TermRound round, List<Read> reads, boolean confirmed) {
     for (int from = READS_PER_TASK; from < reads.size(); from += READS_PER_TASK) {
       List<Read> part = reads.subList(from, Math.min(reads.size(), from + READS_PER_TASK));
       runtime.replies().execute(() -> release(round, part, confirmed));

@@ -93,7 +93,7 @@ public final class LockWaits {
    * Writes a prepare after the conflicting requests that arrived before it.
    *
    * @param isStale tests after a wait whether the conditions have become false. Such a prepare will
-   *     take no locks, so it gives up its turn at once, and a whole queue of them fails in one
+   *     take no locks, so it gives up its ticket at once, and a whole queue of them fails in one
    *     entry
    */
   public CompletionStage<CommandResult> prepare(
@@ -162,11 +162,12 @@ public final class LockWaits {
 
   /** Waits, for a limited time, until the conflicting writes that have arrived are applied. */
   public CompletionStage<?> drain(ShardLog log, LockQueue locks, Claim claim, long deadlineNanos) {
-    LockQueue.Turn turn = locks.enter(claim, true);
-    return inTurn(turn, waitUntil(deadlineNanos), () -> log.tick(deadlineNanos), point -> false)
+    LockQueue.Ticket ticket = locks.enter(claim, true);
+    return whenAllowed(
+            ticket, waitUntil(deadlineNanos), () -> log.tick(deadlineNanos), point -> false)
         .handleAsync(
             (point, failure) -> {
-              turn.close();
+              ticket.close();
               return true;
             },
             Flushes.hereOr(workers));
@@ -185,14 +186,15 @@ public final class LockWaits {
    */
   public <T> CompletionStage<T> read(
       LockQueue locks, Claim claim, long deadlineNanos, Supplier<T> read) {
-    LockQueue.Turn turn = locks.enter(claim, false);
-    return read(turn, deadlineNanos, read).whenComplete((result, failure) -> turn.close());
+    LockQueue.Ticket ticket = locks.enter(claim, false);
+    return read(ticket, deadlineNanos, read).whenComplete((result, failure) -> ticket.close());
   }
 
-  /** Reads in a turn that the caller keeps. */
-  public <T> CompletionStage<T> read(LockQueue.Turn turn, long deadlineNanos, Supplier<T> read) {
-    return inTurn(
-            turn,
+  /** Reads with a ticket that the caller keeps. */
+  public <T> CompletionStage<T> read(
+      LockQueue.Ticket ticket, long deadlineNanos, Supplier<T> read) {
+    return whenAllowed(
+            ticket,
             waitUntil(deadlineNanos),
             () -> CompletableFuture.completedFuture(read.get()),
             result -> true)
@@ -212,29 +214,29 @@ public final class LockWaits {
   }
 
   /**
-   * Runs the action when the turn allows, and again if a new intent may have invalidated its
+   * Runs the action when the ticket allows, and again if a new intent may have invalidated its
    * result. Empty on timeout.
    */
-  <T> CompletionStage<Optional<T>> inTurn(
-      LockQueue.Turn turn,
+  <T> CompletionStage<Optional<T>> whenAllowed(
+      LockQueue.Ticket ticket,
       long untilNanos,
       Supplier<CompletionStage<T>> action,
       Predicate<T> repeatable) {
-    CompletableFuture<?> obstacle = turn.obstacle();
+    CompletableFuture<?> obstacle = ticket.obstacle();
     if (obstacle != null) {
-      return await(turn.queue(), obstacle, untilNanos)
+      return await(ticket.queue(), obstacle, untilNanos)
           .thenCompose(
               passed ->
                   passed
-                      ? inTurn(turn, untilNanos, action, repeatable)
+                      ? whenAllowed(ticket, untilNanos, action, repeatable)
                       : CompletableFuture.completedFuture(Optional.empty()));
     }
     return CompletableFuture.completedFuture(action)
         .thenCompose(Supplier::get)
         .thenCompose(
             result ->
-                turn.wasOvertaken() && repeatable.test(result)
-                    ? inTurn(turn, untilNanos, action, repeatable)
+                ticket.wasOvertaken() && repeatable.test(result)
+                    ? whenAllowed(ticket, untilNanos, action, repeatable)
                     : CompletableFuture.completedFuture(Optional.of(result)));
   }
 

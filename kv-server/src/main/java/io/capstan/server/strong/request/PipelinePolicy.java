@@ -32,7 +32,7 @@ record PipelinePolicy(long roundTripNanos, long commitNanos) {
    * The ratio of an entry's processing time to the minimum interval between entries, unless the
    * node is busy.
    */
-  private static final int PROCESSING_PART = 4;
+  private static final int PROCESSING_DIVISOR = 4;
 
   /**
    * The bytes in flight at which no entry is added. Ratis allows 32 MiB, and the added entry can
@@ -80,7 +80,8 @@ record PipelinePolicy(long roundTripNanos, long commitNanos) {
     }
     // The upper limit keeps one stalled entry from delaying the entries after it.
     long round = Math.max(roundTripNanos, Math.min(commitNanos, 2 * roundTripNanos));
-    long busySpacing = Math.min((round - roundTripNanos) / PROCESSING_PART, round / BUSY_ENTRIES);
+    long busySpacing =
+        Math.min((round - roundTripNanos) / PROCESSING_DIVISOR, round / BUSY_ENTRIES);
     return Math.max(0, Math.max(round / window(), busySpacing) - sinceLastNanos);
   }
 }

@@ -12,7 +12,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.BooleanSupplier;
 
-/** A command that waits for the reservations that block writes, and then for its turn. */
+/** A command that waits for the reservations that block writes, and then in the lock queue. */
 final class QueuedWrite {
   /** The result of a command that was never submitted. */
   private static final CommandResult LOCKED =
@@ -86,11 +86,11 @@ final class QueuedWrite {
 
   private CompletionStage<CommandResult> enqueue() {
     Claim claim = escalated ? Claim.of(command).escalated() : Claim.of(command);
-    LockQueue.Turn turn = locks.enterToWrite(claim, isPrepare);
+    LockQueue.Ticket ticket = locks.enterToWrite(claim, isPrepare);
     // One series, so that the command shares an entry with the deferred resolutions.
-    return CompletableFuture.completedFuture(turn)
-        .thenComposeAsync(this::writeInTurn, Flushes::after)
-        .whenComplete((written, failure) -> turn.close())
+    return CompletableFuture.completedFuture(ticket)
+        .thenComposeAsync(this::writeWhenAllowed, Flushes::after)
+        .whenComplete((written, failure) -> ticket.close())
         .thenCompose(
             written ->
                 mustEscalate(written) && mayWait()
@@ -108,29 +108,29 @@ final class QueuedWrite {
   }
 
   /** A prepare keeps its place after a timeout if the queue has moved meanwhile. */
-  private CompletionStage<CommandResult> writeInTurn(LockQueue.Turn turn) {
+  private CompletionStage<CommandResult> writeWhenAllowed(LockQueue.Ticket ticket) {
     locks.flush();
     return waits
-        .inTurn(
-            turn,
+        .whenAllowed(
+            ticket,
             nextTimeout(),
-            () -> submit(turn),
+            () -> submit(ticket),
             written -> written.outcome().getConflict() && !mustEscalate(written))
         .thenCompose(
             written ->
                 written.isEmpty()
                         && isPrepare
-                        && turn.wasOvertaken()
+                        && ticket.wasOvertaken()
                         && limitNanos - ticker.nanos() > 0
-                    ? writeInTurn(turn)
+                    ? writeWhenAllowed(ticket)
                     : CompletableFuture.completedFuture(written.orElse(LOCKED)));
   }
 
-  private CompletionStage<CommandResult> submit(LockQueue.Turn turn) {
-    boolean yields = turn.hasWaited() && Threads.mayBlock() && isStale.getAsBoolean();
+  private CompletionStage<CommandResult> submit(LockQueue.Ticket ticket) {
+    boolean yields = ticket.hasWaited() && Threads.mayBlock() && isStale.getAsBoolean();
     CompletionStage<CommandResult> written = log.write(LockWaits.logged(command), deadlineNanos);
     if (yields) {
-      turn.close();
+      ticket.close();
     }
     return written;
   }

@@ -14,8 +14,8 @@ import io.capstan.server.strong.log.ReplicaRuntime;
 import io.capstan.server.strong.log.ShardSettings;
 import io.capstan.server.strong.request.BatchQueue.Batch;
 import io.capstan.server.strong.request.BatchQueue.Expired;
+import io.capstan.server.strong.scheduling.RoundPermits;
 import io.capstan.server.strong.scheduling.ShardScheduler;
-import io.capstan.server.strong.scheduling.ShardTurns;
 import io.capstan.server.strong.scheduling.SharedTimeouts.Alarm;
 import java.util.Collections;
 import java.util.HashSet;
@@ -59,7 +59,7 @@ public final class WriteBatcher implements AutoCloseable {
   private final Runnable advance = this::submitIfDue;
   private final AtomicBoolean submitting = new AtomicBoolean();
   private final LongAdder entries = new LongAdder();
-  private final ShardTurns.Turn turn;
+  private final RoundPermits.Permit permit;
   private final Alarm pacing;
   private final Alarm expiry;
   private volatile long earliestExpiryNanos;
@@ -69,7 +69,7 @@ public final class WriteBatcher implements AutoCloseable {
     this.log = log;
     this.runtime = runtime;
     this.queue = new BatchQueue(settings);
-    this.turn = runtime.scheduler().entries().create(() -> Flushes.soon(advance));
+    this.permit = runtime.scheduler().entries().create(() -> Flushes.soon(advance));
     this.pacing = runtime.scheduler().alarms().create(advance);
     this.expiry = runtime.scheduler().alarms().create(this::expire);
     this.earliestExpiryNanos = runtime.ticker().nanos();
@@ -113,7 +113,7 @@ public final class WriteBatcher implements AutoCloseable {
   @Override
   public void close() {
     Expired all = queue.close();
-    turn.release();
+    permit.release();
     pacing.cancel();
     expiry.cancel();
     failExpired(
@@ -133,24 +133,26 @@ public final class WriteBatcher implements AutoCloseable {
   private void submitIfDue() {
     long now = runtime.ticker().nanos();
     long delay = queue.delayNanos(now, log.roundTripNanos());
-    if (delay == 0 && hasTurn()) {
+    if (delay == 0 && hasPermit()) {
       try {
         Flushes.now(); // this task's responses must not wait for a submission that blocks
       } finally {
         startSubmission();
       }
     } else if (queue.isIdle()) {
-      turn.release(); // it may have been granted after its requests had expired
+      permit.release(); // it may have been granted after its requests had expired
     } else if (delay > 0 && delay != PipelinePolicy.NEVER) {
       pacing.setNoLaterThan(now + delay);
     }
   }
 
-  /** A batch needs no turn if it is large already, or if its round mostly waits for the network. */
-  private boolean hasTurn() {
+  /**
+   * A batch needs no permit if it is large already, or if its round mostly waits for the network.
+   */
+  private boolean hasPermit() {
     return queue.hasLargeBatch()
         || PipelinePolicy.isDistant(log.roundTripNanos())
-        || turn.acquire();
+        || permit.acquire();
   }
 
   private void startSubmission() {
@@ -228,7 +230,7 @@ public final class WriteBatcher implements AutoCloseable {
   }
 
   private void finish(Batch batch, @Nullable ShardApplied applied, @Nullable Throwable failure) {
-    turn.release();
+    permit.release();
     queue.finish(batch, runtime.ticker().nanos());
     if (batch.weight() >= PipelinePolicy.LARGE_BATCH && queue.size() > 0) {
       runtime.replies().execute(advance);

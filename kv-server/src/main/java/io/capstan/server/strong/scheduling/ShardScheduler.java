@@ -15,7 +15,7 @@ import java.util.concurrent.ScheduledExecutorService;
  * @param entries admits small log entries, one per two CPUs
  */
 public record ShardScheduler(
-    SharedTimeouts alarms, Completions completions, Executor submits, ShardTurns entries) {
+    SharedTimeouts alarms, Completions completions, Executor submits, RoundPermits entries) {
 
   public static ShardScheduler create(
       Ticker ticker, ScheduledExecutorService timers, Executor workers) {
@@ -26,7 +26,7 @@ public record ShardScheduler(
         alarms,
         new Completions(workers),
         SubmitExecutor.forNode(),
-        new ShardTurns(rounds, saturated, alarms, ticker));
+        new RoundPermits(rounds, saturated, alarms, ticker));
   }
 
   /** Creates schedulers that start no threads and ignore the machine's load, for simulations. */
@@ -37,6 +37,6 @@ public record ShardScheduler(
         alarms,
         new Completions(workers),
         Flushes.hereOr(workers),
-        new ShardTurns(1, () -> false, alarms, ticker));
+        new RoundPermits(1, () -> false, alarms, ticker));
   }
 }

@@ -90,10 +90,10 @@ public final class LocalShards implements AutoCloseable {
   public void open(ClusterState state) {
     unopened
         .keySet()
-        .removeIf(id -> state.isRetired(id) || !ClusterState.takesPart(state.shard(id), self));
+        .removeIf(id -> state.isRetired(id) || !ClusterState.participates(state.shard(id), self));
     List<Shard> initial = new ArrayList<>();
     for (Shard shard : state.shards()) {
-      if (!ClusterState.takesPart(shard, self) || isOpen(shard)) {
+      if (!ClusterState.participates(shard, self) || isOpen(shard)) {
         continue;
       }
       // Initial replicas know the voters from the start; later replicas learn them from the leader.
@@ -177,7 +177,7 @@ public final class LocalShards implements AutoCloseable {
   }
 
   private void serve(ClusterState state, Shard shard, GroupReplica group) {
-    ReplicaStates.Parts parts = states.parts(shard.getId());
+    ReplicaStates.Components parts = states.components(shard.getId());
     StrongShard log =
         StrongShard.start(group, peers, leaders, state.clusterId(), settings, runtime);
     log.onFreshnessDemand(() -> freshnessListener.accept(log));

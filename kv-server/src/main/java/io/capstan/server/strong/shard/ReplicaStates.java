@@ -38,7 +38,7 @@ import java.util.stream.IntStream;
  */
 public final class ReplicaStates implements LogAppliers {
   /** A shard's state machine, its readable rows, and its pending digest marks. */
-  public record Parts(ShardApplier applier, ShardRows rows, DigestMarks marks) {}
+  public record Components(ShardApplier applier, ShardRows rows, DigestMarks marks) {}
 
   private final String clusterId;
   private final Supplier<RowStore> rows;
@@ -51,7 +51,7 @@ public final class ReplicaStates implements LogAppliers {
   private final long metadata;
   private final BooleanSupplier keepLogs;
   private final Map<Long, Optional<Integer>> shards = new ConcurrentHashMap<>();
-  private final Map<Integer, Parts> parts = new ConcurrentHashMap<>();
+  private final Map<Integer, Components> components = new ConcurrentHashMap<>();
   private final LongAdder entriesOfClosedShards = new LongAdder();
   private final LongAdder expiredLeasesOfClosedShards = new LongAdder();
 
@@ -115,7 +115,8 @@ public final class ReplicaStates implements LogAppliers {
     ShardKeys keys = new ShardKeys(shard);
     DigestMarks marks = new DigestMarks(store, keys, hashing);
     ShardApplier applier = new ShardApplier(store, keys, marks, sideloaded);
-    Parts before = parts.put(shard, new Parts(applier, new ShardRows(store, keys, applier), marks));
+    Components before =
+        components.put(shard, new Components(applier, new ShardRows(store, keys, applier), marks));
     if (before != null) {
       retainCounters(before.applier());
     }
@@ -149,7 +150,7 @@ public final class ReplicaStates implements LogAppliers {
 
   /** Ends the reads and exports of a closed shard, whose rows are about to change. */
   public void closeRows(int shard) {
-    Parts before = parts.get(shard);
+    Components before = components.get(shard);
     if (before != null) {
       // Close first, so that no read sees a row as absent while it is being replaced.
       before.rows().close();
@@ -166,7 +167,7 @@ public final class ReplicaStates implements LogAppliers {
       return;
     }
     int shard = shard(lineage).orElseThrow();
-    Parts before = parts.remove(shard);
+    Components before = components.remove(shard);
     if (before != null) {
       before.rows().close();
       retainCounters(before.applier());
@@ -207,24 +208,24 @@ public final class ReplicaStates implements LogAppliers {
 
   /** Returns the number of client sessions, over all shards. */
   public int sessions() {
-    return parts.values().stream().mapToInt(part -> part.applier().sessions()).sum();
+    return components.values().stream().mapToInt(each -> each.applier().sessions()).sum();
   }
 
   /** Returns the number of watch requests waiting for a change, over all shards. */
   public int waitingWatches() {
-    return parts.values().stream().mapToInt(part -> part.applier().waiters().count()).sum();
+    return components.values().stream().mapToInt(each -> each.applier().waiters().count()).sum();
   }
 
   /** Returns the number of log entries applied since the node started, over all shards. */
   public long entriesApplied() {
     return entriesOfClosedShards.sum()
-        + parts.values().stream().mapToLong(part -> part.applier().entryCount()).sum();
+        + components.values().stream().mapToLong(each -> each.applier().entryCount()).sum();
   }
 
   /** Returns the number of leases that have expired since the node started, over all shards. */
   public long expiredLeases() {
     return expiredLeasesOfClosedShards.sum()
-        + parts.values().stream().mapToLong(part -> part.applier().expiredLeases()).sum();
+        + components.values().stream().mapToLong(each -> each.applier().expiredLeases()).sum();
   }
 
   private void retainCounters(ShardApplier closed) {
@@ -233,8 +234,8 @@ public final class ReplicaStates implements LogAppliers {
   }
 
   /** Returns the components of a shard, whose group must be open. */
-  public Parts parts(int shard) {
-    Parts found = parts.get(shard);
+  public Components components(int shard) {
+    Components found = components.get(shard);
     if (found == null) {
       throw new IllegalStateException("shard " + shard + " is not open");
     }

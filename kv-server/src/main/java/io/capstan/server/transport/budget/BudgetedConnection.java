@@ -104,7 +104,9 @@ final class BudgetedConnection extends Http2FrameListenerDecorator {
     return http2.decoder().flowController().unconsumedBytes(stream);
   }
 
-  /** Returns true if the client reads, and the stream only waits for its turn on the connection. */
+  /**
+   * Returns true if the client reads, and the stream only waits for its share of the connection.
+   */
   boolean isSending(Http2Stream stream) {
     return http2.encoder().flowController().windowSize(stream) > 0
         && !isStalledSince(windowUpdateNanos);

@@ -31,7 +31,7 @@ import io.capstan.server.storage.rocksdb.RocksRowStore;
 import io.capstan.server.storage.rocksdb.SstEntries;
 import io.capstan.server.storage.rocksdb.SstFile;
 import io.capstan.server.strong.apply.DigestMarks;
-import io.capstan.server.strong.apply.Pin;
+import io.capstan.server.strong.apply.ReadView;
 import io.capstan.server.strong.apply.ShardApplier;
 import io.capstan.server.strong.apply.ShardRows;
 import io.capstan.server.strong.apply.SideloadedFiles;
@@ -145,10 +145,10 @@ class ShardIngestionTest {
   void aFileInvalidatesASnapshotThatIsBeingTaken() throws IOException {
     Replica replica = new Replica();
     var rows = new ShardRows(replica.store, KEYS, replica.applier);
-    try (Pin pin = rows.pin(Pin.Mode.WATCHING).toCompletableFuture().join()) {
+    try (ReadView readView = rows.openView(ReadView.Mode.WATCHING).toCompletableFuture().join()) {
       replica.apply(0, file("", 0, "a"));
-      pin.window().end();
-      assertTrue(pin.window().changedAny(row -> row.key().equals(copyFromUtf8("a"))));
+      readView.window().end();
+      assertTrue(readView.window().changedAny(row -> row.key().equals(copyFromUtf8("a"))));
     }
   }
 

@@ -89,8 +89,8 @@ class LeaderPreferenceTest {
     assertEquals(10, secondsHeld("eu1"));
   }
 
-  private void leaders(String... inTurn) {
-    List.of(inTurn).forEach(leader -> holds.observe(leader, ranks, now));
+  private void leaders(String... inIteration) {
+    List.of(inIteration).forEach(leader -> holds.observe(leader, ranks, now));
   }
 
   private int secondsHeld(String node) {

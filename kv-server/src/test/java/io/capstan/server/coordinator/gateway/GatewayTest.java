@@ -133,14 +133,14 @@ class GatewayTest {
             });
     try (var loop = new TestLoop()) {
       var threads =
-          loop.inTurn(
+          loop.inIteration(
               () ->
                   Stream.generate(
                           () -> execute(gateway, GET).thenApply(done -> Thread.currentThread()))
                       .limit(5)
                       .toList());
       threads.forEach(
-          thread -> assertEquals(loop.inTurn(Thread::currentThread), Await.result(thread)));
+          thread -> assertEquals(loop.inIteration(Thread::currentThread), Await.result(thread)));
     }
     assertEquals(1, tasks.get());
   }
@@ -149,8 +149,8 @@ class GatewayTest {
   void aRequestCompletesAfterItsLoopHasStopped() {
     var late = new CompletableFuture<ResponseFrame.Item>();
     var loop = new TestLoop();
-    Thread thread = loop.inTurn(Thread::currentThread);
-    var write = loop.inTurn(() -> held(gateway(Runnable::run), INCREMENT, late));
+    Thread thread = loop.inIteration(Thread::currentThread);
+    var write = loop.inIteration(() -> held(gateway(Runnable::run), INCREMENT, late));
     Await.until("the write is forwarded", nodes.held::isEmpty);
     loop.close();
     Await.until("the loop stops", () -> !thread.isAlive());

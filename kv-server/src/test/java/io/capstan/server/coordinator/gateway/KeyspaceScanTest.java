@@ -78,12 +78,13 @@ class KeyspaceScanTest {
     do {
       Scan.Builder scan =
           reverse ? Scan.newBuilder().setEnd(next) : Scan.newBuilder().setStart(next);
-      List<Scan> parts =
+      List<Scan> subrequests =
           IntStream.range(0, shards.size())
               .mapToObj(i -> scan.setLimit(limit).setShard(i).build())
               .toList();
-      KeyspaceScan merged = new KeyspaceScan(parts, reverse);
-      var call = new SplitCall(CLUSTER, CLUSTER.newSession(), merged, i -> read(merged.part(i)));
+      KeyspaceScan merged = new KeyspaceScan(subrequests, reverse);
+      var call =
+          new SplitCall(CLUSTER, CLUSTER.newSession(), merged, i -> read(merged.subrequest(i)));
       ScanResult page = Await.result(call.run()).outcome().getScan();
       assertTrue(page.getRowsCount() <= limit);
       page.getRowsList().forEach(row -> keys.add(row.getKey().toStringUtf8()));

@@ -72,10 +72,10 @@ class PackedGetsTest {
         .setWantReceipt(true);
   }
 
-  /** The part that answers a get, and the get's index in it. */
-  private record Answer(CompletableFuture<PackedGetsResponse> part, int index) {
+  /** The subpack that answers a get, and the get's index in it. */
+  private record Answer(CompletableFuture<PackedGetsResponse> subpack, int index) {
     @Nullable GetResult result() {
-      return part.join().result(index);
+      return subpack.join().result(index);
     }
   }
 
@@ -83,7 +83,7 @@ class PackedGetsTest {
     return PackedGets.newBuilder().addAllKeys(keys.stream().map(ByteString::copyFromUtf8).toList());
   }
 
-  /** Starts all parts, and returns the answers in the order of the keys. */
+  /** Starts all subpacks, and returns the answers in the order of the keys. */
   private List<Answer> start(OperationHeader.Builder header, PackedGets.Builder gets) {
     OperationRequest first =
         new OperationRequest(
@@ -93,23 +93,23 @@ class PackedGetsTest {
             "",
             Long.MAX_VALUE);
     Answer[] answers = new Answer[gets.getKeysCount()];
-    for (var part : node.coordinator.getAll(first, gets.build(), System.nanoTime())) {
-      var response = part.start().toCompletableFuture();
-      for (int i = 0; i < part.positions().size(); i++) {
-        assertNull(answers[part.positions().get(i)]);
-        answers[part.positions().get(i)] = new Answer(response, i);
+    for (var subpack : node.coordinator.getAll(first, gets.build(), System.nanoTime())) {
+      var response = subpack.start().toCompletableFuture();
+      for (int i = 0; i < subpack.positions().size(); i++) {
+        assertNull(answers[subpack.positions().get(i)]);
+        answers[subpack.positions().get(i)] = new Answer(response, i);
       }
     }
     return List.of(answers);
   }
 
-  /** Returns the response of the first key's part. */
+  /** Returns the response of the first key's subpack. */
   private PackedGetsResponse getAll(OperationHeader.Builder header, List<String> keys) {
-    return start(header, pack(keys)).get(0).part().join();
+    return start(header, pack(keys)).get(0).subpack().join();
   }
 
   private static List<Boolean> done(List<Answer> answers) {
-    return answers.stream().map(answer -> answer.part().isDone()).toList();
+    return answers.stream().map(answer -> answer.subpack().isDone()).toList();
   }
 
   private static List<Boolean> hasResult(List<Answer> answers) {
@@ -204,7 +204,7 @@ class PackedGetsTest {
         GetResult result = answers.get(i).result();
         if (result != null) {
           var own = oneSession ? header : header.clone().setSession(gets.getSessions(i));
-          assertEqualsSingle(own, KEYS.get(i), answers.get(i).part().join(), result);
+          assertEqualsSingle(own, KEYS.get(i), answers.get(i).subpack().join(), result);
           served++;
         }
       }
@@ -268,8 +268,8 @@ class PackedGetsTest {
     assertEquals(List.of(true, true, true, false), hasResult(answers));
     assertEquals(2, node.shard.asked.size());
     assertTrue(requireNonNull(answers.get(1).result()).getFound());
-    assertEquals(floor(1, 42), answers.get(1).part().join().header().getSession());
-    assertEquals(floor(0, 42), answers.get(2).part().join().header().getSession());
+    assertEquals(floor(1, 42), answers.get(1).subpack().join().header().getSession());
+    assertEquals(floor(0, 42), answers.get(2).subpack().join().header().getSession());
   }
 
   @Test
@@ -289,7 +289,7 @@ class PackedGetsTest {
     assertEquals(List.of(false, true, true, true, true), done(answers));
     far.completeExceptionally(CapstanException.of(Failure.NOT_CAUGHT_UP, "behind"));
     assertEquals(List.of(false, true, true, true, true), hasResult(answers));
-    assertNotNull(answers.get(0).part().join().error());
+    assertNotNull(answers.get(0).subpack().join().error());
   }
 
   @Test
@@ -343,17 +343,17 @@ class PackedGetsTest {
     var gets = pack(List.of(KEYS.get(0), keysOfShard(1, 1).get(0))).addShards(0).addShards(1);
 
     try (TestLoop loop = new TestLoop()) {
-      List<Answer> uncached = loop.inTurn(() -> start(strong(), gets));
+      List<Answer> uncached = loop.inIteration(() -> start(strong(), gets));
       assertEquals(List.of(false, false), done(uncached));
       tasks.remove().run();
       assertEquals(List.of(true, true), done(uncached));
 
-      List<Answer> cached = loop.inTurn(() -> start(strong(), gets));
+      List<Answer> cached = loop.inIteration(() -> start(strong(), gets));
       assertEquals(List.of(true, true), done(cached));
       assertEquals(uncached.get(0).result(), cached.get(0).result());
 
       node.shardTime(node.nowMillis + 2_000);
-      List<Answer> expired = loop.inTurn(() -> start(strong(), gets));
+      List<Answer> expired = loop.inIteration(() -> start(strong(), gets));
       assertTrue(tasks.isEmpty());
       assertEquals(GetResult.getDefaultInstance(), expired.get(0).result());
     }
@@ -367,13 +367,13 @@ class PackedGetsTest {
 
     try (TestLoop loop = new TestLoop()) {
       List<Answer> answers =
-          loop.inTurn(
+          loop.inIteration(
               () -> {
                 LoopTasks.current().spend(LoopTasks.BUDGET - 1);
                 return start(strong(), pack(KEYS));
               });
       tasks.remove().run();
-      assertEquals(KEYS.size(), served(answers.get(0).part().join()));
+      assertEquals(KEYS.size(), served(answers.get(0).subpack().join()));
     }
   }
 

@@ -73,17 +73,19 @@ class SnapshotReadsTest extends FaultyNodeFixture {
     network.shutdown();
   }
 
-  /** The first shard is pinned between the others, and both others change in their windows. */
+  /**
+   * The view of the first shard opens between the others, and both others change in their windows.
+   */
   @Test
   void aSnapshotNeverHasAWriteWithoutOneThatWasAcknowledgedBeforeIt() {
-    afterEachPin(() -> List.of(a, b, c).forEach(key -> node.transact(add(key, 1))));
+    afterEachReadView(() -> List.of(a, b, c).forEach(key -> node.transact(add(key, 1))));
 
     assertEquals(1, Set.copyOf(values(get(a), get(b), get(c))).size());
     assertEquals(1, Set.copyOf(values(page(range(), false))).size());
     assertTrue(pauses.get() > 0);
   }
 
-  /** The example in the comment of {@code Cut}. */
+  /** The example in the comment of {@code SnapshotPoint}. */
   @Test
   void aShardWhoseRowChangedInItsWindowBecomesThePivot() {
     node.transact(put(a, "0"));
@@ -94,7 +96,7 @@ class SnapshotReadsTest extends FaultyNodeFixture {
     assertEquals(List.of(0, 1), pivots);
   }
 
-  /** The variant of the example in the comment of {@code Cut}. */
+  /** The variant of the example in the comment of {@code SnapshotPoint}. */
   @Test
   void aChangeOfAnotherRowInAWindowNeedsNoSecondAttempt() {
     node.transact(put(a, "0"));
@@ -107,7 +109,7 @@ class SnapshotReadsTest extends FaultyNodeFixture {
 
   @Test
   void oneBusyShardAndWritesOfOtherRowsNeedNoPause() {
-    afterEachPin(
+    afterEachReadView(
         () ->
             List.of(c, node.keyIn(0), node.keyIn(1)).forEach(key -> node.transact(put(key, "v"))));
 
@@ -118,7 +120,7 @@ class SnapshotReadsTest extends FaultyNodeFixture {
 
   /** A confirmation takes a wide-area round trip, in which busy rows always change. */
   @Test
-  void writesDuringLeadershipConfirmationsNeedNoSecondCut() {
+  void writesDuringLeadershipConfirmationsNeedNoSecondPoint() {
     assertEquals(List.of("", "", ""), values(get(a), get(b), get(c)));
     Runnable writes = () -> List.of(a, b, c).forEach(key -> node.transact(put(key, "later")));
 
@@ -127,7 +129,7 @@ class SnapshotReadsTest extends FaultyNodeFixture {
 
   /** The write stands for a predecessor's entry, which the first confirmation waits for. */
   @Test
-  void aNewLeaderIsPinnedOnlyAfterAConfirmationInItsTerm() {
+  void aNewLeaderOpensAViewOnlyAfterAConfirmationInItsTerm() {
     assertEquals(List.of(""), values(get(a)));
     node.readPoints = at -> inTerm(at, at.term() + 1);
 
@@ -137,8 +139,8 @@ class SnapshotReadsTest extends FaultyNodeFixture {
   }
 
   @Test
-  void aPivotThatLosesItsTermIsPinnedAgain() {
-    afterEachPin(
+  void aPivotThatLosesItsTermOpensAnotherView() {
+    afterEachReadView(
         () -> {
           node.transact(put(a, "of the next term"));
           node.readPoints = at -> inTerm(at, at.term() + 1);
@@ -152,7 +154,7 @@ class SnapshotReadsTest extends FaultyNodeFixture {
   void aRowThatKeepsMovingIsFoundOnce() {
     List<ByteString> places = new ArrayList<>(List.of(a, b));
     node.transact(put(a, "token"));
-    afterEachPin(
+    afterEachReadView(
         () -> {
           node.transact(delete(places.get(0)), put(places.get(1), "token"));
           Collections.reverse(places);
@@ -177,7 +179,7 @@ class SnapshotReadsTest extends FaultyNodeFixture {
   }
 
   @Test
-  void aTransactionThatCommitsAfterItsPrimaryIsPinnedPrecedesALaterWrite() {
+  void aTransactionThatCommitsAfterItsPrimarysViewOpensPrecedesALaterWrite() {
     CompletableFuture<Boolean> prepared = new CompletableFuture<>();
     CompletableFuture<Boolean> mayDecide = new CompletableFuture<>();
     node.dropped = TransactionCommand::hasResolve;
@@ -253,7 +255,7 @@ class SnapshotReadsTest extends FaultyNodeFixture {
 
   @Test
   void aWriterContinuesIfThePausingReaderStalls() {
-    afterEachPin(() -> List.of(a, b, c).forEach(key -> node.transact(add(key, 1))));
+    afterEachReadView(() -> List.of(a, b, c).forEach(key -> node.transact(add(key, 1))));
     UnaryOperator<ShardCalls> busy = node.calls;
     AtomicBoolean stalled = new AtomicBoolean();
     node.calls =
@@ -391,8 +393,8 @@ class SnapshotReadsTest extends FaultyNodeFixture {
     return pivots;
   }
 
-  /** Opens pins one at a time, and writes after each one that does not pause its shard. */
-  private void afterEachPin(Runnable writes) {
+  /** Opens views one at a time, and writes after each one that does not pause its shard. */
+  private void afterEachReadView(Runnable writes) {
     node.calls =
         own ->
             (shard, command, deadline) ->
@@ -400,14 +402,14 @@ class SnapshotReadsTest extends FaultyNodeFixture {
                     ? own.call(shard, command, deadline)
                     : CompletableFuture.supplyAsync(
                         () -> {
-                          WriteOutcome pin =
+                          WriteOutcome readView =
                               own.call(shard, command, deadline).toCompletableFuture().join();
                           if (command.getSnapshot().getOpen().getPauseMillis() > 0) {
                             pauses.incrementAndGet();
                           } else {
                             writes.run();
                           }
-                          return pin;
+                          return readView;
                         },
                         network);
   }

@@ -247,7 +247,7 @@ record CommitModel(
   }
 
   private void checkConditions(Plan plan) {
-    plan.parts()
+    plan.stepsByShard()
         .keySet()
         .forEach(
             shard -> assertTrue(holds(plan, shard), "a condition is false at the commit point"));

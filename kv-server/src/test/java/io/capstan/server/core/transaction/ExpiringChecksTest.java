@@ -71,7 +71,7 @@ class ExpiringChecksTest {
     shard.write(withTtl(put("lease", ""), 10));
     WriteOutcome vote = shard.prepare(exists("lease", true), step(put("own", "")));
     CompletableFuture<?> waiting = locks().resolved(reading("own"), Long.MAX_VALUE);
-    LockQueue.Turn read = locks().enter(reading("lease"), false);
+    LockQueue.Ticket read = locks().enter(reading("lease"), false);
     assertNull(read.obstacle());
 
     shard.clockMillis = 1010;

@@ -230,7 +230,7 @@ class SerialOracleTest {
         attempt
             .run
             .plan()
-            .parts()
+            .stepsByShard()
             .forEach((id, steps) -> steps.forEach(step -> commit(id, step, attempt.read)));
       } else if (command.hasPrepare() && random.nextInt(50) == 0) {
         network.get(shard).add(new Message(message.command, null));

@@ -14,7 +14,7 @@ import io.capstan.server.eventual.quorum.PeerTimeout;
 import io.capstan.server.eventual.quorum.Replica;
 import io.capstan.server.eventual.quorum.ReplicaKey;
 import io.capstan.server.eventual.quorum.ReplicaLostException;
-import io.capstan.server.eventual.replica.RepairingReplica.Part;
+import io.capstan.server.eventual.replica.RepairingReplica.Coverage;
 import io.capstan.server.storage.RowStore;
 import io.capstan.server.testing.Await;
 import io.capstan.version.HybridTime;
@@ -154,7 +154,7 @@ class LateRowsTest {
   void anIncompleteLocalReplicaDoesNotVoteOnOldRows() throws Exception {
     n2.with(KEY, OLD);
     purge();
-    Await.result(n1.among(List.of(n2, n3), Part.SOME).store(KEY, OLD));
+    Await.result(n1.among(List.of(n2, n3), Coverage.SOME).store(KEY, OLD));
     assertEquals(Optional.of(OLD), n1.held(KEY));
   }
 
@@ -162,7 +162,8 @@ class LateRowsTest {
   void aJoiningReplicaRefusesAPurgedRow() throws Exception {
     purge();
     assertEquals(
-        Failure.STAMP_TOO_OLD, Await.code(n1.among(List.of(n2, n3), Part.SOME).store(KEY, OLD)));
+        Failure.STAMP_TOO_OLD,
+        Await.code(n1.among(List.of(n2, n3), Coverage.SOME).store(KEY, OLD)));
     assertEquals(Optional.empty(), n1.held(KEY));
   }
 
@@ -180,7 +181,7 @@ class LateRowsTest {
     n3.with(KEY, OLD);
     purge();
     assertEquals(
-        Failure.EPOCH_STALE, Await.code(n1.among(List.of(n2, n3), Part.NONE).store(KEY, OLD)));
+        Failure.EPOCH_STALE, Await.code(n1.among(List.of(n2, n3), Coverage.NONE).store(KEY, OLD)));
     assertEquals(Optional.empty(), n1.held(KEY));
   }
 
@@ -190,7 +191,7 @@ class LateRowsTest {
     purge();
     SliceComparison comparison =
         SliceComparison.forRebuild(
-            n3.among(List.of(n1, n2), Part.SOME),
+            n3.among(List.of(n1, n2), Coverage.SOME),
             n1.among(List.of(n2, n3)),
             PeerTimeout.of(Duration.ofSeconds(10)),
             () -> {});

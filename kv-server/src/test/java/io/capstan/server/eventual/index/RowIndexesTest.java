@@ -17,7 +17,7 @@ import io.capstan.ring.Token;
 import io.capstan.runtime.Randoms;
 import io.capstan.server.core.Row;
 import io.capstan.server.eventual.merkle.KeyspaceSlice;
-import io.capstan.server.eventual.merkle.SliceParts;
+import io.capstan.server.eventual.merkle.Subranges;
 import io.capstan.server.eventual.quorum.PageRequest;
 import io.capstan.server.eventual.quorum.ReplicaKey;
 import io.capstan.server.eventual.quorum.RowPage;
@@ -204,7 +204,7 @@ class RowIndexesTest {
             random.nextInt(1, byLeaf ? 3 : 30),
             random.nextInt(1, 30_000),
             random.nextBoolean())
-        .of(byLeaf ? SliceParts.of(4, random.ints(4, 0, 16).boxed().toList()) : SliceParts.ALL);
+        .of(byLeaf ? Subranges.of(4, random.ints(4, 0, 16).boxed().toList()) : Subranges.ALL);
   }
 
   @Test
@@ -352,7 +352,7 @@ class RowIndexesTest {
     replica.put(0, 40, 2, value(1, 5));
     List<Entry> entries = entries(IndexKeys.all(kind, kind));
     KeyRange lost = new KeyRange(entries.get(0).key(), entries.get(30).key());
-    PageRequest leaves = scan(List.of(0), ScanOrder.FORWARD, 20).of(SliceParts.of(2, List.of(0)));
+    PageRequest leaves = scan(List.of(0), ScanOrder.FORWARD, 20).of(Subranges.of(2, List.of(0)));
     List<RowPage.Entry> inLeaves = replica.allPages(leaves);
 
     store.damage(lost.from());

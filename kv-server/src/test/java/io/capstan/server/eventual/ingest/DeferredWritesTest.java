@@ -142,7 +142,8 @@ class DeferredWritesTest {
   void anEventLoopLeavesTheLookupOfAPackedWriteToAWorker() {
     var unused = write(row(5));
     try (TestLoop loop = new TestLoop()) {
-      var results = loop.inTurn(() -> replica.storeAll(List.of(new ReplicaWrite(KEY, row(4)))));
+      var results =
+          loop.inIteration(() -> replica.storeAll(List.of(new ReplicaWrite(KEY, row(4)))));
       assertEquals(List.of(new Stored(Fate.SUPERSEDED, true)), Await.result(results));
     }
     assertEquals(Optional.empty(), Await.result(local.read(KEY)));

@@ -122,7 +122,7 @@ class SliceCopierTest {
             own,
             key -> new RepairingReplica.Others(List.of(voter), 1),
             closed,
-            slice -> RepairingReplica.Part.SOME);
+            slice -> RepairingReplica.Coverage.SOME);
     replica =
         new DeferredWrites(
             new DeferredRows(

@@ -162,19 +162,19 @@ class MerkleTreesTest {
     MerkleTree before = rebuiltTree();
     Await.result(writer.store(key(3).toBytes(), row(9000, false), Duration.ZERO));
     MerkleTree after = writer.trees().of(SLICE);
-    int bits = after.answer(request(SliceParts.ALL, 0)).leafBits();
-    SliceParts differing =
-        SliceParts.ALL.differing(
+    int bits = after.answer(request(Subranges.ALL, 0)).leafBits();
+    Subranges differing =
+        Subranges.ALL.differing(
             bits,
-            before.answer(request(SliceParts.ALL, bits)).sums(),
-            after.answer(request(SliceParts.ALL, bits)).sums());
+            before.answer(request(Subranges.ALL, bits)).sums(),
+            after.answer(request(Subranges.ALL, bits)).sums());
     assertEquals(1, differing.numbers().cardinality());
     assertTrue(differing.include(key(3).key()));
     assertTrue(bits >= 9, "leaves of a few rows, not " + bits + " bits");
   }
 
-  private static MerkleRequest request(SliceParts parts, int below) {
-    return new MerkleRequest(2, 7, parts, below, SEED, false);
+  private static MerkleRequest request(Subranges subranges, int below) {
+    return new MerkleRequest(2, 7, subranges, below, SEED, false);
   }
 
   @Test

@@ -33,7 +33,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 class TreeFileTest {
   private static final KeyspaceSlice SLICE = new KeyspaceSlice(2, 7);
   private static final KeyspaceSlice EMPTY = new KeyspaceSlice(2, 8);
-  private static final MerkleRequest TOP = new MerkleRequest(2, 7, SliceParts.ALL, 4, 12345, true);
+  private static final MerkleRequest TOP = new MerkleRequest(2, 7, Subranges.ALL, 4, 12345, true);
 
   @TempDir Path directory;
   private Instant now = Instant.EPOCH;
@@ -106,8 +106,8 @@ class TreeFileTest {
 
     for (int bits = 0; bits <= restored.bits(); bits++) {
       for (int below = 0; bits + below <= restored.bits(); below++) {
-        SliceParts parts = SliceParts.of(bits, List.of((1 << bits) / 3, (1 << bits) - 1));
-        MerkleRequest request = new MerkleRequest(2, 7, parts, below, 12345, true);
+        Subranges subranges = Subranges.of(bits, List.of((1 << bits) / 3, (1 << bits) - 1));
+        MerkleRequest request = new MerkleRequest(2, 7, subranges, below, 12345, true);
         assertEquals(scanned.answer(request).sums(), trees.answer(request).sums());
       }
     }

@@ -43,7 +43,7 @@ final class TreeRows {
     MerkleTree actual = trees.of(slice);
     MerkleTree scanned = new MerkleTrees(store, Ticker.system()).of(slice);
     scanned.foldTo(actual.bits());
-    MerkleRequest leaves = new MerkleRequest(0, 0, SliceParts.ALL, actual.bits(), 12345, true);
+    MerkleRequest leaves = new MerkleRequest(0, 0, Subranges.ALL, actual.bits(), 12345, true);
     assertEquals(scanned.summary(), actual.summary());
     assertEquals(scanned.answer(leaves), actual.answer(leaves));
   }

@@ -155,18 +155,19 @@ public final class FakeReplica implements Replica, AutoCloseable {
 
   /** Returns a view of this replica that consults the given peers about old rows. */
   public RepairingReplica among(List<FakeReplica> others) {
-    return among(others, RepairingReplica.Part.WHOLE);
+    return among(others, RepairingReplica.Coverage.WHOLE);
   }
 
   /** Like {@link #among(List)}, for a node that may hold only part of the slice. */
-  public RepairingReplica among(List<FakeReplica> others, RepairingReplica.Part part) {
+  public RepairingReplica among(List<FakeReplica> others, RepairingReplica.Coverage part) {
     return new RepairingReplica(
         real, key -> new RepairingReplica.Others(List.copyOf(others), 2), closed, slice -> part);
   }
 
   /** Returns a view of this replica that repairs corrupt rows from the given peers. */
   public RepairingReplica repairingFrom(RepairingReplica.Others others) {
-    return new RepairingReplica(real, key -> others, closed, slice -> RepairingReplica.Part.WHOLE);
+    return new RepairingReplica(
+        real, key -> others, closed, slice -> RepairingReplica.Coverage.WHOLE);
   }
 
   /** Places the replica in another region. */

@@ -147,7 +147,7 @@ class QuorumOperationsTest {
                 new RoundTrips(),
                 incarnation -> false)) {
       var read =
-          loop.inTurn(
+          loop.inIteration(
               () ->
                   reads.readAgreed(List.of(KEY), QuorumRule.of(NODES, needed), DEADLINE.toNanos()));
       assertEquals(

@@ -36,13 +36,13 @@ class RowPageTest {
 
   /** Parses a page: its rows, optionally followed by a bar and the next key. */
   private static RowPage page(String text) {
-    String[] parts = text.split("\\|", 2);
+    String[] subranges = text.split("\\|", 2);
     List<RowPage.Entry> rows =
-        Stream.of(parts[0].split(" ", -1))
+        Stream.of(subranges[0].split(" ", -1))
             .filter(row -> !row.isEmpty())
             .map(RowPageTest::entry)
             .toList();
-    return new RowPage(rows, parts.length == 1 ? null : key(parts[1]));
+    return new RowPage(rows, subranges.length == 1 ? null : key(subranges[1]));
   }
 
   private static String show(RowPage page) {

@@ -214,7 +214,7 @@ class ConfirmedReadsTest {
           }
         };
     try (TestLoop loop = new TestLoop()) {
-      var read = loop.inTurn(() -> quorum.readAgreed(KEYS, QuorumRule.of(NODES, 2), 1));
+      var read = loop.inIteration(() -> quorum.readAgreed(KEYS, QuorumRule.of(NODES, 2), 1));
       worker.complete(null);
       assertEquals(OLD, Await.result(read).rows().row(39));
     }

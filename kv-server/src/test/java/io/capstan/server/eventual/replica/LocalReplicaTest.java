@@ -87,10 +87,10 @@ class LocalReplicaTest {
                 List.of(new ReplicaWrite(key("a"), ROW), new ReplicaWrite(key("c"), ROW))));
     List<ReplicaKey> keys = List.of(key("a"), key("b"), key("c"));
     try (TestLoop loop = new TestLoop()) {
-      var cold = loop.inTurn(() -> replica.readAll(keys)).toCompletableFuture();
+      var cold = loop.inIteration(() -> replica.readAll(keys)).toCompletableFuture();
       assertFalse(cold.isDone());
       workers.remove().run();
-      var warm = loop.inTurn(() -> replica.readAll(keys));
+      var warm = loop.inIteration(() -> replica.readAll(keys));
       assertTrue(workers.isEmpty());
       for (KeyRows rows : List.of(Await.result(cold), Await.result(warm))) {
         assertEquals(

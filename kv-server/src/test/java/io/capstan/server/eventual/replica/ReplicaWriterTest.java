@@ -211,7 +211,7 @@ class ReplicaWriterTest {
             replica,
             key -> new RepairingReplica.Others(List.of(other), 1),
             ClosedStamps.none(),
-            slice -> RepairingReplica.Part.WHOLE);
+            slice -> RepairingReplica.Coverage.WHOLE);
     store("k", row(2, "damaged"), AT_ONCE);
     store.damage(key("k").toBytes());
     other.outOfReach(true);
@@ -230,7 +230,7 @@ class ReplicaWriterTest {
               replica,
               key -> new RepairingReplica.Others(List.of(other), 1),
               ClosedStamps.none(),
-              slice -> RepairingReplica.Part.WHOLE);
+              slice -> RepairingReplica.Coverage.WHOLE);
       store("k", row(2, "whole"), AT_ONCE);
       store.write(new RowStore.Batch().put(key("k").toBytes(), new byte[20]));
       var unused = Await.result(repairing.sum(key("k").keyspaceIncarnation(), key("k").slice()));
@@ -246,7 +246,7 @@ class ReplicaWriterTest {
             replica,
             key -> new RepairingReplica.Others(List.of(other), 1),
             ClosedStamps.none(),
-            slice -> RepairingReplica.Part.WHOLE);
+            slice -> RepairingReplica.Coverage.WHOLE);
     store("k", row(3, "only here"), AT_ONCE);
     store.failToReadForNow(key("k").toBytes());
     assertEquals(Failure.REPLICA_FAILED, Await.code(repairing.store(key("k"), row(1, "v"))));

@@ -49,7 +49,7 @@ public final class TestWriters {
 
   /** Creates a writer on the given executor. */
   public static ReplicaWriter on(
-      ScheduledExecutorService turns,
+      ScheduledExecutorService passes,
       RowStore store,
       Ticker ticker,
       IntPredicate isDropped,
@@ -57,7 +57,7 @@ public final class TestWriters {
       Executor replies,
       long queuedBytesMax) {
     return new ReplicaWriter(
-        new WriterThreads(turns, 1),
+        new WriterThreads(passes, 1),
         store,
         ticker,
         isDropped,

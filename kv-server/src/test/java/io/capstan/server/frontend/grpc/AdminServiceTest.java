@@ -17,7 +17,7 @@ import io.capstan.server.cluster.admin.LocalAdministration;
 import io.capstan.server.cluster.admin.LocalNode;
 import io.capstan.server.cluster.resharding.EarlierClientDetector;
 import io.capstan.server.cluster.resharding.ShardChanges;
-import io.capstan.server.coordinator.snapshot.PinTable;
+import io.capstan.server.coordinator.snapshot.ReadViewTable;
 import io.capstan.server.metadata.FakePeers;
 import io.capstan.server.metadata.KeyspaceRollout;
 import io.capstan.server.metadata.MemberChanges;
@@ -111,7 +111,7 @@ class AdminServiceTest {
         new Access(view, InstantSource.system()),
         new UserAccounts(view, metadata, peers, InstantSource.system()),
         new DropWaits(Ticker.system(), Timers.system(), Randoms.seeded(1)),
-        new PinTable(() -> true, Ticker.system(), Timers.system(), Runnable::run),
+        new ReadViewTable(() -> true, Ticker.system(), Timers.system(), Runnable::run),
         work::add);
   }
 

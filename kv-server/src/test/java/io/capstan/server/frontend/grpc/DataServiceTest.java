@@ -636,8 +636,8 @@ class DataServiceTest {
   }
 
   @Test
-  void aVeryLargeFrameIsServedInParts() {
-    int operations = 3 * FrameParts.OPERATIONS_MAX;
+  void aVeryLargeFrameIsServedInSubframes() {
+    int operations = 3 * Subframes.OPERATIONS_MAX;
     var frame = RequestFrame.newBuilder().setFormat(1);
     frame
         .addItemsBuilder()
@@ -649,9 +649,9 @@ class DataServiceTest {
     ClientCall<RequestFrame, ResponseFrame> call = open(client);
     call.sendMessage(frame.build());
     call.halfClose();
-    Await.until("the first part has started", () -> asked() >= FrameParts.OPERATIONS_MAX);
+    Await.until("the first part has started", () -> asked() >= Subframes.OPERATIONS_MAX);
     awaitQueuedWork();
-    assertEquals(FrameParts.OPERATIONS_MAX, asked());
+    assertEquals(Subframes.OPERATIONS_MAX, asked());
 
     call.request(operations);
     assertEquals(Status.Code.OK, Await.result(client.closed).getCode());

@@ -125,12 +125,12 @@ class BulkRoutesTest {
 
   @Test
   void aScanOfOnePageReleasesItsSnapshot() {
-    double before = pins();
+    double before = readViews();
     api.get("strong/keys?prefix=none/&snapshot=5m").expect(200);
-    Await.until("the snapshot is released", () -> pins() <= before);
+    Await.until("the snapshot is released", () -> readViews() <= before);
   }
 
-  private static double pins() {
+  private static double readViews() {
     return node.page("/metrics")
         .body()
         .lines()

@@ -42,7 +42,7 @@ class DeletedRunsTest {
   private RocksRowStore store;
 
   @BeforeEach
-  void fillAndPin() {
+  void fillAndOpenView() {
     store = RocksRowStore.open(directory.resolve("store"), RocksOptions.STRONG);
     store.write(puts(0, ROWS));
     var unused = store.snapshot();

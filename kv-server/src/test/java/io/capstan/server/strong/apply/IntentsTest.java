@@ -170,7 +170,7 @@ class IntentsTest {
   @Test
   void aReadDetectsAnIntentPreparedAndResolvedMeanwhile() {
     long stamp = locks.stamp();
-    LockQueue.Turn read = locks.enter(READ, false);
+    LockQueue.Ticket read = locks.enter(READ, false);
     assertNull(read.obstacle());
 
     resolve(prepare("0+"));
@@ -187,16 +187,16 @@ class IntentsTest {
     locks.flush();
     assertTrue(deferred.isDone());
 
-    try (LockQueue.Turn waiting = locks.enter(READ, false)) {
+    try (LockQueue.Ticket waiting = locks.enter(READ, false)) {
       assertTrue(locks.whenNeeded(message().getAttempt()).isDone());
     }
   }
 
   @Test
   void onlyPreparesQueueBehindOtherRequests() {
-    LockQueue.Turn scan = locks.enter(Claim.ALL_SHARED, false);
-    LockQueue.Turn first = locks.enter(Claim.of(PUT), true);
-    LockQueue.Turn second = locks.enter(Claim.of(PUT), true);
+    LockQueue.Ticket scan = locks.enter(Claim.ALL_SHARED, false);
+    LockQueue.Ticket first = locks.enter(Claim.of(PUT), true);
+    LockQueue.Ticket second = locks.enter(Claim.of(PUT), true);
 
     assertNull(locks.enter(Claim.of(PUT), false).obstacle());
     assertNotNull(first.obstacle());
@@ -214,7 +214,7 @@ class IntentsTest {
         Command.newBuilder()
             .setTransaction(message().setPrepare(true).addAllSteps(Plans.of(0, "0+").steps(0)))
             .build();
-    LockQueue.Turn first = locks.enter(Claim.of(command), true);
+    LockQueue.Ticket first = locks.enter(Claim.of(command), true);
     for (int i = 0; i < 3; i++) {
       var unused = waits.prepare(log, locks, command, () -> stale, DEADLINE);
     }

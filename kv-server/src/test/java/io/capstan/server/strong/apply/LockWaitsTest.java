@@ -81,7 +81,7 @@ class LockWaitsTest {
 
   @Test
   void aPrepareKeepsItsPlaceWhileTheQueueMoves() {
-    LockQueue.Turn earlier = locks.enterToWrite(Claim.of(PREPARE), true);
+    LockQueue.Ticket earlier = locks.enterToWrite(Claim.of(PREPARE), true);
     var prepare = submit(PREPARE);
     lock(1, false);
 

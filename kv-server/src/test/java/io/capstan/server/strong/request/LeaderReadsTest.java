@@ -201,9 +201,9 @@ class LeaderReadsTest {
                 reads
                     .confirm(cluster.inSeconds(30))
                     .thenRun(() -> onLoop.complete(!Threads.mayBlock()));
-        var unused = beganOnLoop ? loop.inTurn(read) : read.get();
+        var unused = beganOnLoop ? loop.inIteration(read) : read.get();
 
-        loop.inTurn(() -> answer.complete(true));
+        loop.inIteration(() -> answer.complete(true));
 
         assertEquals(beganOnLoop, Await.result(onLoop));
       }

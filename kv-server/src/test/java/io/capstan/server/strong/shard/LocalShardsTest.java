@@ -212,12 +212,12 @@ class LocalShardsTest {
   @Test
   void aCleanShutdownMarksTheRowsCompleteUntilTheNextCommand() throws IOException {
     assertTrue(write(KEYSPACE).getApplied());
-    assertFalse(states.parts(0).applier().isComplete());
+    assertFalse(states.components(0).applier().isComplete());
     stop();
     start();
-    assertTrue(states.parts(0).applier().isComplete());
+    assertTrue(states.components(0).applier().isComplete());
     assertTrue(write(KEYSPACE).getApplied());
-    assertFalse(states.parts(0).applier().isComplete());
+    assertFalse(states.components(0).applier().isComplete());
   }
 
   @Test
@@ -288,7 +288,7 @@ class LocalShardsTest {
         "nothing is due",
         () -> {
           housekeeping.tick();
-          return !states.parts(0).applier().expiryDue(runtime.clock().millis());
+          return !states.components(0).applier().expiryDue(runtime.clock().millis());
         });
     assertFalse(has("k"));
     long entries = states.entriesApplied();
@@ -305,7 +305,7 @@ class LocalShardsTest {
   }
 
   private boolean has(String key) {
-    return states.parts(0).rows().get(KEYSPACE, text(key)) != null;
+    return states.components(0).rows().get(KEYSPACE, text(key)) != null;
   }
 
   @Test
@@ -344,7 +344,7 @@ class LocalShardsTest {
   }
 
   private boolean hasDropped(int keyspace) {
-    return states.parts(0).applier().hasDropped(keyspace);
+    return states.components(0).applier().hasDropped(keyspace);
   }
 
   private WriteOutcome write(int keyspace) {
@@ -374,7 +374,8 @@ class LocalShardsTest {
     clockAheadMillis.set(HOUR);
     housekeeping.tick();
     Await.until(
-        "nothing is due", () -> !states.parts(0).applier().expiryDue(runtime.clock().millis()));
+        "nothing is due",
+        () -> !states.components(0).applier().expiryDue(runtime.clock().millis()));
     assertEquals(0, rowCount());
   }
 }

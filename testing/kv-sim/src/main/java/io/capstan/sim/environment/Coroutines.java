@@ -53,7 +53,7 @@ public final class Coroutines implements AutoCloseable {
       events.after(limitNanos, resume);
       Futures.onCompletion(future, (result, thrown) -> events.after(0, resume));
       idleWorker().wake();
-      blocked.turn.acquireUninterruptibly();
+      blocked.mayRun.acquireUninterruptibly();
       blocked.waits++;
     }
     return !closed;
@@ -80,16 +80,16 @@ public final class Coroutines implements AutoCloseable {
   }
 
   private final class Worker {
-    final Semaphore turn = new Semaphore(0);
+    final Semaphore mayRun = new Semaphore(0);
     int waits;
 
     void wake() {
       current = this;
-      turn.release();
+      mayRun.release();
     }
 
     void run() {
-      turn.acquireUninterruptibly();
+      mayRun.acquireUninterruptibly();
       for (Worker next = runEvents(); !closed; next = runEvents()) {
         idle.push(this);
         if (next == null) {
@@ -97,7 +97,7 @@ public final class Coroutines implements AutoCloseable {
         } else {
           next.wake();
         }
-        turn.acquireUninterruptibly();
+        mayRun.acquireUninterruptibly();
       }
       caller.release();
     }

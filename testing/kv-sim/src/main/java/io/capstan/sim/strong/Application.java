@@ -223,7 +223,8 @@ final class Application {
   }
 
   /** Runs a step for each item, one after another. */
-  static <T> CompletionStage<Void> inTurn(List<T> items, Function<T, CompletionStage<Void>> step) {
+  static <T> CompletionStage<Void> sequentially(
+      List<T> items, Function<T, CompletionStage<Void>> step) {
     CompletionStage<Void> last = done();
     for (T item : items) {
       last = last.thenCompose(previous -> step.apply(item));

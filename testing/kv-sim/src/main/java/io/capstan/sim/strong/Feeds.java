@@ -147,7 +147,7 @@ final class Feeds {
     scanning = true;
     List<Action.Read> rows = new ArrayList<>();
     CompletionStage<Void> scanned =
-        Application.inTurn(
+        Application.sequentially(
                 Keys.KEYSPACES,
                 name -> new Reads(scanner, random).scanAll(name).thenAccept(rows::addAll))
             .thenRun(

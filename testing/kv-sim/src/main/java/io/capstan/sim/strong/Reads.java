@@ -45,7 +45,8 @@ final class Reads {
       case 0 -> scan(level);
       case 1 -> multiGet(registers.some(6, random), level);
       default ->
-          Application.inTurn(registers.some(3, random), key -> get(key, level).thenRun(() -> {}));
+          Application.sequentially(
+              registers.some(3, random), key -> get(key, level).thenRun(() -> {}));
     };
   }
 
@@ -158,7 +159,7 @@ final class Reads {
             snapshot -> {
               int openedAt = run.history.position();
               long openedNanos = run.events.nowNanos();
-              return Application.inTurn(
+              return Application.sequentially(
                       Keys.KEYSPACES,
                       name ->
                           scanHeld(snapshot, name)
@@ -201,7 +202,7 @@ final class Reads {
   CompletionStage<Void> inDoubt(Call write) {
     List<Key> keys = new Keys(write.writtenKeys()).registers().all();
     List<Action.Read> reads = new ArrayList<>();
-    return Application.inTurn(
+    return Application.sequentially(
         Stream.concat(keys.stream(), keys.stream()).toList(),
         key ->
             get(key, Level.SESSION)

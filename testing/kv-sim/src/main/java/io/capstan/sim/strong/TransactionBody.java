@@ -52,7 +52,7 @@ final class TransactionBody {
   /** Reads some rows, and writes all or only one, which risks write skew. */
   CompletionStage<Void> readModifyWrite() {
     List<Key> rows = keys.registers().some(3, random);
-    return Application.inTurn(rows, this::get)
+    return Application.sequentially(rows, this::get)
         .thenRun(
             () -> rows.subList(0, random.nextInt(3) == 0 ? 1 : rows.size()).forEach(this::write));
   }
@@ -86,7 +86,7 @@ final class TransactionBody {
 
   /** Reads and writes in any order, so that reads also meet the transaction's own writes. */
   CompletionStage<Void> mixed() {
-    return Application.inTurn(
+    return Application.sequentially(
         keys.some(5, random),
         key -> {
           if (random.nextBoolean()) {
@@ -113,7 +113,7 @@ final class TransactionBody {
   }
 
   CompletionStage<Void> audit() {
-    return Application.inTurn(Keys.KEYSPACES, name -> getAll(keys.in(name).all()))
+    return Application.sequentially(Keys.KEYSPACES, name -> getAll(keys.in(name).all()))
         .thenRun(() -> keys.all().forEach(this::write));
   }
 

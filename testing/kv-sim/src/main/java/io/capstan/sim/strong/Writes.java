@@ -68,7 +68,7 @@ final class Writes {
         .toleratingFaults(Application.allOf(puts.values()))
         .thenCompose(
             ended ->
-                Application.inTurn(
+                Application.sequentially(
                     List.copyOf(puts.entrySet()), put -> settle(put.getKey(), put.getValue())));
   }
 

@@ -9,7 +9,7 @@ import io.capstan.client.shell.bulk.mapping.JsonShape;
 import io.capstan.client.shell.bulk.mapping.LoadPlan;
 import io.capstan.client.shell.bulk.mapping.Origin;
 import io.capstan.client.shell.bulk.mapping.RowAssembly;
-import io.capstan.client.shell.bulk.mapping.RowAssembly.Part;
+import io.capstan.client.shell.bulk.mapping.RowAssembly.Component;
 import io.capstan.client.shell.bulk.preview.OptionAdvice;
 import io.capstan.client.shell.output.ShellWords;
 import java.nio.file.Path;
@@ -70,7 +70,7 @@ final class MappingFlags {
       paramLabel = "key|value",
       split = ",",
       description = "Decodes the key, the value or both from base64.")
-  private Set<Part> base64 = new HashSet<>();
+  private Set<Component> base64 = new HashSet<>();
 
   @Option(
       names = "--records",

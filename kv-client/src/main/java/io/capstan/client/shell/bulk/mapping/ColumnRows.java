@@ -1,7 +1,7 @@
 package io.capstan.client.shell.bulk.mapping;
 
 import io.capstan.client.shell.bulk.input.TextRecord;
-import io.capstan.client.shell.bulk.mapping.RowAssembly.Part;
+import io.capstan.client.shell.bulk.mapping.RowAssembly.Component;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -66,7 +66,7 @@ record ColumnRows(
       return LoadedLine.of(
           record,
           assembly.key(components),
-          assembly.decode(Part.VALUE, valueBytes),
+          assembly.decode(Component.VALUE, valueBytes),
           Optional.empty());
     } catch (InvalidRecordException e) {
       return e.reject(record);

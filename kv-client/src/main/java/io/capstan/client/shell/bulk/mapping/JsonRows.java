@@ -5,7 +5,7 @@ import com.fasterxml.jackson.core.JsonToken;
 import com.fasterxml.jackson.core.io.JsonEOFException;
 import io.capstan.client.shell.bulk.input.JsonSyntax;
 import io.capstan.client.shell.bulk.input.TextRecord;
-import io.capstan.client.shell.bulk.mapping.RowAssembly.Part;
+import io.capstan.client.shell.bulk.mapping.RowAssembly.Component;
 import java.io.IOException;
 import java.time.Instant;
 import java.time.format.DateTimeParseException;
@@ -75,15 +75,15 @@ public record JsonRows(Columns columns, @Nullable Origin origin) implements RowM
       throws IOException, InvalidRecordException {
     List<byte[]> components = new ArrayList<>(columns.keys().size());
     for (String key : columns.keys()) {
-      components.add(select(members, key, Part.KEY));
+      components.add(select(members, key, Component.KEY));
     }
     String name = columns.valueColumn();
-    byte[] value = name == null ? record.text() : select(members, name, Part.VALUE);
+    byte[] value = name == null ? record.text() : select(members, name, Component.VALUE);
     RowAssembly assembly = columns.assembly();
     return LoadedLine.of(
         record,
         assembly.key(components),
-        assembly.decode(Part.VALUE, value),
+        assembly.decode(Component.VALUE, value),
         expiry(members.get(EXPIRY)));
   }
 
@@ -101,11 +101,11 @@ public record JsonRows(Columns columns, @Nullable Origin origin) implements RowM
     return path.startsWith(name) || (name.endsWith(BASE64) && name.startsWith(path));
   }
 
-  private byte[] select(Map<String, JsonValue> members, String path, Part part)
+  private byte[] select(Map<String, JsonValue> members, String path, Component part)
       throws IOException, InvalidRecordException {
     Field field = find(members, path);
     boolean absent = field == null || field.value().kind() == JsonToken.VALUE_NULL;
-    if (absent && part == Part.VALUE && origin != null && origin.hasBase64Values()) {
+    if (absent && part == Component.VALUE && origin != null && origin.hasBase64Values()) {
       return new byte[0];
     }
     if (field == null) {
@@ -124,7 +124,7 @@ public record JsonRows(Columns columns, @Nullable Origin origin) implements RowM
     // A compound key must not depend on whether the export was pretty-printed.
     return origin == null
         ? value.bytes(path)
-        : origin.unwrap(part == Part.KEY ? value.minified() : value, path);
+        : origin.unwrap(part == Component.KEY ? value.minified() : value, path);
   }
 
   /** Resolves a path. At each level the longest matching name wins, so names may contain dots. */

@@ -10,7 +10,7 @@ import io.capstan.client.shell.bulk.input.RecordReader;
 import io.capstan.client.shell.bulk.input.Records;
 import io.capstan.client.shell.bulk.input.TextRecord;
 import io.capstan.client.shell.bulk.mapping.Columns.By;
-import io.capstan.client.shell.bulk.mapping.RowAssembly.Part;
+import io.capstan.client.shell.bulk.mapping.RowAssembly.Component;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
 import java.util.List;
@@ -42,7 +42,7 @@ public record LoadPlan(
     if (columns.by() == By.NUMBER && !format.isDelimited()) {
       throw CommandFailed.usage(format + " members have no numbers", "omit --columns-by number");
     }
-    if (columns.valueColumn() == null && columns.assembly().base64().contains(Part.VALUE)) {
+    if (columns.valueColumn() == null && columns.assembly().base64().contains(Component.VALUE)) {
       throw CommandFailed.usage("--base64 value needs a field to decode", "name it with --value");
     }
     if (columns.by() == By.NAME && format.isDelimited() && !header) {

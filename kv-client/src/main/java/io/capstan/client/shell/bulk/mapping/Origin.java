@@ -1,7 +1,7 @@
 package io.capstan.client.shell.bulk.mapping;
 
 import io.capstan.client.shell.CommandFailed;
-import io.capstan.client.shell.bulk.mapping.RowAssembly.Part;
+import io.capstan.client.shell.bulk.mapping.RowAssembly.Component;
 import java.io.IOException;
 import java.util.List;
 import java.util.Locale;
@@ -114,7 +114,7 @@ public enum Origin {
     var assembly =
         new RowAssembly(
             RowAssembly.PLAIN.separator(),
-            this == ETCD ? Set.of(Part.KEY, Part.VALUE) : Set.of(Part.VALUE));
+            this == ETCD ? Set.of(Component.KEY, Component.VALUE) : Set.of(Component.VALUE));
     return shape.has("Key")
         ? new Columns(List.of("Key"), "Value", given.by(), assembly)
         : new Columns(List.of("key"), "value", given.by(), assembly);

@@ -13,13 +13,13 @@ import java.util.stream.Collectors;
  * The rules that turn selected fields into a key and a value, in any format.
  *
  * @param separator the text between the components of a composite key
- * @param base64 the parts whose fields are decoded
+ * @param base64 the components whose fields are decoded
  */
-public record RowAssembly(String separator, Set<Part> base64) {
+public record RowAssembly(String separator, Set<Component> base64) {
   public static final RowAssembly PLAIN = new RowAssembly("/", Set.of());
 
-  /** A part of a row. */
-  public enum Part {
+  /** A component of a row. */
+  public enum Component {
     KEY,
     VALUE;
 
@@ -38,14 +38,14 @@ public record RowAssembly(String separator, Set<Part> base64) {
 
   /** Joins the fields. Only the last may contain the separator, so distinct keys stay distinct. */
   public byte[] key(List<byte[]> fields) throws InvalidRecordException {
-    byte[] last = decode(Part.KEY, fields.get(fields.size() - 1));
+    byte[] last = decode(Component.KEY, fields.get(fields.size() - 1));
     if (fields.size() == 1) {
       return last;
     }
     var key = new ByteArrayOutputStream();
     byte[] between = separator.getBytes(StandardCharsets.UTF_8);
     for (byte[] field : fields.subList(0, fields.size() - 1)) {
-      byte[] component = decode(Part.KEY, field);
+      byte[] component = decode(Component.KEY, field);
       if ((latin(component) + latin(between)).indexOf(latin(between)) < component.length) {
         throw new InvalidRecordException(
             "a key field contains '" + separator + "': give another --key-separator");
@@ -57,7 +57,7 @@ public record RowAssembly(String separator, Set<Part> base64) {
     return key.toByteArray();
   }
 
-  public byte[] decode(Part part, byte[] field) throws InvalidRecordException {
+  public byte[] decode(Component part, byte[] field) throws InvalidRecordException {
     if (!base64.contains(part)) {
       return field;
     }

@@ -9,7 +9,7 @@ import io.capstan.client.shell.bulk.mapping.JsonShape;
 import io.capstan.client.shell.bulk.mapping.LoadPlan;
 import io.capstan.client.shell.bulk.mapping.LoadedLine.RowToPut;
 import io.capstan.client.shell.bulk.mapping.Origin;
-import io.capstan.client.shell.bulk.mapping.RowAssembly.Part;
+import io.capstan.client.shell.bulk.mapping.RowAssembly.Component;
 import io.capstan.client.shell.output.Bytes;
 import java.nio.charset.StandardCharsets;
 import java.util.Base64;
@@ -61,8 +61,8 @@ public record OptionAdvice(JsonShape shape, String command) {
                         "the key is a JSON object, and is stored as its text; select a member with --key "
                             + key
                             + ".NAME"),
-            base64(plan, Part.KEY, rows.stream().map(RowToPut::key)),
-            base64(plan, Part.VALUE, rows.stream().map(RowToPut::value)))
+            base64(plan, Component.KEY, rows.stream().map(RowToPut::key)),
+            base64(plan, Component.VALUE, rows.stream().map(RowToPut::value)))
         .flatMap(Optional::stream)
         .toList();
   }
@@ -97,7 +97,7 @@ public record OptionAdvice(JsonShape shape, String command) {
 
   private Optional<String> misreading(Origin origin, Preview preview, List<RowToPut> rows) {
     LoadPlan plan = preview.plan();
-    Set<Part> decoded = plan.columns().assembly().base64();
+    Set<Component> decoded = plan.columns().assembly().base64();
     String value = plan.columns().valueColumn();
     if (plan.format().isDelimited()) {
       return Optional.of("the file is JSON, not " + plan.format());
@@ -106,12 +106,12 @@ public record OptionAdvice(JsonShape shape, String command) {
       return Optional.of("a whole export is loaded as one row");
     }
     if (origin.hasBase64Values()
-        && !decoded.contains(Part.VALUE)
+        && !decoded.contains(Component.VALUE)
         && (value == null || value.equalsIgnoreCase("value"))) {
       return Optional.of("the values are base64, and are stored undecoded");
     }
     if (origin == Origin.ETCD
-        && !decoded.contains(Part.KEY)
+        && !decoded.contains(Component.KEY)
         && plan.columns().keys().contains("key")) {
       return Optional.of("the keys are base64, and are stored undecoded");
     }
@@ -135,7 +135,7 @@ public record OptionAdvice(JsonShape shape, String command) {
    * Warns if all fields are base64 of text and some are padded. Words and IDs lack the padding, and
    * hashes and tokens do not decode to text.
    */
-  private static Optional<String> base64(LoadPlan plan, Part part, Stream<byte[]> fields) {
+  private static Optional<String> base64(LoadPlan plan, Component part, Stream<byte[]> fields) {
     List<String> texts =
         fields.map(field -> new String(field, StandardCharsets.ISO_8859_1)).toList();
     boolean encoded =

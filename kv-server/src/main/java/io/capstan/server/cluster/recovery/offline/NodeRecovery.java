@@ -201,7 +201,8 @@ public final class NodeRecovery implements AutoCloseable {
         MetadataApplier.keep(rows, from, plan.getMetadata());
       } else {
         var unused = states.open(group.getLineage());
-        ShardApplier shard = states.parts(states.shard(group.getLineage()).orElseThrow()).applier();
+        ShardApplier shard =
+            states.components(states.shard(group.getLineage()).orElseThrow()).applier();
         if (!shard.restore().equals(from)) {
           shard.moveTo(from, histories, clock.millis());
         }

@@ -30,7 +30,7 @@ import java.util.function.Supplier;
  */
 public final class BulkWork implements AutoCloseable {
   private static final int THREADS = 2;
-  private static final Duration FIRST_TURN = Duration.ofSeconds(1);
+  private static final Duration FIRST_QUANTUM = Duration.ofSeconds(1);
 
   /**
    * The dependency of a read. Each has its own permits, so that an outage of one spares the others.
@@ -73,13 +73,13 @@ public final class BulkWork implements AutoCloseable {
       Call call, Supplier<CompletionStage<Encoder>> read) {
     return new Read<>(
             call, Dependency.LEADER, read, result -> result.encode(new BodyBuffer(call::reserve)))
-        .queue(FIRST_TURN);
+        .queue(FIRST_QUANTUM);
   }
 
   /** Runs a read with a permit, held until {@code finish} has reserved memory for the result. */
   public <T, R> CompletionStage<R> collect(
       Call call, Supplier<CompletionStage<T>> read, Function<T, R> finish) {
-    return new Read<>(call, dependency(call), read, finish).queue(FIRST_TURN);
+    return new Read<>(call, dependency(call), read, finish).queue(FIRST_QUANTUM);
   }
 
   private static Dependency dependency(Call call) {
@@ -93,7 +93,8 @@ public final class BulkWork implements AutoCloseable {
   }
 
   /**
-   * A read that yields its permit if it does not finish in its turn. Each turn is twice as long.
+   * A read that yields its permit if it does not finish in its quantum. Each quantum is twice as
+   * long.
    */
   private final class Read<T, R> {
     private final Call call;
@@ -112,7 +113,7 @@ public final class BulkWork implements AutoCloseable {
       this.finish = finish;
     }
 
-    CompletionStage<R> queue(Duration turn) {
+    CompletionStage<R> queue(Duration quantum) {
       CompletableFuture<Boolean> permit = pool.acquire();
       Futures.onCompletion(call.ended, (value, thrown) -> permit.complete(false));
       return call.backend
@@ -124,14 +125,14 @@ public final class BulkWork implements AutoCloseable {
                   throw CapstanException.of(
                       Failure.OVERLOADED, "too many scans and batch gets are waiting; try again");
                 }
-                return run(turn);
+                return run(quantum);
               });
     }
 
-    private CompletionStage<R> run(Duration turn) {
-      Duration next = turn.multipliedBy(2);
+    private CompletionStage<R> run(Duration quantum) {
+      Duration next = quantum.multipliedBy(2);
       boolean isLast = call.remaining().compareTo(next) < 0;
-      call.limitOperations(isLast ? call.timeout : turn);
+      call.limitOperations(isLast ? call.timeout : quantum);
       return threads
           .submit(call.request.address(), rows)
           .thenCompose(result -> compute(call, () -> finish.apply(result)))

@@ -172,7 +172,7 @@ public final class Call {
   }
 
   /** Returns the keyspace, and keeps the following operations out of a later one of that name. */
-  public Keyspace pinKeyspace() {
+  public Keyspace bindKeyspace() {
     Keyspace keyspace = keyspace();
     header.setKeyspaceIncarnation(keyspace.getIncarnation());
     return keyspace;

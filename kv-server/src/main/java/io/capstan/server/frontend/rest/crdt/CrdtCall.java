@@ -35,7 +35,7 @@ public record CrdtCall(Call call, CrdtKey key) {
   /** Returns the CRDT that a request names, or throws if its keyspace cannot have one. */
   static CrdtCall of(Call call, PartKey.Kind kind) {
     CrdtKey key = new CrdtKey(call.key(), kind);
-    if (!call.pinKeyspace().getSiblings()) {
+    if (!call.bindKeyspace().getSiblings()) {
       throw CapstanException.of(
           Failure.OPERATION_UNSUPPORTED,
           "keyspace '%s' has no counters, sets or maps; use an EVENTUAL keyspace with siblings%s"

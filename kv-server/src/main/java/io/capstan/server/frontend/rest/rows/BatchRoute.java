@@ -58,19 +58,22 @@ public record BatchRoute(Call call, BulkWork work) {
     return Json.response(200, json -> json.objects("results", results, JsonWriter::include));
   }
 
-  /** Reads one part after another, so that an oversized result is refused before it is complete. */
+  /**
+   * Reads one subrequest after another, so that an oversized result is refused before it is
+   * complete.
+   */
   private CompletionStage<JsonWriter.Fields> get(List<ByteString> keys) {
     Map<ByteString, GetResult> rows = new HashMap<>();
     CompletionStage<Long> bytes = completedFuture(0L);
-    for (List<ByteString> part : parts(keys)) {
-      bytes = bytes.thenCompose(before -> readInto(rows, part, before));
+    for (List<ByteString> subrequest : subrequests(keys)) {
+      bytes = bytes.thenCompose(before -> readInto(rows, subrequest, before));
     }
     BiConsumer<JsonWriter, ByteString> row =
         (json, key) -> Json.row(json, call.keyForm, key, Objects.requireNonNull(rows.get(key)));
     return bytes.thenApply(total -> json -> json.objects("rows", keys, row));
   }
 
-  /** Adds the rows of one part, and returns the size of all rows so far. */
+  /** Adds the rows of one subrequest, and returns the size of all rows so far. */
   private CompletionStage<Long> readInto(
       Map<ByteString, GetResult> rows, List<ByteString> keys, long bytesBefore) {
     Operation get =
@@ -94,7 +97,7 @@ public record BatchRoute(Call call, BulkWork work) {
    * weaker levels read each shard separately and need no leader. So do keyspaces and clusters that
    * cannot take such a snapshot.
    */
-  private Collection<List<ByteString>> parts(List<ByteString> keys) {
+  private Collection<List<ByteString>> subrequests(List<ByteString> keys) {
     Keyspace keyspace = call.keyspace();
     if (keyspace.getMode() == Mode.MODE_EVENTUAL) {
       return List.of(keys); // The gateway splits these by replica.

@@ -7,11 +7,11 @@ import io.capstan.ring.KeyRanges;
 import io.capstan.ring.PartKey;
 import io.capstan.server.frontend.rest.call.BulkWork;
 import io.capstan.server.frontend.rest.call.Call;
-import io.capstan.server.frontend.rest.call.CutKeys;
 import io.capstan.server.frontend.rest.call.Errors;
 import io.capstan.server.frontend.rest.call.KeyForm;
 import io.capstan.server.frontend.rest.call.Query;
 import io.capstan.server.frontend.rest.call.Scalars;
+import io.capstan.server.frontend.rest.call.TruncatedKeys;
 import io.capstan.v1.Outcome;
 import io.capstan.v1.Scan;
 import io.capstan.v1.ScanResult;
@@ -22,14 +22,16 @@ import java.util.concurrent.CompletionStage;
 record DeletionBounds(Call call, BulkWork work) {
   private static final ByteString TERMINATOR = ByteString.copyFromUtf8("#");
 
-  /** Refuses open and empty bounds, as from an unset variable in a script, and cut hash tags. */
+  /**
+   * Refuses open and empty bounds, as from an unset variable in a script, and truncated hash tags.
+   */
   static void check(Query query) {
     for (String name : List.of("prefix", "start", "end")) {
       Errors.require(
           !query.has(name) || !query.bytes(name).isEmpty(),
           name + " is empty; to delete every row, drop the keyspace");
-      if (query.isText(name) && CutKeys.endsInTag(query.bytes(name))) {
-        throw CutKeys.refusal(name, query.bytes(name), "has an unclosed hash tag");
+      if (query.isText(name) && TruncatedKeys.endsInTag(query.bytes(name))) {
+        throw TruncatedKeys.refusal(name, query.bytes(name), "has an unclosed hash tag");
       }
     }
     boolean bounded = query.has("start") && query.has("end");
@@ -58,7 +60,7 @@ record DeletionBounds(Call call, BulkWork work) {
    * the rows show that {@code acme} was {@code acme#}, so a STRONG deletion first reads one key.
    */
   CompletionStage<Boolean> checkFirstKey() {
-    return mayBeCut() && isFirstStep() ? checkFirstKey(uncut()) : completedFuture(true);
+    return mayBeTruncated() && isFirstStep() ? checkFirstKey(untruncated()) : completedFuture(true);
   }
 
   private CompletionStage<Boolean> checkFirstKey(ByteString start) {
@@ -75,25 +77,26 @@ record DeletionBounds(Call call, BulkWork work) {
   }
 
   /**
-   * Returns a page of the range unless its keys show a cut. An EVENTUAL deletion checks every page,
-   * because any number of tombstones can precede the first key. A later page must have only tuples,
-   * so that a plain key that happens to end with {@code #} does not interrupt the deletion.
+   * Returns a page of the range unless its keys show a truncation. An EVENTUAL deletion checks
+   * every page, because any number of tombstones can precede the first key. A later page must have
+   * only tuples, so that a plain key that happens to end with {@code #} does not interrupt the
+   * deletion.
    */
   ScanResult checked(ScanResult page) {
-    ByteString uncut = uncut();
+    ByteString untruncated = untruncated();
     List<ByteString> keys =
         page.getRowsList().stream()
             .map(ScanResult.Row::getKey)
-            .filter(key -> KeyRanges.ORDER.compare(key, uncut) >= 0)
+            .filter(key -> KeyRanges.ORDER.compare(key, untruncated) >= 0)
             .limit(isFirstStep() ? 1 : Long.MAX_VALUE)
             .toList();
-    if (mayBeCut() && !keys.isEmpty() && keys.stream().allMatch(DeletionBounds::isTuple)) {
-      throw CutKeys.refusal("prefix", prefix(), "ends within a component of tuple keys");
+    if (mayBeTruncated() && !keys.isEmpty() && keys.stream().allMatch(DeletionBounds::isTuple)) {
+      throw TruncatedKeys.refusal("prefix", prefix(), "ends within a component of tuple keys");
     }
     return page;
   }
 
-  private boolean mayBeCut() {
+  private boolean mayBeTruncated() {
     return call.query.isText("prefix") && !call.query.text("prefix").contains("#");
   }
 
@@ -105,7 +108,7 @@ record DeletionBounds(Call call, BulkWork work) {
     return call.query.bytes("prefix");
   }
 
-  private ByteString uncut() {
+  private ByteString untruncated() {
     return prefix().concat(TERMINATOR);
   }
 

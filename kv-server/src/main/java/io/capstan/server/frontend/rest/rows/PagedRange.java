@@ -36,13 +36,13 @@ record PagedRange(String keyspace, Scan range, Purpose purpose, ByteString snaps
             .setStart(call.query.bytes("start"))
             .setEnd(call.query.bytes("end"))
             .build();
-    String[] cursor = parts(call.query.text("cursor"));
+    String[] cursor = fields(call.query.text("cursor"));
     ByteString snapshot =
         cursor.length == 1 ? ByteString.EMPTY : Scalars.base64("the cursor's snapshot", cursor[1]);
     return new PagedRange(call.keyspace().getName(), range, purpose, snapshot);
   }
 
-  private static String[] parts(String cursor) {
+  private static String[] fields(String cursor) {
     return cursor.split("\\.", 2);
   }
 
@@ -55,7 +55,7 @@ record PagedRange(String keyspace, Scan range, Purpose purpose, ByteString snaps
     if (text.isEmpty()) {
       return range.toBuilder();
     }
-    ByteString cursor = Scalars.decodeBase64(parts(text)[0]).orElse(ByteString.EMPTY);
+    ByteString cursor = Scalars.decodeBase64(fields(text)[0]).orElse(ByteString.EMPTY);
     ByteString bound = cursor.substring(Math.min(Integer.BYTES, cursor.size()));
     Errors.require(
         cursor.equals(cursor(bound)),

@@ -39,12 +39,12 @@ public record RangeDeleteRoute(Call call, BulkWork work) {
   private static final int WRITE_BYTES = 8 << 10;
 
   /** One of a step's concurrent writes, and the key from which to continue if it is refused. */
-  private record Part(
+  private record Deletion(
       ByteString firstKey, Function<Call, CompletionStage<DeletionProgress>> write) {}
 
   public CompletionStage<WebResponse> serve() {
     DeletionBounds.check(call.query);
-    Keyspace keyspace = call.pinKeyspace();
+    Keyspace keyspace = call.bindKeyspace();
     if (keyspace.getHashTags()) {
       DeletionBounds.requireTags(call.query);
     }
@@ -70,8 +70,10 @@ public record RangeDeleteRoute(Call call, BulkWork work) {
         });
   }
 
-  /** Returns a part for each initial shard, which the gateway divides among the current ones. */
-  private List<Part> shards(Keyspace keyspace, Scan rest) {
+  /**
+   * Returns a deletion for each initial shard, which the gateway divides among the current ones.
+   */
+  private List<Deletion> shards(Keyspace keyspace, Scan rest) {
     var range =
         DeleteRange.newBuilder()
             .setPrefix(rest.getPrefix())
@@ -85,9 +87,9 @@ public record RangeDeleteRoute(Call call, BulkWork work) {
         .toList();
   }
 
-  private static Part shard(DeleteRange range) {
+  private static Deletion shard(DeleteRange range) {
     Operation delete = Operation.newBuilder().setDeleteRange(range).build();
-    return new Part(
+    return new Deletion(
         RangeDeletes.start(range),
         fork ->
             fork.write(
@@ -114,35 +116,35 @@ public record RangeDeleteRoute(Call call, BulkWork work) {
     return page;
   }
 
-  /** Returns a part for each plain row, and one for all the listed rows of a CRDT. */
-  private List<Part> rows(Keyspace keyspace, ScanResult page) {
+  /** Returns a deletion for each plain row, and one for all the listed rows of a CRDT. */
+  private List<Deletion> rows(Keyspace keyspace, ScanResult page) {
     boolean hasCrdts = keyspace.getSiblings() && call.backend.state().supports(Feature.CRDT_STATES);
-    List<Part> parts = new ArrayList<>();
+    List<Deletion> deletions = new ArrayList<>();
     Map<CrdtKey, List<PartKey>> crdts = new LinkedHashMap<>();
     for (ScanResult.Row row : page.getRowsList()) {
       PartKey entry = hasCrdts ? PartKey.parse(row.getKey()).orElse(null) : null;
       if (entry == null) {
-        parts.add(row(row.getKey()));
+        deletions.add(row(row.getKey()));
       } else {
         crdts
             .computeIfAbsent(new CrdtKey(entry.key(), entry.kind()), unused -> new ArrayList<>())
             .add(entry);
       }
     }
-    crdts.forEach((key, entries) -> parts.add(crdt(key, entries)));
-    return parts;
+    crdts.forEach((key, entries) -> deletions.add(crdt(key, entries)));
+    return deletions;
   }
 
-  private static Part row(ByteString key) {
+  private static Deletion row(ByteString key) {
     Operation delete = Operation.newBuilder().setDelete(Delete.newBuilder().setKey(key)).build();
-    return new Part(
+    return new Deletion(
         key,
         fork ->
             fork.write(delete).thenApply(outcome -> DeletionProgress.of(outcome.getDelete(), 1)));
   }
 
-  private static Part crdt(CrdtKey key, List<PartKey> entries) {
-    return new Part(
+  private static Deletion crdt(CrdtKey key, List<PartKey> entries) {
+    return new Deletion(
         entries.get(0).row(),
         fork ->
             new CrdtCall(fork, key)
@@ -150,16 +152,16 @@ public record RangeDeleteRoute(Call call, BulkWork work) {
                 .thenApply(result -> DeletionProgress.of(result, entries.size())));
   }
 
-  private CompletionStage<DeletionProgress> run(List<Part> parts, ByteString next) {
+  private CompletionStage<DeletionProgress> run(List<Deletion> deletions, ByteString next) {
     List<Call> forks = new ArrayList<>();
     CompletionStage<DeletionProgress> sum = completedFuture(DeletionProgress.upTo(next));
-    for (Part part : parts) {
+    for (Deletion deletion : deletions) {
       Call fork = call.fork();
       forks.add(fork);
       var written =
           completedFuture(fork)
-              .thenCompose(part.write())
-              .exceptionally(failure -> DeletionProgress.failed(failure, part.firstKey()));
+              .thenCompose(deletion.write())
+              .exceptionally(failure -> DeletionProgress.failed(failure, deletion.firstKey()));
       sum = sum.thenCombine(written, DeletionProgress::plus);
     }
     return sum.thenCompose(

@@ -20,7 +20,7 @@ final class HeartbeatSchedule {
   private static final long QUIET_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
   /** A periodic heartbeat is skipped after a contact within the interval divided by this. */
-  private static final int SKIP_PART = 8;
+  private static final int SKIP_DIVISOR = 8;
 
   private final long intervalNanos;
   private long contactNanos;
@@ -53,7 +53,7 @@ final class HeartbeatSchedule {
   }
 
   long periodicDueNanos() {
-    return ((contactNanos + intervalNanos / SKIP_PART) / intervalNanos + 1) * intervalNanos;
+    return ((contactNanos + intervalNanos / SKIP_DIVISOR) / intervalNanos + 1) * intervalNanos;
   }
 
   long commitNoticeDueNanos(long latencyNanos, long now) {

@@ -50,12 +50,12 @@ public final class EarlyElections {
   private static final Duration CONNECT_MAX = Duration.ofMillis(100);
 
   /** The delay before the next follower campaigns unprompted; much longer than an election. */
-  private static final Duration TURN = Duration.ofMillis(500);
+  private static final Duration SLOT = Duration.ofMillis(500);
 
   /** The delay between the campaigns of voters that rejected the same candidate. */
   private static final Duration STAGGER = Duration.ofMillis(50);
 
-  private static final int TURNS = 3;
+  private static final int SLOTS = 3;
 
   private final Supplier<Collection<RaftGroup>> groups;
   private final Function<String, Optional<String>> addresses;
@@ -117,8 +117,8 @@ public final class EarlyElections {
     return plusRoundTrips(STAGGER, 2); // a pre-vote and a vote
   }
 
-  private Duration turnLength() {
-    return plusRoundTrips(TURN, 6);
+  private Duration slotLength() {
+    return plusRoundTrips(SLOT, 6);
   }
 
   private Duration plusRoundTrips(Duration lan, int count) {
@@ -190,13 +190,13 @@ public final class EarlyElections {
     Poll poll = new Poll(ticker, POLL_INTERVAL);
     Set<LeaderlessReplica> due = new HashSet<>();
     Set<LeaderlessReplica> unstable = new HashSet<>(leaderless);
-    for (int turn = 0; turn < TURNS; turn++) {
+    for (int slot = 0; slot < SLOTS; slot++) {
       for (LeaderlessReplica orphan : leaderless) {
-        if (orphan.isItsTurn(turn)) {
+        if (orphan.ownsSlot(slot)) {
           due.add(orphan);
         }
       }
-      var unused = poll.until(turnLength(), () -> campaignWhereDue(leaderless, due, unstable));
+      var unused = poll.until(slotLength(), () -> campaignWhereDue(leaderless, due, unstable));
     }
   }
 
@@ -223,7 +223,7 @@ public final class EarlyElections {
     }
     long age = ticker.nanos() - last.nanos();
     return age >= stagger().toNanos() * orphan.placesAfter(last.candidate())
-        && age < turnLength().toNanos()
+        && age < slotLength().toNanos()
         && refusals.remove(orphan.group(), last);
   }
 

@@ -49,11 +49,11 @@ record LeaderlessReplica(
   }
 
   /**
-   * Returns true if this replica campaigns in the given turn. The starting replica varies by group,
+   * Returns true if this replica campaigns in the given slot. The starting replica varies by group,
    * so that one node does not win every election.
    */
-  boolean isItsTurn(int turn) {
-    int next = Math.floorMod(group().hashCode() + turn, successors.size());
+  boolean ownsSlot(int slot) {
+    int next = Math.floorMod(group().hashCode() + slot, successors.size());
     return successors.get(next).equals(replica.getId());
   }
 

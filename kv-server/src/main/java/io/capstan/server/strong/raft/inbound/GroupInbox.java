@@ -13,13 +13,13 @@ import java.util.function.Supplier;
  *
  * @param entries runs appends with entries, and snapshot notifications, in arrival order
  * @param heartbeats runs empty appends, which must not wait behind a full log queue
- * @param turn lets the replica process requests of one term at a time (elections.md R3). Ratis
+ * @param termLock lets the replica process requests of one term at a time (elections.md R3). Ratis
  *     3.3.0 accepts entries under the division's lock but appends them after releasing it, so votes
  *     for another leader, and that leader's requests, must wait until the entries are in the log
  * @param slots bounds the requests, and so the threads and memory, that a blocked replica holds
  */
 record GroupInbox(
-    Executor entries, Executor heartbeats, TermTurn turn, Semaphore slots, HeldNotice notice) {
+    Executor entries, Executor heartbeats, TermLock termLock, Semaphore slots, HeldNotice notice) {
   private static final int SLOTS = 256;
   private static final int BYTES_PER_SLOT = 128 << 10;
 
@@ -30,7 +30,7 @@ record GroupInbox(
     return new GroupInbox(
         MoreExecutors.newSequentialExecutor(pool),
         MoreExecutors.newSequentialExecutor(pool),
-        new TermTurn(),
+        new TermLock(),
         new Semaphore(SLOTS),
         new HeldNotice());
   }

@@ -296,7 +296,7 @@ public final class PeerRequests implements RaftHandler {
         request instanceof AppendEntriesRequestProto append ? append.getSerializedSize() : 0,
         () ->
             interceptor.intercept(
-                request, term == NO_TERM ? step : () -> inbox.turn().run(term, step)));
+                request, term == NO_TERM ? step : () -> inbox.termLock().run(term, step)));
   }
 
   private GroupInbox inbox(RaftGroup group) {

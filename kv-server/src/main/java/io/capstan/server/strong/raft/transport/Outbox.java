@@ -6,8 +6,8 @@ import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 
 /**
- * The sending side of a stream, which packs the messages of one turn of the event loop into shared
- * frames. Confined to the {@link RaftLoop}.
+ * The sending side of a stream, which packs the messages of one iteration of the event loop into
+ * shared frames. Confined to the {@link RaftLoop}.
  */
 final class Outbox {
   /** The size at which a frame is sent. Its last message can take it beyond this size. */

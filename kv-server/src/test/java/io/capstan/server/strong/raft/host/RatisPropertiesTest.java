@@ -33,64 +33,64 @@ class RatisPropertiesTest {
   private final RaftProperties properties = RatisProperties.of(SETTINGS, Path.of("raft"));
 
   /** A setting that must be explicit, so that a changed Ratis default cannot affect it. */
-  private record Pinned(String key, @Nullable String value, String why) {}
+  private record Explicit(String key, @Nullable String value, String why) {}
 
   @Test
-  void safetyCriticalSettingsArePinned() {
-    Stream<Pinned> pinned =
+  void safetyCriticalSettingsAreExplicit() {
+    Stream<Explicit> explicit =
         Stream.of(
-            new Pinned(
+            new Explicit(
                 "raft.server.log.unsafe-flush.enabled",
                 "false",
                 "an entry would be acknowledged before its fsync"),
-            new Pinned(
+            new Explicit(
                 "raft.server.log.async-flush.enabled",
                 "false",
                 "what is written while an fsync runs would count as on disk, and so would a failed one"),
-            new Pinned("raft.server.log.use.memory", null, "the log would not be on disk at all"),
-            new Pinned(
+            new Explicit("raft.server.log.use.memory", null, "the log would not be on disk at all"),
+            new Explicit(
                 "raft.server.log.append-entries.compose.enabled",
                 "false",
                 "R3: an append would return before its entries are in the log"),
-            new Pinned(
+            new Explicit(
                 "raft.server.log.corruption.policy",
                 "EXCEPTION",
                 "acknowledged entries after a corrupt one would be silently dropped"),
-            new Pinned(
+            new Explicit(
                 "raft.server.read.option", "DEFAULT", "R1: its ReadIndex serves a deposed leader"),
-            new Pinned(
+            new Explicit(
                 "raft.server.read.leader.lease.enabled",
                 "false",
                 "R11: voters can elect inside a live lease"),
-            new Pinned(
+            new Explicit(
                 "raft.server.leaderelection.pre-vote",
                 "true",
                 "R11: a node that comes back must not depose a working leader"),
-            new Pinned(
+            new Explicit(
                 "raft.server.snapshot.auto.trigger.enabled",
                 "false",
                 "entries that other replicas need would be purged"),
-            new Pinned(
+            new Explicit(
                 "raft.server.snapshot.trigger-when-stop.enabled",
                 "false",
                 "entries that other replicas need would be purged"),
-            new Pinned(
+            new Explicit(
                 "raft.server.log.purge.preservation.log.num",
                 "1",
                 "without its last entry a voter considers a stale candidate up to date"),
-            new Pinned(
+            new Explicit(
                 "raft.server.log.appender.install.snapshot.enabled",
                 "false",
                 "leaders would send snapshot files, which do not exist"));
-    assertAll(pinned.map(each -> () -> assertPinned(each)));
+    assertAll(explicit.map(each -> () -> assertExplicit(each)));
   }
 
-  private void assertPinned(Pinned pinned) {
-    String why = pinned.key() + ": " + pinned.why();
-    if (pinned.value() == null) {
-      assertNull(properties.get(pinned.key()), why);
+  private void assertExplicit(Explicit explicit) {
+    String why = explicit.key() + ": " + explicit.why();
+    if (explicit.value() == null) {
+      assertNull(properties.get(explicit.key()), why);
     } else {
-      assertEquals(pinned.value(), properties.get(pinned.key()), why);
+      assertEquals(explicit.value(), properties.get(explicit.key()), why);
     }
   }
 

@@ -74,7 +74,7 @@ final class LogReplica implements GroupReplica {
     if (closed) {
       return;
     }
-    if (applier.transactions().pins().isPaused()) {
+    if (applier.transactions().readViews().isPaused()) {
       postponed = true;
       process().after(PAUSE_POLL, this::applyNext);
       return;
@@ -168,7 +168,8 @@ final class LogReplica implements GroupReplica {
     Verdict verdict = log.cluster.verdict;
     verdict.count(Count.FOLLOWER_CHECKS);
     verdict.count(Count.FOLLOWER_CHECKS_IN_MIGRATIONS, server.view.get().migrations().size());
-    verdict.count(Count.FOLLOWER_CHECKS_IN_CUTS, applier.transactions().pins().isPaused() ? 1 : 0);
+    verdict.count(
+        Count.FOLLOWER_CHECKS_IN_CUTS, applier.transactions().readViews().isPaused() ? 1 : 0);
     verdict.count(
         Count.FOLLOWER_CHECKS_WITH_INTENTS, Math.min(1, applier.transactions().locks().count()));
     verdict.count(Count.FOLLOWER_CHECKS_AT_DEPOSED_LEADERS, log.isDeposed(voter) ? 1 : 0);

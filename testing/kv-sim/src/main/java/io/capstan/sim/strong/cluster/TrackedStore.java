@@ -11,7 +11,7 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** A memory store that counts its open views, each of which would pin files in RocksDB. */
+/** A memory store that counts its open views, each of which would retain files in RocksDB. */
 final class TrackedStore implements RowStore {
   private final MemoryRowStore rows;
   private int openViews;

@@ -6,13 +6,13 @@ import io.capstan.v1.BeginCheckpointResponse;
 import io.capstan.v1.TakeCutResponse;
 import java.util.concurrent.CompletionStage;
 
-/** Cuts of all STRONG shards, and the checkpoints that are advanced to them. */
-public interface Cuts {
+/** Snapshot points of all STRONG shards, and the checkpoints that are advanced to them. */
+public interface SnapshotPoints {
   /** Creates a checkpoint that can be advanced. Blocks. */
   BeginCheckpointResponse begin(BeginCheckpointRequest request);
 
   CompletionStage<TakeCutResponse> take();
 
-  /** Replaces a checkpoint with one at a later cut. Blocks. */
+  /** Replaces a checkpoint with one at a later snapshot point. Blocks. */
   BeginCheckpointResponse advance(AdvanceCheckpointRequest request);
 }

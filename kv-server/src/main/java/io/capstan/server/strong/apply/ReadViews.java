@@ -12,24 +12,28 @@ import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Supplier;
 
 /**
- * The synchronization of a replica's applier with its {@link Pin}s (protocols/snapshots.md R25).
- * Pins are taken between entries, and learn of each entry in their window before it is visible.
+ * The synchronization of a replica's applier with its {@link ReadView}s (protocols/snapshots.md
+ * R25). Views are opened between entries, and learn of each entry in their window before it is
+ * visible.
  *
  * <p>Thread-safe. Only the apply thread ever waits.
  */
-public final class Pins {
-  /** The longest time for which pins can delay an entry, unless their cut spans distant nodes. */
+public final class ReadViews {
+  /**
+   * The longest time for which views can delay an entry, unless their snapshot point spans distant
+   * nodes.
+   */
   public static final Duration PAUSE_MAX = Duration.ofMillis(500);
 
-  /** The same limit for any cut. */
+  /** The same limit for any snapshot point. */
   public static final Duration DISTANT_PAUSE_MAX = Duration.ofMillis(2500);
 
   private final ReentrantLock lock = new ReentrantLock();
   private final Condition resumed = lock.newCondition();
 
   // Guarded by lock.
-  private final Set<PinWindow> open = new LinkedHashSet<>();
-  private final Set<PinWindow> pausing = new LinkedHashSet<>();
+  private final Set<ViewWindow> open = new LinkedHashSet<>();
+  private final Set<ViewWindow> pausing = new LinkedHashSet<>();
   private final List<Runnable> afterWrite = new ArrayList<>();
   private boolean writing;
 
@@ -69,20 +73,20 @@ public final class Pins {
   }
 
   /**
-   * Takes a pin now, or after the write in progress. The stage may complete on the apply thread, so
-   * dependent work needs an executor.
+   * Opens a view now, or after the write in progress. The stage may complete on the apply thread,
+   * so dependent work needs an executor.
    */
-  CompletionStage<Pin> take(Pin.Mode mode, Supplier<Pin> capture) {
+  CompletionStage<ReadView> take(ReadView.Mode mode, Supplier<ReadView> capture) {
     return CompletableFuture.supplyAsync(
         () -> {
-          Pin pin = capture.get();
-          if (mode != Pin.Mode.PIVOT) {
-            open.add(pin.window());
+          ReadView readView = capture.get();
+          if (mode != ReadView.Mode.PIVOT) {
+            open.add(readView.window());
           }
-          if (mode == Pin.Mode.PAUSING) {
-            pausing.add(pin.window());
+          if (mode == ReadView.Mode.PAUSING) {
+            pausing.add(readView.window());
           }
-          return pin;
+          return readView;
         },
         this::betweenWrites);
   }
@@ -98,7 +102,7 @@ public final class Pins {
         });
   }
 
-  void resume(PinWindow window) {
+  void resume(ViewWindow window) {
     locked(
         () -> {
           if (pausing.remove(window)) {
@@ -107,20 +111,20 @@ public final class Pins {
         });
   }
 
-  void end(PinWindow window) {
+  void end(ViewWindow window) {
     locked(() -> open.remove(window));
     resume(window);
   }
 
   /**
-   * Runs the write that makes an entry visible. Its changes are computed only if a pin needs them.
+   * Runs the write that makes an entry visible. Its changes are computed only if a view needs them.
    */
-  void write(Supplier<PinWindow.Changes> changes, Runnable write) {
+  void write(Supplier<ViewWindow.Changes> changes, Runnable write) {
     locked(
         () -> {
           awaitResumed();
           if (!open.isEmpty()) {
-            PinWindow.Changes entry = changes.get();
+            ViewWindow.Changes entry = changes.get();
             open.forEach(window -> window.add(entry));
           }
           writing = true;
@@ -142,7 +146,7 @@ public final class Pins {
     long waitedNanos = 0;
     try {
       while (!pausing.isEmpty() && waitedNanos < pauseNanosMax()) {
-        pausing.forEach(PinWindow::markDelayed);
+        pausing.forEach(ViewWindow::markDelayed);
         long limitNanos = pauseNanosMax();
         waitedNanos = limitNanos - resumed.awaitNanos(limitNanos - waitedNanos);
       }
@@ -154,7 +158,7 @@ public final class Pins {
 
   private long pauseNanosMax() {
     long asked =
-        pausing.stream().mapToLong(PinWindow::pauseNanos).reduce(PAUSE_MAX.toNanos(), Math::max);
+        pausing.stream().mapToLong(ViewWindow::pauseNanos).reduce(PAUSE_MAX.toNanos(), Math::max);
     return Math.min(asked, DISTANT_PAUSE_MAX.toNanos());
   }
 

@@ -5,10 +5,10 @@ import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Supplier;
 
 /**
- * A fair gate that runs steps of the same term concurrently, and steps of different terms
+ * A fair lock that runs steps of the same term concurrently, and steps of different terms
  * sequentially in arrival order. Thread-safe.
  */
-final class TermTurn {
+final class TermLock {
   private final ReentrantLock lock = new ReentrantLock();
   private final Condition changed = lock.newCondition();
   // The fields below are guarded by lock.

@@ -6,23 +6,23 @@ import java.util.BitSet;
 import java.util.List;
 
 /**
- * A set of Merkle tree nodes at one depth. Each part contains the slice's keys whose hashes share
- * the same bits after those that select the slice.
+ * A set of Merkle tree nodes at one depth. Each subrange contains the slice's keys whose hashes
+ * share the same bits after those that select the slice.
  *
- * @param bits the depth, as the number of hash bits that identify a part
- * @param numbers the part numbers; must not be modified
+ * @param bits the depth, as the number of hash bits that identify a subrange
+ * @param numbers the subrange numbers; must not be modified
  */
-public record SliceParts(int bits, BitSet numbers) {
+public record Subranges(int bits, BitSet numbers) {
   /** The whole slice. */
-  public static final SliceParts ALL = of(0, List.of(0));
+  public static final Subranges ALL = of(0, List.of(0));
 
-  public SliceParts {
+  public Subranges {
     if (bits < 0 || bits > MerkleTree.BITS_MAX || numbers.length() > 1 << bits) {
       throw new IllegalArgumentException("parts " + numbers + " of " + bits + " bits");
     }
   }
 
-  public static SliceParts of(int bits, Iterable<Integer> numbers) {
+  public static Subranges of(int bits, Iterable<Integer> numbers) {
     BitSet set = new BitSet();
     for (int number : numbers) {
       if (number < 0 || number >= 1 << Math.min(bits, MerkleTree.BITS_MAX)) {
@@ -30,36 +30,38 @@ public record SliceParts(int bits, BitSet numbers) {
       }
       set.set(number);
     }
-    return new SliceParts(bits, set);
+    return new Subranges(bits, set);
   }
 
   public boolean isEmpty() {
     return numbers.isEmpty();
   }
 
-  /** Returns true if a key of the slice belongs to one of these parts. */
+  /** Returns true if a key of the slice belongs to one of these subranges. */
   public boolean include(ByteString key) {
     return bits == 0 ? !isEmpty() : numbers.get(Token.partOf(key.toByteArray(), bits));
   }
 
   /**
-   * Returns the descendants of these parts whose digests differ.
+   * Returns the descendants of these subranges whose digests differ.
    *
    * @param below the number of levels to descend
    * @param sums the digests of all descendants at that depth, in order
    * @param others the corresponding digests from another replica
    */
-  public SliceParts differing(int below, List<Long> sums, List<Long> others) {
+  public Subranges differing(int below, List<Long> sums, List<Long> others) {
     BitSet differing = new BitSet();
     int at = 0;
-    for (int part = numbers.nextSetBit(0); part >= 0; part = numbers.nextSetBit(part + 1)) {
-      for (int child = part << below; child < (part + 1) << below; child++) {
+    for (int subrange = numbers.nextSetBit(0);
+        subrange >= 0;
+        subrange = numbers.nextSetBit(subrange + 1)) {
+      for (int child = subrange << below; child < (subrange + 1) << below; child++) {
         if (!sums.get(at).equals(others.get(at))) {
           differing.set(child);
         }
         at++;
       }
     }
-    return new SliceParts(bits + below, differing);
+    return new Subranges(bits + below, differing);
   }
 }

@@ -8,8 +8,8 @@ import java.util.HashMap;
 import java.util.Map;
 
 /** The separation of a token's unsettled rows from its other floors, and the inverse. */
-final class UnsettledPart {
-  private UnsettledPart() {}
+final class UnsettledSplit {
+  private UnsettledSplit() {}
 
   static Map<Integer, UnsettledFloors> of(SessionToken token) {
     Map<Integer, Map<Long, Stamp>> exact = new HashMap<>();

@@ -9,7 +9,7 @@ import io.capstan.log.v1.SnapshotCommand.Hold;
 import io.capstan.runtime.Futures;
 import io.capstan.runtime.Ticker;
 import io.capstan.runtime.Timers;
-import io.capstan.server.strong.apply.Pin;
+import io.capstan.server.strong.apply.ReadView;
 import io.capstan.server.strong.shard.ShardReplica;
 import io.capstan.v1.HeldSnapshot;
 import io.capstan.v1.HeldSnapshots;
@@ -26,21 +26,21 @@ import java.util.function.BooleanSupplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** This node's pins, which it closes when they exceed their time or space. Thread-safe. */
-public final class PinTable {
-  /** The growth of the store at which a pin is closed. */
+/** This node's read views, which it closes when they exceed their time or space. Thread-safe. */
+public final class ReadViewTable {
+  /** The growth of the store at which a view is closed. */
   static final long GROWTH_BYTES_MAX = 4L << 30;
 
-  /** The time for which a provisional pin waits for its confirmation. */
+  /** The time for which a provisional view waits for its confirmation. */
   static final Duration PROVISIONAL_LIFETIME = Duration.ofSeconds(10);
 
   /** The number of snapshots whose readers learn that an administrator released them. */
   private static final int REVOKED_MAX = 1024;
 
-  private static final int PINS_MAX = 8192;
+  private static final int READ_VIEWS_MAX = 8192;
 
   /** Leaves room for reads however many snapshots are held. */
-  private static final int HELD_PINS_MAX = PINS_MAX / 2;
+  private static final int HELD_READ_VIEWS_MAX = READ_VIEWS_MAX / 2;
 
   private static final Duration CHECK_INTERVAL = Duration.ofSeconds(1);
 
@@ -54,22 +54,23 @@ public final class PinTable {
   record Id(int shard, long snapshot) {}
 
   /**
-   * A pin and the circumstances in which it was taken.
+   * A view and the circumstances in which it was taken.
    *
    * @param held the status of the intents if the snapshot is held, or else null
    */
   record Entry(
       ShardReplica replica,
-      Pin pin,
+      ReadView readView,
       long term,
       long sinceNanos,
       SnapshotCommand.@Nullable Decisions held) {
     Entry heldWith(SnapshotCommand.Decisions decisions) {
-      return new Entry(replica, pin, term, sinceNanos, decisions);
+      return new Entry(replica, readView, term, sinceNanos, decisions);
     }
   }
 
-  public PinTable(BooleanSupplier hasDiskSpace, Ticker ticker, Timers timers, Executor workers) {
+  public ReadViewTable(
+      BooleanSupplier hasDiskSpace, Ticker ticker, Timers timers, Executor workers) {
     this.hasDiskSpace = hasDiskSpace;
     this.ticker = ticker;
     this.timers = timers;
@@ -80,15 +81,15 @@ public final class PinTable {
     return leases.size();
   }
 
-  /** Takes over a reference to the pin. Keeps an earlier entry with the same id. */
+  /** Takes over a reference to the view. Keeps an earlier entry with the same id. */
   void add(Id id, Entry entry, Duration lifetime) {
     add(id, entry, Hold.newBuilder().setMillis((int) lifetime.toMillis()).build());
   }
 
-  /** Adds a pin on the terms of a hold. */
+  /** Adds a view on the terms of a hold. */
   void add(Id id, Entry entry, Hold terms) {
-    if (leases.size() >= (entry.held == null ? PINS_MAX : HELD_PINS_MAX)) {
-      entry.pin.close();
+    if (leases.size() >= (entry.held == null ? READ_VIEWS_MAX : HELD_READ_VIEWS_MAX)) {
+      entry.readView.close();
       throw CapstanException.of(
           Failure.OVERLOADED,
           "the node has too many open snapshots; close those that are no longer needed");
@@ -97,7 +98,7 @@ public final class PinTable {
     if (leases.putIfAbsent(id, lease) == null) {
       lease.scheduleCheck();
     } else {
-      entry.pin.close();
+      entry.readView.close();
     }
   }
 
@@ -115,7 +116,7 @@ public final class PinTable {
   }
 
   /**
-   * Extends a pin to its full lifetime, and releases those that other copies of its request took.
+   * Extends a view to its full lifetime, and releases those that other copies of its request took.
    * Throws SNAPSHOT_EXPIRED if it is too late.
    */
   void keep(Id id) {
@@ -126,7 +127,7 @@ public final class PinTable {
     }
   }
 
-  /** Releases a shard's provisional pins that have the request's hold id and owner. */
+  /** Releases a shard's provisional views that have the request's hold id and owner. */
   void abandon(int shard, Hold request) {
     if (request.getHoldId() != 0) {
       leases.values().stream()
@@ -144,20 +145,22 @@ public final class PinTable {
 
   /** Releases this node's part of a held snapshot for an administrator, and returns that part. */
   public HeldSnapshots revoke(long snapshot) {
-    List<Lease> pins = heldLeases().filter(lease -> lease.id.snapshot == snapshot).toList();
+    List<Lease> readViews = heldLeases().filter(lease -> lease.id.snapshot == snapshot).toList();
     revoked.add(snapshot);
-    pins.forEach(Lease::release);
-    return describe(pins);
+    readViews.forEach(Lease::release);
+    return describe(readViews);
   }
 
   private Stream<Lease> heldLeases() {
     return leases.values().stream().filter(lease -> lease.entry.held != null && !lease.isOver());
   }
 
-  private static HeldSnapshots describe(List<Lease> pins) {
+  private static HeldSnapshots describe(List<Lease> readViews) {
     Map<Long, HeldSnapshot.Builder> snapshots = new TreeMap<>();
-    for (Lease pin : pins) {
-      snapshots.computeIfAbsent(pin.id.snapshot, unused -> pin.describe()).addShards(pin.id.shard);
+    for (Lease readView : readViews) {
+      snapshots
+          .computeIfAbsent(readView.id.snapshot, unused -> readView.describe())
+          .addShards(readView.id.shard);
     }
     HeldSnapshots.Builder all = HeldSnapshots.newBuilder();
     snapshots.values().forEach(all::addSnapshots);
@@ -203,7 +206,7 @@ public final class PinTable {
     }
 
     boolean isOver() {
-      return leftNanos() <= 0 || entry.pin.isLost();
+      return leftNanos() <= 0 || entry.readView.isLost();
     }
 
     private long leftNanos() {
@@ -235,7 +238,7 @@ public final class PinTable {
     }
 
     private void check() {
-      long bytes = entry.pin.storeBytes();
+      long bytes = entry.readView.storeBytes();
       smallestStoreBytes = Math.min(smallestStoreBytes, bytes);
       // A disk that was already full takes no writes, and its data may be being exported.
       boolean hasSpace = hasDiskSpace.getAsBoolean();
@@ -252,7 +255,7 @@ public final class PinTable {
     void release() {
       if (leases.remove(id, this)) {
         nextCheck.cancel();
-        entry.pin.close();
+        entry.readView.close();
       }
     }
   }

@@ -4,7 +4,7 @@ import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.protocol.Feature;
 import io.capstan.runtime.Ticker;
-import io.capstan.server.cluster.admin.Cuts;
+import io.capstan.server.cluster.admin.SnapshotPoints;
 import io.capstan.server.coordinator.snapshot.SnapshotCoordinator;
 import io.capstan.server.metadata.ClusterState;
 import io.capstan.server.storage.RowStore;
@@ -31,11 +31,11 @@ import java.util.function.IntFunction;
 import java.util.function.Supplier;
 
 /**
- * A node's part in a backup of one instant (protocols/transactions.md R24). It takes cuts, and
- * rolls earlier checkpoints forward to them by replaying the shards' logs. Thread-safe.
+ * A node's part in a backup of one instant (protocols/transactions.md R24). It takes snapshot
+ * points, and rolls earlier checkpoints forward to them by replaying the shards' logs. Thread-safe.
  */
-public final class BackupCuts implements Cuts {
-  /** The time to take a cut, and for a replica to reach one. */
+public final class BackupPoints implements SnapshotPoints {
+  /** The time to take a snapshot point, and for a replica to reach one. */
   private static final Duration TIMEOUT = Duration.ofSeconds(20);
 
   private final StoreCheckpoints store;
@@ -50,7 +50,7 @@ public final class BackupCuts implements Cuts {
   /** The logs of the checkpoints that can be advanced, by checkpoint and shard. */
   private final Map<Long, Map<Integer, LogTail>> waiting = new ConcurrentHashMap<>();
 
-  public BackupCuts(
+  public BackupPoints(
       StoreCheckpoints store,
       SnapshotCoordinator snapshots,
       Supplier<ClusterState> cluster,
@@ -128,13 +128,13 @@ public final class BackupCuts implements Cuts {
         .build();
   }
 
-  private void replay(RowStore rows, Map<Integer, LogTail> tails, List<CutPosition> cut)
+  private void replay(RowStore rows, Map<Integer, LogTail> tails, List<CutPosition> point)
       throws IOException {
-    if (!cut.stream().map(CutPosition::getShard).sorted().toList().equals(sorted(tails))) {
+    if (!point.stream().map(CutPosition::getShard).sorted().toList().equals(sorted(tails))) {
       throw CapstanException.of(
           Failure.INVALID_ARGUMENT, "give one position for each of the shards " + sorted(tails));
     }
-    for (CutPosition position : cut) {
+    for (CutPosition position : point) {
       LogTail tail = Objects.requireNonNull(tails.get(position.getShard()));
       tail.await(position, deadlineNanos());
       tail.replay(rows, position, files);

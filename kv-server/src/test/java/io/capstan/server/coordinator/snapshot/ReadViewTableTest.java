@@ -12,7 +12,7 @@ import io.capstan.log.v1.SnapshotCommand;
 import io.capstan.server.coordinator.FakeShard;
 import io.capstan.server.storage.MemoryRowStore;
 import io.capstan.server.storage.RowStore;
-import io.capstan.server.strong.apply.Pin;
+import io.capstan.server.strong.apply.ReadView;
 import io.capstan.server.strong.apply.Replica;
 import io.capstan.server.strong.apply.ShardRows;
 import io.capstan.server.strong.shard.ShardReplica;
@@ -26,68 +26,70 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 /** The limits of held snapshots. */
-class PinTableTest {
-  private static final PinTable.Id ID = new PinTable.Id(3, 1);
+class ReadViewTableTest {
+  private static final ReadViewTable.Id ID = new ReadViewTable.Id(3, 1);
 
   private final FakeTimers time = new FakeTimers();
   private final AtomicBoolean hasDiskSpace = new AtomicBoolean(true);
-  private final PinTable table = new PinTable(hasDiskSpace::get, time, time, Runnable::run);
+  private final ReadViewTable table =
+      new ReadViewTable(hasDiskSpace::get, time, time, Runnable::run);
   private final SizedStore store = new SizedStore();
   private final ShardRows rows = new Replica(store).rows;
-  private final Pin pin = rows.pin(Pin.Mode.PIVOT).toCompletableFuture().join();
+  private final ReadView readView = rows.openView(ReadView.Mode.PIVOT).toCompletableFuture().join();
 
   @BeforeEach
   void hold() {
     var replica = new ShardReplica(Shard.getDefaultInstance(), new FakeShard(), rows);
     table.add(
         ID,
-        new PinTable.Entry(replica, pin, 1, 0, SnapshotCommand.Decisions.getDefaultInstance()),
+        new ReadViewTable.Entry(
+            replica, readView, 1, 0, SnapshotCommand.Decisions.getDefaultInstance()),
         Duration.ofMinutes(1));
     time.advance(Duration.ofSeconds(5));
   }
 
   @Test
-  void aPinEndsWithItsLifetime() {
+  void aReadViewEndsWithItsLifetime() {
     time.advance(Duration.ofSeconds(54));
-    assertSame(pin, table.get(ID).pin());
+    assertSame(readView, table.get(ID).readView());
     assertClosedWithinASecond();
   }
 
   @Test
-  void aProvisionalPinEndsUnlessItIsKeptInTime() {
+  void aProvisionalReadViewEndsUnlessItIsKeptInTime() {
     var terms = SnapshotCommand.Hold.newBuilder().setMillis(60_000).setProvisional(true).build();
-    PinTable.Id kept = new PinTable.Id(3, 2);
-    PinTable.Id lost = new PinTable.Id(3, 3);
-    for (PinTable.Id id : List.of(kept, lost)) {
-      assertTrue(pin.retain());
+    ReadViewTable.Id kept = new ReadViewTable.Id(3, 2);
+    ReadViewTable.Id lost = new ReadViewTable.Id(3, 3);
+    for (ReadViewTable.Id id : List.of(kept, lost)) {
+      assertTrue(readView.retain());
       table.add(id, table.get(ID), terms);
     }
     time.advance(Duration.ofSeconds(9));
     table.keep(kept);
     time.advance(Duration.ofSeconds(30));
 
-    assertSame(pin, table.get(kept).pin());
+    assertSame(readView, table.get(kept).readView());
     assertThrows(CapstanException.class, () -> table.keep(lost));
     assertEquals(2, table.size());
   }
 
   @Test
-  void aPinEndsWhenTheStoreHasGrownTooMuch() {
-    store.bytes += PinTable.GROWTH_BYTES_MAX;
+  void aReadViewEndsWhenTheStoreHasGrownTooMuch() {
+    store.bytes += ReadViewTable.GROWTH_BYTES_MAX;
     time.advance(Duration.ofSeconds(5));
-    assertSame(pin, table.get(ID).pin());
+    assertSame(readView, table.get(ID).readView());
     store.bytes++;
     assertClosedWithinASecond();
   }
 
   @Test
-  void aPinEndsWhenTheDiskFills() {
+  void aReadViewEndsWhenTheDiskFills() {
     hasDiskSpace.set(false);
     assertClosedWithinASecond();
   }
 
   @Test
-  void aPinEndsWithItsReplica() {
+  void aReadViewEndsWithItsReplica() {
     rows.close();
     assertClosedWithinASecond();
   }
@@ -97,7 +99,7 @@ class PinTableTest {
     assertEquals(
         Failure.SNAPSHOT_EXPIRED,
         assertThrows(CapstanException.class, () -> table.get(ID)).failure());
-    assertFalse(pin.retain());
+    assertFalse(readView.retain());
     assertEquals(0, time.pending());
   }
 

@@ -10,13 +10,13 @@ import java.util.List;
 import java.util.Map;
 
 /** A factory for sub-histories that contain selected operations with all their events. */
-final class Parts {
+final class Subhistories {
   private final History history;
 
   /** The index of the operation that each event belongs to. */
   private final List<Integer> operationOf = new ArrayList<>();
 
-  Parts(History history) {
+  Subhistories(History history) {
     this.history = history;
     Map<Integer, Integer> latest = new HashMap<>();
     int invoked = 0;

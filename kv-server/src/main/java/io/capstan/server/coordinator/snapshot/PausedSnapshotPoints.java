@@ -12,33 +12,34 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
 /**
- * The queue of this node's reads whose rows keep changing in several shards. One cut is taken at a
- * time, after the backoff that the shards demand, and serves all reads that were waiting when it
- * began. Thread-safe.
+ * The queue of this node's reads whose rows keep changing in several shards. One snapshot point is
+ * taken at a time, after the backoff that the shards demand, and serves all reads that were waiting
+ * when it began. Thread-safe.
  */
-final class PausedCuts {
-  private final PinCalls calls;
+final class PausedSnapshotPoints {
+  private final ViewCalls calls;
 
   // Guarded by this.
   private List<Reader> waiting = new ArrayList<>();
   private boolean running;
 
   private record Reader(
-      Map<Integer, Cut.Leader> leaders,
+      Map<Integer, SnapshotPoint.Leader> leaders,
       Duration limit,
       long deadlineNanos,
-      CompletableFuture<Optional<Cut>> result) {}
+      CompletableFuture<Optional<SnapshotPoint>> result) {}
 
-  PausedCuts(PinCalls calls) {
+  PausedSnapshotPoints(ViewCalls calls) {
     this.calls = calls;
   }
 
   /**
-   * Returns a later cut of at least the given shards, which the caller must close. Empty if a shard
-   * failed, which may be one that only another reader needs, or if no reader has time left.
+   * Returns a later snapshot point of at least the given shards, which the caller must close. Empty
+   * if a shard failed, which may be one that only another reader needs, or if no reader has time
+   * left.
    */
-  CompletionStage<Optional<Cut>> next(
-      Map<Integer, Cut.Leader> leaders, Duration limit, long deadlineNanos) {
+  CompletionStage<Optional<SnapshotPoint>> next(
+      Map<Integer, SnapshotPoint.Leader> leaders, Duration limit, long deadlineNanos) {
     Reader reader = new Reader(leaders, limit, deadlineNanos, new CompletableFuture<>());
     boolean starts;
     synchronized (this) {
@@ -47,7 +48,7 @@ final class PausedCuts {
       running = true;
     }
     if (starts) {
-      takeCut();
+      takePoint();
     }
     return reader.result;
   }
@@ -59,7 +60,7 @@ final class PausedCuts {
     return taken;
   }
 
-  private void takeCut() {
+  private void takePoint() {
     List<Reader> readers = takeWaiting();
     if (readers.isEmpty()) {
       return;
@@ -67,25 +68,25 @@ final class PausedCuts {
     long now = calls.ticker().nanos();
     if (readers.stream().allMatch(reader -> reader.deadlineNanos - now <= 0)) {
       readers.forEach(reader -> reader.result.complete(Optional.empty()));
-      takeCut();
+      takePoint();
       return;
     }
-    Map<Integer, Cut.Leader> leaders = new TreeMap<>();
+    Map<Integer, SnapshotPoint.Leader> leaders = new TreeMap<>();
     for (Reader reader : readers) {
       reader.leaders.forEach(
           (shard, leader) -> leaders.merge(shard, leader, (a, b) -> a.term() >= b.term() ? a : b));
     }
     Duration limit = Collections.max(readers.stream().map(Reader::limit).toList());
-    Cut cut = new Cut(calls, readers.size());
+    SnapshotPoint point = new SnapshotPoint(calls, readers.size());
     Futures.onCompletion(
-        cut.takePaused(leaders, limit),
+        point.takePaused(leaders, limit),
         (done, failure) -> {
-          calls.timers().schedule(failure == null ? cut.backoff() : limit, this::takeCut);
+          calls.timers().schedule(failure == null ? point.backoff() : limit, this::takePoint);
           for (Reader reader : readers) {
             if (failure != null) {
-              cut.close();
+              point.close();
             }
-            reader.result.complete(failure == null ? Optional.of(cut) : Optional.empty());
+            reader.result.complete(failure == null ? Optional.of(point) : Optional.empty());
           }
         });
   }

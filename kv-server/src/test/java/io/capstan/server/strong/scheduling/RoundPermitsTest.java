@@ -15,16 +15,16 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-class ShardTurnsTest {
+class RoundPermitsTest {
   private final AtomicLong now = new AtomicLong();
   private final ScheduledExecutorService timers = Threads.scheduler("test-timers");
   private final List<String> granted = new CopyOnWriteArrayList<>();
   private boolean saturated = true;
-  private final ShardTurns turns =
-      new ShardTurns(1, () -> saturated, new SharedTimeouts(now::get, timers), now::get);
-  private final ShardTurns.Turn a = turns.create(() -> granted.add("a"));
-  private final ShardTurns.Turn b = turns.create(() -> granted.add("b"));
-  private final ShardTurns.Turn c = turns.create(() -> granted.add("c"));
+  private final RoundPermits permits =
+      new RoundPermits(1, () -> saturated, new SharedTimeouts(now::get, timers), now::get);
+  private final RoundPermits.Permit a = permits.create(() -> granted.add("a"));
+  private final RoundPermits.Permit b = permits.create(() -> granted.add("b"));
+  private final RoundPermits.Permit c = permits.create(() -> granted.add("c"));
 
   @AfterEach
   void close() {
@@ -57,7 +57,7 @@ class ShardTurnsTest {
     assertTrue(a.acquire());
     assertFalse(b.acquire());
 
-    now.addAndGet(ShardTurns.WAIT_MAX.toNanos());
+    now.addAndGet(RoundPermits.WAIT_MAX.toNanos());
     Await.until("the wait ends", () -> granted.contains("b"));
     b.release();
 

@@ -21,7 +21,7 @@ import io.capstan.server.core.ShardTime;
 import io.capstan.server.core.transaction.Claim;
 import io.capstan.server.core.transaction.Steps;
 import io.capstan.server.storage.ScanOrder;
-import io.capstan.server.strong.apply.Pin;
+import io.capstan.server.strong.apply.ReadView;
 import io.capstan.server.strong.apply.RowReader;
 import io.capstan.v1.GetResult;
 import io.capstan.v1.ScanResult;
@@ -40,12 +40,12 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One read of a pin, with the committed intents overlaid on its rows. The reply also says whether
- * the result was current throughout the pin's window. Not thread-safe.
+ * One read of a view, with the committed intents overlaid on its rows. The reply also says whether
+ * the result was current throughout the view's window. Not thread-safe.
  */
-final class PinnedRows {
+final class ViewRows {
   private final Shard shard;
-  private final Pin pin;
+  private final ReadView readView;
   private final SnapshotCommand.Decisions decisions;
   private final SliceRange served;
   private final ShardTime time;
@@ -54,10 +54,14 @@ final class PinnedRows {
 
   private record CommittedWrite(Intent.Lock lock, CommitRecord commit) {}
 
-  PinnedRows(Shard shard, SliceRange initialSlices, Pin pin, SnapshotCommand.Decisions decisions) {
-    AppliedRecord applied = pin.applied();
+  ViewRows(
+      Shard shard,
+      SliceRange initialSlices,
+      ReadView readView,
+      SnapshotCommand.Decisions decisions) {
+    AppliedRecord applied = readView.applied();
     this.shard = shard;
-    this.pin = pin;
+    this.readView = readView;
     this.decisions = decisions;
     this.served = applied.hasOwnership() ? applied.getOwnership().getServed() : initialSlices;
     this.time = ShardTime.of(applied);
@@ -97,7 +101,7 @@ final class PinnedRows {
     int keyspace = range.getKeyspaceIncarnation();
     Predicate<ByteString> inSlices = SliceRanges.keyFilter(range.getSlices(), range.getHashTags());
     RowReader.Page stored =
-        pin.scan(
+        readView.scan(
             new RowReader.ScanRange(
                 keyspace,
                 ByteString.EMPTY,
@@ -127,7 +131,7 @@ final class PinnedRows {
   SnapshotReply all(SliceRange slices) {
     requireServed(SliceRanges.contains(served, slices));
     validate(row -> true);
-    markChanged(pin.window().hasEntries());
+    markChanged(readView.window().hasEntries());
     return reply.build();
   }
 
@@ -153,11 +157,11 @@ final class PinnedRows {
 
   /** Checks the window and the intents for the given rows, and collects their committed writes. */
   private void validate(Predicate<Claim.Key> rows) {
-    markChanged(pin.window().changedAny(rows));
+    markChanged(readView.window().changedAny(rows));
     Set<AttemptId> unknown = new HashSet<>(decisions.getUnknownList());
     Map<AttemptId, CommitRecord> commits = new HashMap<>();
     decisions.getCommitsList().forEach(commit -> commits.put(commit.getAttempt(), commit));
-    for (Intent intent : pin.intents()) {
+    for (Intent intent : readView.intents()) {
       AttemptId attempt = intent.getAttempt();
       for (Intent.Lock lock : intent.getLocksList()) {
         if (rows.test(keyOf(lock))) {
@@ -192,7 +196,7 @@ final class PinnedRows {
   }
 
   private @Nullable Row current(Claim.Key key) {
-    Row row = pin.get(key.keyspace(), key.key());
+    Row row = readView.get(key.keyspace(), key.key());
     for (CommittedWrite write : committed.getOrDefault(key, List.of())) {
       Effect effect = IntentEffects.of(write.lock, row, write.commit, time);
       if (!(effect instanceof Effect.None)) {
@@ -203,7 +207,7 @@ final class PinnedRows {
   }
 
   private GetResult found(Row row, boolean omitValue) {
-    markChanged(!row.isLiveAt(pin.window().timeMillis()));
+    markChanged(!row.isLiveAt(readView.window().timeMillis()));
     GetResult result = StrongReads.found(time.withWallExpiry(row));
     return omitValue ? result.toBuilder().clearValue().build() : result;
   }

@@ -4,11 +4,11 @@ import com.google.protobuf.ByteString;
 import io.capstan.error.CapstanException;
 
 /**
- * The detection of keys that a client has cut off at a {@code #}. That character starts a URL's
+ * The detection of keys that a client has truncated at a {@code #}. That character starts a URL's
  * fragment, which is never sent, and it ends every component of a tuple key.
  */
-public final class CutKeys {
-  private CutKeys() {}
+public final class TruncatedKeys {
+  private TruncatedKeys() {}
 
   /**
    * Refuses a URL that ends within a hash tag whose brace is not percent-encoded. Such a URL was

@@ -13,12 +13,14 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentSkipListMap;
 
-/** The read of a cut that a backup needs: each shard's log index and committed intents. */
-final class CutPositions {
+/**
+ * The read of a snapshot point that a backup needs: each shard's log index and committed intents.
+ */
+final class BackupPositions {
   /** The parts of each shard's position that the layout determines. */
   private final Map<Integer, CutPosition> expected = new TreeMap<>();
 
-  CutPositions(ShardLayout layout) {
+  BackupPositions(ShardLayout layout) {
     for (var part : SnapshotHandles.parts(layout)) {
       long lineage = Objects.requireNonNull(layout.find(part.getShard())).getLineage();
       expected.put(
@@ -35,20 +37,23 @@ final class CutPositions {
     return expected.keySet();
   }
 
-  /** Fails unless every pin serves its slices and has an empty window. */
-  CompletionStage<List<CutPosition>> read(Cut cut, PinReader pins) {
+  /** Fails unless every view serves its slices and has an empty window. */
+  CompletionStage<List<CutPosition>> read(SnapshotPoint point, ViewReader readViews) {
     Map<Integer, CutPosition> positions = new ConcurrentSkipListMap<>();
-    return PinCalls.each(
+    return ViewCalls.each(
             shards(),
-            shard -> read(shard, cut, pins).thenAccept(position -> positions.put(shard, position)))
+            shard ->
+                read(shard, point, readViews)
+                    .thenAccept(position -> positions.put(shard, position)))
         .thenApply(done -> List.copyOf(positions.values()));
   }
 
-  private CompletionStage<CutPosition> read(int shard, Cut cut, PinReader pins) {
+  private CompletionStage<CutPosition> read(int shard, SnapshotPoint point, ViewReader readViews) {
     CutPosition.Builder position = Objects.requireNonNull(expected.get(shard)).toBuilder();
-    cut.commitsOfIntents(shard).forEach(commit -> position.addCommits(commit.toByteString()));
+    point.commitsOfIntents(shard).forEach(commit -> position.addCommits(commit.toByteString()));
     var validation = SnapshotCommand.Hold.newBuilder().setSlices(position.getServed());
-    return pins.send(shard, SnapshotCommand.newBuilder().setHold(validation))
+    return readViews
+        .send(shard, SnapshotCommand.newBuilder().setHold(validation))
         .thenApply(reply -> position.setIndex(index(reply, position.getLineage())).build());
   }
 

@@ -26,9 +26,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Backups with writes and failures between their checkpoints and their cut. */
+/** Backups with writes and failures between their checkpoints and their snapshot point. */
 @Timeout(300)
-class BackupCutTest {
+class BackupPointTest {
   @TempDir private Path root;
   private final SteppedBackup tool = new SteppedBackup();
   private final HeldResolves resolves = new HeldResolves();
@@ -86,7 +86,7 @@ class BackupCutTest {
 
   @Test
   @Tag("slow")
-  void aNewKeyspaceAndASplitStartNewPassesAndHistoryIsCutToo() throws IOException {
+  void aNewKeyspaceAndASplitStartNewPassesAndHistoryIsAtThePointToo() throws IOException {
     try (Bank bank = bank(1, "--strong-shards=2")) {
       tool.before("TakeCut", 1, () -> bank.run(0, "keyspace", "create", "log", "--history", "1h"))
           .before("TakeCut", 2, () -> bank.run(0, "admin", "shard", "split", "0"))
@@ -134,18 +134,19 @@ class BackupCutTest {
 
   @Test
   @Tag("slow")
-  void anEarlierOrIncompleteCutIsRefusedAndReleasesTheCheckpoint() throws IOException {
+  void anEarlierOrIncompletePointIsRefusedAndReleasesTheCheckpoint() throws IOException {
     try (Bank bank = bank(1, "--strong-shards=2")) {
       bank.transfer(0, 1, 5);
       List<CutPosition> early = await(bank.admin().takeCut(bank.cluster(), "n0"));
       bank.transfer(0, 1, 5);
-      for (List<CutPosition> cut : List.of(early, List.<CutPosition>of())) {
+      for (List<CutPosition> point : List.of(early, List.<CutPosition>of())) {
         NodeCheckpoint checkpoint =
             await(bank.admin().checkpointBeforeCut(bank.cluster(), "n0", List.of(0, 1)));
         for (Failure expected : List.of(Failure.INVALID_ARGUMENT, Failure.UNAVAILABLE)) {
           assertEquals(
               expected,
-              assertThrows(CapstanException.class, () -> await(checkpoint.advance(cut))).failure());
+              assertThrows(CapstanException.class, () -> await(checkpoint.advance(point)))
+                  .failure());
         }
       }
     }
@@ -172,7 +173,7 @@ class BackupCutTest {
 
   @Test
   @Tag("slow")
-  void aFailedCutIsRepeatedWithoutNewCheckpoints() throws IOException {
+  void aFailedPointIsRepeatedWithoutNewCheckpoints() throws IOException {
     try (Bank bank = bank(1, "--strong-shards=2")) {
       Runnable election =
           () -> {
@@ -185,7 +186,7 @@ class BackupCutTest {
 
   @Test
   @Tag("slow")
-  void checkpointsAreKeptAliveDuringASlowCut() throws IOException {
+  void checkpointsAreKeptAliveDuringASlowPoint() throws IOException {
     try (Bank bank = bank(1, "--strong-shards=2")) {
       Runnable awaitKeepalive =
           () ->

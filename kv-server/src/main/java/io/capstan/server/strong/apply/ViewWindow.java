@@ -15,14 +15,14 @@ import java.util.Set;
 import java.util.function.Predicate;
 
 /**
- * The changes that a replica applied between a {@link Pin} and the request to confirm it. The
+ * The changes that a replica applied between a {@link ReadView} and the request to confirm it. The
  * queries may be used, by any thread, once the window has {@linkplain #end ended}.
  */
-public final class PinWindow {
+public final class ViewWindow {
   /** Beyond this many keys, all rows count as changed. */
   private static final int KEYS_MAX = 50_000;
 
-  private final Pins pins;
+  private final ReadViews readViews;
   private final List<Set<Claim.Key>> keys = new ArrayList<>();
   private final List<AttemptId> decided = new ArrayList<>();
   private int keyCount;
@@ -63,8 +63,8 @@ public final class PinWindow {
     }
   }
 
-  PinWindow(Pins pins) {
-    this.pins = pins;
+  ViewWindow(ReadViews readViews) {
+    this.readViews = readViews;
   }
 
   void add(Changes entry) {
@@ -89,19 +89,19 @@ public final class PinWindow {
   /** Lets a paused replica continue after a time, and keeps recording. */
   public void resumeAfter(Duration pause, Timers timers) {
     pauseNanos = pause.toNanos();
-    timers.schedule(pause, () -> pins.resume(this));
+    timers.schedule(pause, () -> readViews.resume(this));
   }
 
   /** Stops recording, and lets a paused replica continue. Idempotent. */
   public void end() {
-    pins.end(this);
+    readViews.end(this);
   }
 
   public boolean hasEntries() {
     return hasEntries;
   }
 
-  /** Returns true if an entry had to wait for the pin. */
+  /** Returns true if an entry had to wait for the view. */
   public boolean hasDelayed() {
     return delayed;
   }

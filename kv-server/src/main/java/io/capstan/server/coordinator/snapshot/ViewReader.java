@@ -4,11 +4,11 @@ import io.capstan.log.v1.SnapshotCommand;
 import io.capstan.log.v1.SnapshotReply;
 import java.util.concurrent.CompletionStage;
 
-/** The pins of one snapshot. */
+/** The views of one snapshot. */
 @FunctionalInterface
-interface PinReader {
+interface ViewReader {
   /**
-   * Sends a command to a shard's pin. The stage fails unless the reply is valid at the snapshot.
+   * Sends a command to a shard's view. The stage fails unless the reply is valid at the snapshot.
    */
   CompletionStage<SnapshotReply> send(int shard, SnapshotCommand.Builder command);
 }

@@ -14,45 +14,46 @@ import java.util.Optional;
 import java.util.TreeSet;
 
 /**
- * The division of an export into parts, the units of parallel work and of resumption. It reads few
- * rows.
+ * The division of an export into extents, the units of parallel work and of resumption. It reads
+ * few rows.
  */
-final class PartPlan {
-  private static final long PART_BYTES_MIN = 2 << 20;
+final class ExtentPlan {
+  private static final long EXTENT_BYTES_MIN = 2 << 20;
 
   /** Somewhat more than the size of the store's own files. */
-  private static final long PART_BYTES_MAX = 96 << 20;
+  private static final long EXTENT_BYTES_MAX = 96 << 20;
 
-  private static final int PARTS_WANTED = 16;
+  private static final int EXTENTS_WANTED = 16;
   private static final int DEPTH_MAX = 64;
 
   private final RocksCheckpoint checkpoint;
   private final RowStore.View view;
-  private final long partBytes;
+  private final long extentBytes;
   private final NavigableSet<byte[]> boundaries = new TreeSet<>(Arrays::compareUnsigned);
-  private final List<Part> parts = new ArrayList<>();
+  private final List<Part> extents = new ArrayList<>();
 
-  private PartPlan(RocksCheckpoint checkpoint, RowStore.View view, long totalBytes) {
+  private ExtentPlan(RocksCheckpoint checkpoint, RowStore.View view, long totalBytes) {
     this.checkpoint = checkpoint;
     this.view = view;
-    this.partBytes = Math.max(PART_BYTES_MIN, Math.min(PART_BYTES_MAX, totalBytes / PARTS_WANTED));
+    this.extentBytes =
+        Math.max(EXTENT_BYTES_MIN, Math.min(EXTENT_BYTES_MAX, totalBytes / EXTENTS_WANTED));
     boundaries.addAll(checkpoint.fileBoundaries());
   }
 
-  /** Returns disjoint parts that cover the sorted ranges. */
+  /** Returns disjoint extents that cover the sorted ranges. */
   static List<Part> of(RocksCheckpoint checkpoint, List<KeyRange> ranges) {
     try (RowStore.View view = checkpoint.view()) {
-      PartPlan plan =
-          new PartPlan(checkpoint, view, ranges.stream().mapToLong(checkpoint::bytes).sum());
+      ExtentPlan plan =
+          new ExtentPlan(checkpoint, view, ranges.stream().mapToLong(checkpoint::bytes).sum());
       ranges.forEach(range -> plan.divide(range, 0));
-      return plan.parts;
+      return plan.extents;
     }
   }
 
   private void divide(KeyRange range, int depth) {
     long bytes = checkpoint.bytes(range);
     Optional<byte[]> middle =
-        bytes <= partBytes || depth == DEPTH_MAX ? Optional.empty() : middle(range);
+        bytes <= extentBytes || depth == DEPTH_MAX ? Optional.empty() : middle(range);
     if (middle.isPresent()) {
       divide(new KeyRange(range.from(), middle.get()), depth + 1);
       divide(new KeyRange(middle.get(), range.to()), depth + 1);
@@ -94,25 +95,25 @@ final class PartPlan {
     return Optional.of(middle);
   }
 
-  private void add(Part part) {
-    int last = parts.size() - 1;
-    if (last >= 0 && mayJoin(parts.get(last), part)) {
-      Part before = parts.get(last);
-      parts.set(
+  private void add(Part extent) {
+    int last = extents.size() - 1;
+    if (last >= 0 && mayJoin(extents.get(last), extent)) {
+      Part before = extents.get(last);
+      extents.set(
           last,
           before.toBuilder()
-              .setTo(part.getTo())
-              .setBytes(before.getBytes() + part.getBytes())
+              .setTo(extent.getTo())
+              .setBytes(before.getBytes() + extent.getBytes())
               .build());
     } else {
-      parts.add(part);
+      extents.add(extent);
     }
   }
 
   /** A file that spans a gap overlaps other data and is compacted again, so it must be small. */
   private boolean mayJoin(Part first, Part second) {
     boolean sameKind = first.getFrom().byteAt(0) == second.getFrom().byteAt(0);
-    long limit = first.getTo().equals(second.getFrom()) ? partBytes : PART_BYTES_MIN;
+    long limit = first.getTo().equals(second.getFrom()) ? extentBytes : EXTENT_BYTES_MIN;
     return sameKind && first.getBytes() + second.getBytes() <= limit;
   }
 }

@@ -14,7 +14,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.IntFunction;
 
 /** The delivery of snapshot commands to shards. Thread-safe. */
-record PinCalls(ShardCalls shards, Ticker ticker, Timers timers) {
+record ViewCalls(ShardCalls shards, Ticker ticker, Timers timers) {
   static final Duration RELEASE_TIMEOUT = Duration.ofSeconds(2);
 
   private static final SnapshotCommand TICK = SnapshotCommand.newBuilder().setTick(true).build();
@@ -30,7 +30,7 @@ record PinCalls(ShardCalls shards, Ticker ticker, Timers timers) {
     return each(ticked, shard -> send(shard, TICK, deadlineNanos));
   }
 
-  /** Sends a release, which never fails, because an unreachable node lets the pin expire. */
+  /** Sends a release, which never fails, because an unreachable node lets the view expire. */
   CompletionStage<Boolean> release(int shard, String node, long id) {
     return release(
         shard, SnapshotCommand.newBuilder().setId(id).setNode(node).setRelease(true).build());

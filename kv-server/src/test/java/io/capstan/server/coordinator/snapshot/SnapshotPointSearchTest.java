@@ -15,15 +15,15 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Cuts of two distant shards that apply entries whenever they are not paused. */
-class CutSearchTest {
+/** Snapshot points of two distant shards that apply entries whenever they are not paused. */
+class SnapshotPointSearchTest {
   private final FakeTimers time = new FakeTimers();
   private final Map<Integer, Long> pausedUntilNanos = new HashMap<>();
   private final Map<Integer, Boolean> changed = new HashMap<>();
 
   @ParameterizedTest
   @ValueSource(ints = {2, 300, 600, 1000})
-  void busyShardsGetACutAtAnyRoundTrip(int millis) {
+  void busyShardsGetAPointAtAnyRoundTrip(int millis) {
     Duration oneWay = Duration.ofMillis(millis / 2);
     ShardCalls shards =
         (shard, command, deadline) ->
@@ -34,17 +34,17 @@ class CutSearchTest {
                             .setSnapshot(reply(shard, command.getSnapshot()))
                             .build())
                 .thenCompose(outcome -> time.delay(oneWay).thenApply(returned -> outcome));
-    var calls = new PinCalls(shards, time, time);
+    var calls = new ViewCalls(shards, time, time);
     Set<Integer> both = Set.of(0, 1);
     var search =
-        new CutSearch<>(
+        new SnapshotPointSearch<>(
             calls,
-            new PausedCuts(calls),
+            new PausedSnapshotPoints(calls),
             both,
             0,
             time.nanos() + Duration.ofSeconds(20).toNanos(),
-            (cut, pins) ->
-                PinCalls.each(both, shard -> pins.send(shard, SnapshotCommand.newBuilder()))
+            (point, readViews) ->
+                ViewCalls.each(both, shard -> readViews.send(shard, SnapshotCommand.newBuilder()))
                     .thenApply(valid -> true));
 
     var found = search.run().toCompletableFuture();

@@ -7,19 +7,19 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 
 /**
- * The operations of a pack that wait for the same read point, log entry or quorum. Each part is
+ * The operations of a pack that wait for the same read point, log entry or quorum. Each subpack is
  * admitted and answered separately, so that it can neither delay nor fail another.
  *
  * @param work executes the operations. Its response lists them in the order of {@code positions}
  */
-public record PackPart<R>(PackPositions positions, Supplier<CompletionStage<R>> work) {
-  /** Returns a part whose response is already known. */
-  public static <R> PackPart<R> of(PackPositions positions, R response) {
-    return new PackPart<>(positions, () -> CompletableFuture.completedFuture(response));
+public record Subpack<R>(PackPositions positions, Supplier<CompletionStage<R>> work) {
+  /** Returns a subpack whose response is already known. */
+  public static <R> Subpack<R> of(PackPositions positions, R response) {
+    return new Subpack<>(positions, () -> CompletableFuture.completedFuture(response));
   }
 
-  /** Returns the only part of a pack whose response is already known. */
-  public static <R> List<PackPart<R>> whole(int size, R response) {
+  /** Returns the only subpack of a pack whose response is already known. */
+  public static <R> List<Subpack<R>> whole(int size, R response) {
     return List.of(of(PackPositions.all(size), response));
   }
 
@@ -32,8 +32,8 @@ public record PackPart<R>(PackPositions positions, Supplier<CompletionStage<R>> 
     }
   }
 
-  /** Returns this part with a conversion of its failure to a response. */
-  public PackPart<R> recovering(Function<Throwable, R> response) {
-    return new PackPart<>(positions, () -> start().exceptionally(response));
+  /** Returns this subpack with a conversion of its failure to a response. */
+  public Subpack<R> recovering(Function<Throwable, R> response) {
+    return new Subpack<>(positions, () -> start().exceptionally(response));
   }
 }

@@ -14,13 +14,13 @@ import org.junit.jupiter.api.Timeout;
 
 /** The ordering of steps that arrive while a step of term 1 is running. */
 @Timeout(60)
-class TermTurnTest {
-  private final TermTurn turn = new TermTurn();
+class TermLockTest {
+  private final TermLock termLock = new TermLock();
   private final CountDownLatch released = new CountDownLatch(1);
   private final List<String> ended = new CopyOnWriteArrayList<>();
 
   private Thread start(long term, String name) {
-    Thread thread = Threads.daemon(name, () -> turn.run(term, () -> ended.add(name)));
+    Thread thread = Threads.daemon(name, () -> termLock.run(term, () -> ended.add(name)));
     thread.start();
     return thread;
   }
@@ -39,7 +39,7 @@ class TermTurnTest {
           await(released);
           return ended.add("first");
         };
-    Threads.daemon("first", () -> turn.run(1, step)).start();
+    Threads.daemon("first", () -> termLock.run(1, step)).start();
     await(running);
   }
 
@@ -77,7 +77,7 @@ class TermTurnTest {
         () -> {
           throw new IllegalStateException();
         };
-    assertThrows(IllegalStateException.class, () -> turn.run(1, failing));
+    assertThrows(IllegalStateException.class, () -> termLock.run(1, failing));
     start(2, "next").join();
     assertEquals(List.of("next"), ended);
   }

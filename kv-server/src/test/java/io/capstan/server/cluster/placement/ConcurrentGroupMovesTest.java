@@ -8,7 +8,7 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 
 /** The limits on concurrent moves of Raft groups. */
-class GroupTurnsTest {
+class ConcurrentGroupMovesTest {
   private final List<Shard> groups =
       List.of(
           Shard.newBuilder().setLineage(1).addReplicas("n1").build(),

@@ -12,11 +12,11 @@ import java.util.function.BooleanSupplier;
  * Admission of replication rounds across a node's shards while its CPUs are saturated.
  *
  * <p>A round costs as much as dozens of the requests in it. Independent shards would spend the CPU
- * on many small rounds, so they take turns in arrival order, and their batches grow meanwhile. No
+ * on many small rounds, so they get permits in arrival order, and their batches grow meanwhile. No
  * shard waits while there is CPU to spare, or for longer than a fixed limit, so a stalled shard
  * cannot block the others. Thread-safe; never blocks.
  */
-public final class ShardTurns {
+public final class RoundPermits {
   static final Duration WAIT_MAX = Duration.ofMillis(50);
 
   private final int roundsMax;
@@ -25,36 +25,36 @@ public final class ShardTurns {
   private final Ticker ticker;
 
   // Guarded by this.
-  private final Set<Turn> holders = new HashSet<>();
-  private final Set<Turn> waiting = new LinkedHashSet<>();
+  private final Set<Permit> holders = new HashSet<>();
+  private final Set<Permit> waiting = new LinkedHashSet<>();
 
   /** Creates the admission for at most {@code roundsMax} rounds in flight. */
-  ShardTurns(int roundsMax, BooleanSupplier saturated, SharedTimeouts alarms, Ticker ticker) {
+  RoundPermits(int roundsMax, BooleanSupplier saturated, SharedTimeouts alarms, Ticker ticker) {
     this.roundsMax = roundsMax;
     this.saturated = saturated;
     this.alarms = alarms;
     this.ticker = ticker;
   }
 
-  /** Creates a shard's turn. {@code granted} runs at the end of each wait, and must not block. */
-  public Turn create(Runnable granted) {
-    return new Turn(granted);
+  /** Creates a shard's permit. {@code granted} runs at the end of each wait, and must not block. */
+  public Permit create(Runnable granted) {
+    return new Permit(granted);
   }
 
   /** One shard's permission to have a round in flight. */
-  public final class Turn {
+  public final class Permit {
     private final Runnable granted;
     private final Alarm timeout;
     private long heldSinceNanos;
 
-    private Turn(Runnable granted) {
+    private Permit(Runnable granted) {
       this.granted = granted;
       this.timeout = alarms.create(this::endWait);
     }
 
-    /** Returns true if the shard holds its turn, and otherwise waits in line for it. */
+    /** Returns true if the shard holds its permit, and otherwise waits in line for it. */
     public boolean acquire() {
-      synchronized (ShardTurns.this) {
+      synchronized (RoundPermits.this) {
         if (holders.contains(this)) {
           return true;
         }
@@ -68,10 +68,10 @@ public final class ShardTurns {
       }
     }
 
-    /** Releases the turn, if the shard holds it. */
+    /** Releases the permit, if the shard holds it. */
     public void release() {
-      Turn next;
-      synchronized (ShardTurns.this) {
+      Permit next;
+      synchronized (RoundPermits.this) {
         holders.remove(this);
         if (holders.size() >= roundsMax || waiting.isEmpty()) {
           return;
@@ -83,7 +83,7 @@ public final class ShardTurns {
     }
 
     private void endWait() {
-      synchronized (ShardTurns.this) {
+      synchronized (RoundPermits.this) {
         if (!waiting.contains(this)) {
           return;
         }

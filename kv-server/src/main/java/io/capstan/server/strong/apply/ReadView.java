@@ -12,10 +12,11 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A replica's rows, intents and commit records between two entries (protocols/snapshots.md R25).
- * Expiries are in shard time. Reads fail like those of {@link ShardRows}. Thread-safe.
+ * A read view: a replica's rows, intents and commit records between two entries
+ * (protocols/snapshots.md R25). Expiries are in shard time. Reads fail like those of {@link
+ * ShardRows}. Thread-safe.
  */
-public final class Pin implements AutoCloseable {
+public final class ReadView implements AutoCloseable {
   /** The treatment of later entries. */
   public enum Mode {
     /** Ignores them. */
@@ -31,17 +32,17 @@ public final class Pin implements AutoCloseable {
   private final RowStore.View view;
   private final List<Intent> intents;
   private final List<CommitRecord> commits;
-  private final PinWindow window;
+  private final ViewWindow window;
   private final AtomicInteger references = new AtomicInteger(1);
   private volatile @Nullable AppliedRecord applied;
 
-  Pin(ShardRows rows, RowStore store) {
+  ReadView(ShardRows rows, RowStore store) {
     PendingTransactions transactions = rows.transactions();
     this.rows = rows;
     this.store = store;
     this.intents = transactions.locks().intents();
     this.commits = transactions.commits();
-    this.window = new PinWindow(transactions.pins());
+    this.window = new ViewWindow(transactions.readViews());
     this.view = store.snapshot();
   }
 
@@ -53,7 +54,7 @@ public final class Pin implements AutoCloseable {
     return commits;
   }
 
-  public PinWindow window() {
+  public ViewWindow window() {
     return window;
   }
 
@@ -72,22 +73,22 @@ public final class Pin implements AutoCloseable {
     return rows.stored(view, keyspaceIncarnation, key);
   }
 
-  /** Returns a page of the rows that were live when the pin was taken. */
+  /** Returns a page of the rows that were live when the view was taken. */
   public RowReader.Page scan(RowReader.ScanRange range, RowReader.ScanLimit limit) {
     return rows.scan(view, range, limit, new ShardTime(applied().getShardTimeMillis(), 0, 0));
   }
 
-  /** Returns true if the replica has been replaced or removed, which ends its pins. */
+  /** Returns true if the replica has been replaced or removed, which ends its views. */
   public boolean isLost() {
     return rows.isClosed();
   }
 
-  /** Returns the size of the node's store, which keeps overwritten rows while it is pinned. */
+  /** Returns the size of the node's store, which keeps overwritten rows while a view is open. */
   public long storeBytes() {
     return store.fileBytes();
   }
 
-  /** Adds an owner, who must also close the pin. Returns false if it is already closed. */
+  /** Adds an owner, who must also close the view. Returns false if it is already closed. */
   public boolean retain() {
     return references.getAndUpdate(count -> count == 0 ? 0 : count + 1) > 0;
   }

@@ -16,15 +16,15 @@ import io.capstan.ring.SliceRanges;
 import io.capstan.server.core.Commands;
 import io.capstan.server.storage.MemoryRowStore;
 import io.capstan.server.storage.RowStore;
-import io.capstan.server.strong.apply.Pin;
+import io.capstan.server.strong.apply.ReadView;
 import io.capstan.server.strong.apply.Replica;
 import io.capstan.server.strong.apply.ShardRows;
 import io.capstan.v1.Shard;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** The validation of a pinned row that expires at 100 ms. */
-class PinnedRowsTest {
+/** The validation of a row in a read view that expires at 100 ms. */
+class ViewRowsTest {
   private static final ByteString KEY = Commands.text("lease");
 
   private final RowStore store = new MemoryRowStore();
@@ -63,11 +63,11 @@ class PinnedRowsTest {
 
   private SnapshotReply read() {
     var key = SnapshotCommand.Key.newBuilder().setKeyspaceIncarnation(Replica.KEYSPACE).setKey(KEY);
-    try (Pin pin = rows.pin(Pin.Mode.PIVOT).toCompletableFuture().join()) {
-      return new PinnedRows(
+    try (ReadView readView = rows.openView(ReadView.Mode.PIVOT).toCompletableFuture().join()) {
+      return new ViewRows(
               Shard.getDefaultInstance(),
               SliceRanges.ALL,
-              pin,
+              readView,
               SnapshotCommand.Decisions.getDefaultInstance())
           .get(List.of(key.build()));
     }

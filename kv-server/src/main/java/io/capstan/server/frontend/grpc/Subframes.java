@@ -4,19 +4,19 @@ import io.capstan.limits.Limits;
 import io.capstan.v1.RequestFrame;
 
 /**
- * The division of a very large frame into parts, which a pipeline starts like separate frames. Its
- * backpressure then applies within the frame, and other clients get their turn on the workers. Not
- * thread-safe.
+ * The division of a very large frame into subframes, which a pipeline starts like separate frames.
+ * Its backpressure then applies within the frame, and other clients get their share of the workers.
+ * Not thread-safe.
  */
-final class FrameParts {
-  /** The number of operations at which a part ends. The Java client's frames are smaller. */
+final class Subframes {
+  /** The number of operations at which a subframe ends. The Java client's frames are smaller. */
   static final int OPERATIONS_MAX = 1024;
 
   private final RequestFrame frame;
   private int index;
   private int position;
 
-  FrameParts(RequestFrame frame) {
+  Subframes(RequestFrame frame) {
     this.frame = frame;
   }
 
@@ -25,13 +25,13 @@ final class FrameParts {
   }
 
   RequestFrame next() {
-    RequestFrame.Builder part = RequestFrame.newBuilder().setContext(frame.getContext());
+    RequestFrame.Builder subframe = RequestFrame.newBuilder().setContext(frame.getContext());
     for (int operations = 0; operations < OPERATIONS_MAX && hasNext(); ) {
       RequestFrame.Item item = nextItem();
-      part.addItems(item);
+      subframe.addItems(item);
       operations += PackedItems.operations(item);
     }
-    return part.build();
+    return subframe.build();
   }
 
   /** Returns the next item, or the next operation of an item that is too large to serve packed. */

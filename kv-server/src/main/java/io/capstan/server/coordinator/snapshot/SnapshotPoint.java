@@ -4,7 +4,7 @@ import io.capstan.log.v1.AttemptId;
 import io.capstan.log.v1.CommitRecord;
 import io.capstan.log.v1.SnapshotCommand;
 import io.capstan.log.v1.SnapshotReply;
-import io.capstan.server.strong.apply.Pins;
+import io.capstan.server.strong.apply.ReadViews;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -18,69 +18,72 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * One pin in each of several shards, whose windows have an instant in common. Whatever did not
- * change in its window was current at that instant.
+ * One read view in each of several shards, whose windows have an instant in common. Whatever did
+ * not change in its window was current at that instant.
  *
  * <p>For example, a client reads key a in shard 0 and key b in shard 1. Both are 0, and shard 0 is
  * the pivot. {@code SnapshotReadsTest} runs the same steps.
  *
  * <pre>
- * step  event                                   pin of 0   pin of 1   window of 1
- * 1     shard 1 opens its pin and its window               b = 0
+ * step  event                                   view of 0  view of 1  window of 1
+ * 1     shard 1 opens its view and its window              b = 0
  * 2     a writer sets b = 1                                b = 0      b
  * 3     the writer then sets a = 1                         b = 0      b
- * 4     shard 0 opens its pin: the instant      a = 1      b = 0      b
+ * 4     shard 0 opens its view: the instant     a = 1      b = 0      b
  * 5     both confirm, and the window ends       a = 1      b = 0      b
  * </pre>
  *
- * <p>The pins show a = 1 and b = 0, a state that never existed. Shard 1 finds b in its window and
- * reports the change, so {@link CutSearch} tries again with shard 1 as the pivot, and reads a = 1
- * and b = 1. Had step 2 written another key of shard 1, b would still have been 0 at step 4, and
- * the first result would have been valid. A pivot needs no window, so one busy shard never forces a
- * {@linkplain #takePaused pause}.
+ * <p>The views show a = 1 and b = 0, a state that never existed. Shard 1 finds b in its window and
+ * reports the change, so {@link SnapshotPointSearch} tries again with shard 1 as the pivot, and
+ * reads a = 1 and b = 1. Had step 2 written another key of shard 1, b would still have been 0 at
+ * step 4, and the first result would have been valid. A pivot needs no window, so one busy shard
+ * never forces a {@linkplain #takePaused pause}.
  *
  * <p>Thread-safe; every user must close it.
  */
-final class Cut implements AutoCloseable {
+final class SnapshotPoint implements AutoCloseable {
   private static final SnapshotCommand CONFIRM =
       SnapshotCommand.newBuilder().setConfirm(true).build();
 
   /** The time for the leadership confirmations after a pause, which other readers wait for. */
   private static final Duration CONFIRM_TIMEOUT = Duration.ofSeconds(2);
 
-  private final PinCalls calls;
-  private final Map<Integer, SnapshotReply> pins = new ConcurrentSkipListMap<>();
+  private final ViewCalls calls;
+  private final Map<Integer, SnapshotReply> readViews = new ConcurrentSkipListMap<>();
   private final Map<AttemptId, CommitRecord> commits = new ConcurrentHashMap<>();
   private final Set<AttemptId> decidedInWindow = ConcurrentHashMap.newKeySet();
   private final Map<Integer, Long> fastestCallNanos = new ConcurrentHashMap<>();
   private final AtomicLong backoffNanos = new AtomicLong();
   private final AtomicInteger users;
 
-  /** The node that took a pin, and the term in which it led. */
+  /** The node that opened a view, and the term in which it led. */
   record Leader(String node, long term) {}
 
-  Cut(PinCalls calls, int users) {
+  SnapshotPoint(ViewCalls calls, int users) {
     this.calls = calls;
     this.users = new AtomicInteger(users);
   }
 
   /**
-   * Pins the shards without delaying any writer. The instant is that of the pivot's pin. The caller
-   * must {@link #confirm} the pins before it reads them.
+   * Opens views of the shards without delaying any writer. The instant is that of the pivot's view.
+   * The caller must {@link #confirm} the views before it reads them.
    */
-  CompletionStage<?> pinAround(int pivot, Set<Integer> shards, long deadlineNanos) {
+  CompletionStage<?> openAround(int pivot, Set<Integer> shards, long deadlineNanos) {
     List<Integer> others = shards.stream().filter(shard -> shard != pivot).toList();
-    return PinCalls.each(
+    return ViewCalls.each(
             others, shard -> open(shard, "", SnapshotCommand.Open.newBuilder(), deadlineNanos))
         .thenCompose(
             done ->
                 open(pivot, "", SnapshotCommand.Open.newBuilder().setPivot(true), deadlineNanos));
   }
 
-  /** Takes the cut while the leaders apply no entries, for one round trip or at most the limit. */
+  /**
+   * Takes the snapshot point while the leaders apply no entries, for one round trip or at most the
+   * limit.
+   */
   CompletionStage<?> takePaused(Map<Integer, Leader> leaders, Duration limit) {
     long endNanos = calls.ticker().nanos() + limit.toNanos();
-    return PinCalls.each(
+    return ViewCalls.each(
             leaders.keySet(),
             shard -> {
               Leader leader = Objects.requireNonNull(leaders.get(shard));
@@ -95,19 +98,19 @@ final class Cut implements AutoCloseable {
     return timed(
             shard, SnapshotCommand.newBuilder().setNode(node).setOpen(open).build(), deadlineNanos)
         .thenAccept(
-            pin -> {
-              pins.put(shard, pin);
-              pin.getCommitsList().forEach(commit -> commits.put(commit.getAttempt(), commit));
+            readView -> {
+              readViews.put(shard, readView);
+              readView.getCommitsList().forEach(commit -> commits.put(commit.getAttempt(), commit));
             });
   }
 
-  /** Ends the windows, and fails unless each pin's node still leads in the same term. */
+  /** Ends the windows, and fails unless each view's node still leads in the same term. */
   CompletionStage<?> confirm(long deadlineNanos) {
-    return PinCalls.each(
-        pins.keySet(),
+    return ViewCalls.each(
+        readViews.keySet(),
         shard ->
             calls
-                .send(shard, toPin(shard, CONFIRM.toBuilder()), deadlineNanos)
+                .send(shard, toView(shard, CONFIRM.toBuilder()), deadlineNanos)
                 .thenAccept(
                     window -> {
                       decidedInWindow.addAll(window.getDecidedList());
@@ -115,18 +118,19 @@ final class Cut implements AutoCloseable {
                     }));
   }
 
-  /** Sends a command to a shard's pin, with the status of the pin's intents. */
+  /** Sends a command to a shard's view, with the status of the view's intents. */
   CompletionStage<SnapshotReply> send(
       int shard, SnapshotCommand.Builder command, long deadlineNanos) {
-    for (AttemptId attempt : pin(shard).getIntentsList()) {
+    for (AttemptId attempt : readView(shard).getIntentsList()) {
       CommitRecord commit = commits.get(attempt);
       if (commit != null) {
         command.getDecisionsBuilder().addCommits(commit);
-      } else if (!pins.containsKey(attempt.getPrimary()) || decidedInWindow.contains(attempt)) {
+      } else if (!readViews.containsKey(attempt.getPrimary())
+          || decidedInWindow.contains(attempt)) {
         command.getDecisionsBuilder().addUnknown(attempt);
       }
     }
-    return timed(shard, toPin(shard, command), deadlineNanos);
+    return timed(shard, toView(shard, command), deadlineNanos);
   }
 
   private CompletionStage<SnapshotReply> timed(
@@ -142,35 +146,41 @@ final class Cut implements AutoCloseable {
   /** Returns the longest useful pause of these shards, which must outlast a round trip to each. */
   long pauseNanosMax() {
     long roundTrip = fastestCallNanos.values().stream().reduce(0L, Math::max);
-    return Math.min(Pins.PAUSE_MAX.toNanos() + 2 * roundTrip, Pins.DISTANT_PAUSE_MAX.toNanos());
+    return Math.min(
+        ReadViews.PAUSE_MAX.toNanos() + 2 * roundTrip, ReadViews.DISTANT_PAUSE_MAX.toNanos());
   }
 
-  private SnapshotCommand toPin(int shard, SnapshotCommand.Builder command) {
-    return command.setId(pin(shard).getId()).setNode(pin(shard).getNode()).build();
+  private SnapshotCommand toView(int shard, SnapshotCommand.Builder command) {
+    return command.setId(readView(shard).getId()).setNode(readView(shard).getNode()).build();
   }
 
-  private SnapshotReply pin(int shard) {
-    return Objects.requireNonNull(pins.get(shard));
+  private SnapshotReply readView(int shard) {
+    return Objects.requireNonNull(readViews.get(shard));
   }
 
-  /** Returns the commit records of the intents in a shard's pin. */
+  /** Returns the commit records of the intents in a shard's view. */
   List<CommitRecord> commitsOfIntents(int shard) {
-    return pin(shard).getIntentsList().stream().map(commits::get).filter(Objects::nonNull).toList();
+    return readView(shard).getIntentsList().stream()
+        .map(commits::get)
+        .filter(Objects::nonNull)
+        .toList();
   }
 
   String node(int shard) {
-    return pin(shard).getNode();
+    return readView(shard).getNode();
   }
 
   Map<Integer, Leader> leaders() {
     Map<Integer, Leader> leaders = new TreeMap<>();
-    pins.forEach((shard, pin) -> leaders.put(shard, new Leader(pin.getNode(), pin.getTerm())));
+    readViews.forEach(
+        (shard, readView) ->
+            leaders.put(shard, new Leader(readView.getNode(), readView.getTerm())));
     return leaders;
   }
 
-  /** Returns the latest shard time of any pin, as wall-clock time. */
+  /** Returns the latest shard time of any view, as wall-clock time. */
   long timeMillis() {
-    return pins.values().stream().mapToLong(SnapshotReply::getTimeMillis).max().orElse(0);
+    return readViews.values().stream().mapToLong(SnapshotReply::getTimeMillis).max().orElse(0);
   }
 
   /** Returns the time for which the shards must not be paused again. */
@@ -181,7 +191,8 @@ final class Cut implements AutoCloseable {
   @Override
   public void close() {
     if (users.decrementAndGet() == 0) {
-      pins.forEach((shard, pin) -> calls.release(shard, pin.getNode(), pin.getId()));
+      readViews.forEach(
+          (shard, readView) -> calls.release(shard, readView.getNode(), readView.getId()));
     }
   }
 }

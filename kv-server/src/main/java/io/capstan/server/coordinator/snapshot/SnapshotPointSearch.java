@@ -14,22 +14,24 @@ import java.util.function.BiFunction;
 import java.util.function.Supplier;
 
 /**
- * The attempts of one read to find a cut at which its result is valid. It first delays no writer,
- * which succeeds if the rows change in at most one shard, and otherwise joins a paused cut.
- * Attempts run one after another.
+ * The attempts of one read to find a snapshot point at which its result is valid. It first delays
+ * no writer, which succeeds if the rows change in at most one shard, and otherwise joins a paused
+ * snapshot point. Attempts run one after another.
  *
  * @param <T> the result of the read
  */
-final class CutSearch<T> {
+final class SnapshotPointSearch<T> {
   private static final Duration PAUSE_LIMIT_MIN = Duration.ofMillis(20);
 
-  /** The delay per paused cut that failed, such as on an intent that awaits its recovery. */
+  /**
+   * The delay per paused snapshot point that failed, such as on an intent that awaits its recovery.
+   */
   private static final Duration RETRY_DELAY = Duration.ofMillis(5);
 
-  private final PinCalls calls;
-  private final PausedCuts paused;
+  private final ViewCalls calls;
+  private final PausedSnapshotPoints paused;
   private final Set<Integer> shards;
-  private final BiFunction<Cut, PinReader, CompletionStage<T>> read;
+  private final BiFunction<SnapshotPoint, ViewReader, CompletionStage<T>> read;
   private final long deadlineNanos;
   private int pivot;
   private boolean hasMovedPivot;
@@ -42,13 +44,13 @@ final class CutSearch<T> {
   private final Set<Integer> unknownPrimaries = new ConcurrentSkipListSet<>();
 
   /** Creates a search. The read must not complete before all commands that it has sent. */
-  CutSearch(
-      PinCalls calls,
-      PausedCuts paused,
+  SnapshotPointSearch(
+      ViewCalls calls,
+      PausedSnapshotPoints paused,
       Set<Integer> shards,
       int preferredPivot,
       long deadlineNanos,
-      BiFunction<Cut, PinReader, CompletionStage<T>> read) {
+      BiFunction<SnapshotPoint, ViewReader, CompletionStage<T>> read) {
     this.calls = calls;
     this.paused = paused;
     this.shards = new TreeSet<>(shards);
@@ -62,18 +64,23 @@ final class CutSearch<T> {
     if (deadlineNanos - startNanos <= 0) {
       return CompletableFuture.failedFuture(noSnapshot());
     }
-    Cut cut = new Cut(calls, 1);
+    SnapshotPoint point = new SnapshotPoint(calls, 1);
     return attempt(
-        cut,
-        cut.pinAround(pivot, shards, deadlineNanos).thenCompose(pinned -> confirm(cut)),
-        () -> retry(cut, calls.ticker().nanos() - startNanos));
+        point,
+        point.openAround(pivot, shards, deadlineNanos).thenCompose(opened -> confirm(point)),
+        () -> retry(point, calls.ticker().nanos() - startNanos));
   }
 
-  private CompletionStage<?> confirm(Cut cut) {
-    return cut.confirm(deadlineNanos).whenComplete((done, failure) -> lostLeader = failure != null);
+  private CompletionStage<?> confirm(SnapshotPoint point) {
+    return point
+        .confirm(deadlineNanos)
+        .whenComplete((done, failure) -> lostLeader = failure != null);
   }
 
-  /** Takes one more cut after a failed confirmation, because new pins find a leader's successor. */
+  /**
+   * Takes one more snapshot point after a failed confirmation, because new views find a leader's
+   * successor.
+   */
   private CompletionStage<T> failOver(Throwable failure) {
     if (!lostLeader || hasFailedOver || deadlineNanos - calls.ticker().nanos() <= 0) {
       return CompletableFuture.failedFuture(retryableIfExpired(failure));
@@ -83,25 +90,26 @@ final class CutSearch<T> {
   }
 
   private CompletionStage<T> attempt(
-      Cut cut, CompletionStage<?> taken, Supplier<CompletionStage<T>> retry) {
+      SnapshotPoint point, CompletionStage<?> taken, Supplier<CompletionStage<T>> retry) {
     changed.clear();
     unknownPrimaries.clear();
     return taken
         .thenCompose(
             done ->
                 read.apply(
-                    cut,
+                    point,
                     (shard, command) ->
-                        cut.send(shard, command, deadlineNanos)
+                        point
+                            .send(shard, command, deadlineNanos)
                             .thenApply(reply -> validated(shard, reply))))
-        .whenComplete((result, failure) -> cut.close())
+        .whenComplete((result, failure) -> point.close())
         .exceptionallyCompose(
             failure ->
                 changed.isEmpty() && unknownPrimaries.isEmpty() ? failOver(failure) : retry.get());
   }
 
   private SnapshotReply validated(int shard, SnapshotReply reply) {
-    if (PinnedRows.isValid(reply)) {
+    if (ViewRows.isValid(reply)) {
       return reply;
     }
     if (reply.getChanged()) {
@@ -111,7 +119,7 @@ final class CutSearch<T> {
     throw noSnapshot();
   }
 
-  private CompletionStage<T> retry(Cut failed, long tookNanos) {
+  private CompletionStage<T> retry(SnapshotPoint failed, long tookNanos) {
     if (shards.addAll(unknownPrimaries)) {
       return run();
     }
@@ -129,10 +137,11 @@ final class CutSearch<T> {
             Duration.ofNanos(Math.min(limitNanos, failed.pauseNanosMax())),
             deadlineNanos)
         .thenCompose(
-            cut ->
-                cut.isEmpty()
+            point ->
+                point.isEmpty()
                     ? startOver()
-                    : attempt(cut.get(), CompletableFuture.completedFuture(true), this::startOver));
+                    : attempt(
+                        point.get(), CompletableFuture.completedFuture(true), this::startOver));
   }
 
   private CompletionStage<T> startOver() {
@@ -140,7 +149,7 @@ final class CutSearch<T> {
     return calls.timers().delay(RETRY_DELAY.multipliedBy(pauses)).thenCompose(due -> run());
   }
 
-  /** The client did not ask for the lost pin, and can simply retry. */
+  /** The client did not ask for the lost view, and can simply retry. */
   private static Throwable retryableIfExpired(Throwable failure) {
     return CapstanException.from(failure).failure() == Failure.SNAPSHOT_EXPIRED
         ? noSnapshot()
