@@ -35,7 +35,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A thin client's watch of an EVENTUAL keyspace, which reads the merge feed of every watched
- * replica (conflicts.md Q12). The state changes only while the watch opens and while a page is
+ * replica (conflicts.md Q12). Its position changes only while the watch opens and while a page is
  * consumed. Thread-safe.
  */
 final class EventualWatch implements KeyspaceWatch {
@@ -46,6 +46,7 @@ final class EventualWatch implements KeyspaceWatch {
   private final EventualOptions options;
   private final ReadMergesRequest request;
   private final Map<String, FeedPosition> next = new ConcurrentHashMap<>();
+  private final Set<String> unreportedFailures = ConcurrentHashMap.newKeySet();
   private volatile WatchPosition reached;
 
   // Guarded by this.
@@ -171,18 +172,36 @@ final class EventualWatch implements KeyspaceWatch {
   }
 
   private CompletionStage<Page> read(String node, int maxBytes) {
+    if (unreportedFailures.remove(node)) {
+      return failureAfterPause(node);
+    }
     int waitMillis = maxBytes == 0 ? 0 : WAIT_MILLIS;
-    return fetch(node, readOf(node).setMaxBytes(maxBytes).setWaitMillis(waitMillis).build())
+    ReadMergesRequest read = readOf(node).setMaxBytes(maxBytes).setWaitMillis(waitMillis).build();
+    return fetch(node, read)
         .thenCompose(
-            reply -> {
-              Page page = new ReplicaPage(this, node, reply);
-              return reply.isPresent()
-                  ? completedFuture(page)
-                  : environment
-                      .timers()
-                      .delay(Duration.ofMillis(WAIT_MILLIS))
-                      .thenApply(elapsed -> page);
-            });
+            reply ->
+                reply.isPresent()
+                    ? completedFuture(new ReplicaPage(this, node, reply))
+                    : failed(node, maxBytes));
+  }
+
+  /**
+   * Reports a failed read. A front end fetches a withheld page with a permit or memory that other
+   * watches wait for, so that read ends at once, and the next one reports the failure.
+   */
+  private CompletionStage<Page> failed(String node, int maxBytes) {
+    if (maxBytes > 0) {
+      return failureAfterPause(node);
+    }
+    unreportedFailures.add(node);
+    return completedFuture(new ReplicaPage(this, node, Optional.empty()));
+  }
+
+  private CompletionStage<Page> failureAfterPause(String node) {
+    return environment
+        .timers()
+        .delay(Duration.ofMillis(WAIT_MILLIS))
+        .thenApply(elapsed -> new ReplicaPage(this, node, Optional.empty()));
   }
 
   /** Returns a node's page, or empty if the node does not deliver one. */
@@ -226,8 +245,10 @@ final class EventualWatch implements KeyspaceWatch {
   private synchronized Group consume(String node, Optional<ReadMergesResponse> reply) {
     authorization.run(); // the replicas have authorized only this node
     if (reply.isEmpty()) {
-      failedNodes.add(node);
-      requireCovered();
+      if (!unreportedFailures.contains(node)) {
+        failedNodes.add(node);
+        requireCovered();
+      }
       return new Group(List.of(), reached);
     }
     ReadMergesResponse page = reply.get();

@@ -2,6 +2,7 @@ package io.capstan.server.coordinator.gateway;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
@@ -14,6 +15,7 @@ import io.capstan.v1.Keyspace;
 import io.capstan.v1.ReadMergesRequest;
 import io.capstan.v1.ReadMergesResponse;
 import io.capstan.v1.WatchPosition;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -37,6 +39,7 @@ class EventualWatchTest {
   private final Map<String, MergeFeeds> feeds = new HashMap<>();
   private final Set<String> down = new HashSet<>();
   private final List<String> asked = new ArrayList<>();
+  private final List<Runnable> pauses = new ArrayList<>();
 
   @Test
   void aWatchReadsOnlyItsRegionWhileAReplicaThereResponds() {
@@ -83,6 +86,34 @@ class EventualWatchTest {
         Failure.PERMISSION_DENIED, assertThrows(CapstanException.class, page::consume).failure());
   }
 
+  /** A front end holds a permit or memory during such a read, for which other watches wait. */
+  @Test
+  void aFailedReadOfAWithheldPageEndsBeforeThePause() {
+    down.addAll(List.of("eu1", "eu2"));
+    KeyspaceWatch watch = open(now);
+    WatchPosition before = watch.position();
+    down.add("eu3");
+    List<CompletableFuture<KeyspaceWatch.Page>> polls = new ArrayList<>();
+    for (KeyspaceWatch.Reader reader : watch.newReaders()) {
+      var large = reader.read(0).toCompletableFuture();
+      assertTrue(large.isDone());
+      assertEquals(List.of(), large.join().consume());
+      polls.add(reader.read(1).toCompletableFuture());
+    }
+    assertEquals(before, watch.position());
+    assertTrue(polls.stream().noneMatch(CompletableFuture::isDone), "each replica gets its pause");
+
+    pauses.forEach(Runnable::run);
+    CapstanException end =
+        assertThrows(CapstanException.class, () -> polls.forEach(poll -> poll.join().consume()));
+    assertEquals(Failure.UNAVAILABLE, end.failure());
+  }
+
+  private Timers.Timer pause(Duration delay, Runnable task) {
+    pauses.add(task);
+    return () -> pauses.remove(task);
+  }
+
   private static void assertFails(Failure expected, Executable call) {
     assertEquals(
         expected, CapstanException.from(assertThrows(CompletionException.class, call)).failure());
@@ -94,7 +125,7 @@ class EventualWatchTest {
 
   private KeyspaceWatch open(WatchPosition from, Runnable authorization) {
     return new EventualWatch(
-            new EventualWatch.Environment(() -> state, this::read, Timers.system()),
+            new EventualWatch.Environment(() -> state, this::read, this::pause),
             authorization,
             new KeyspaceWatch.EventualOptions("eu", () -> 1 << 20),
             keyspace,
