@@ -293,5 +293,7 @@ class WatchRouteTest {
     api.get("config/watch?key=a&prefix=b").expect(400, "either key");
     api.get("config/watch?start=b&end=a").expect(400, "less than end");
     api.get("config/watch", "Last-Event-ID", "42").expect(400, "event id");
+    // This id has only a field that is 0. The parameter from=oldest keeps a stream from opening.
+    api.get("eventual/watch?from=oldest&after=EAA").expect(400, "event id");
   }
 }

@@ -67,8 +67,7 @@ public final class WatchRoute {
         WatchRequest.newBuilder()
             .setKeyspace(keyspace.getName())
             .setKeys(keys(call.query))
-            .setBookmark(
-                eventId(call).map(WatchRoute::position).map(WatchPositions::format).orElse(""))
+            .setBookmark(eventId(call).map(WatchRoute::bookmark).orElse(""))
             .setRevision(call.query.integer("revision", 1, Long.MAX_VALUE, 0))
             .setStart(start(call.query))
             .build();
@@ -119,11 +118,20 @@ public final class WatchRoute {
         .findFirst();
   }
 
-  private static WatchPosition position(String id) {
+  private static String bookmark(String id) {
     try {
-      return WatchPosition.parseFrom(Scalars.base64("the event id", id));
+      String bookmark =
+          WatchPositions.format(WatchPosition.parseFrom(Scalars.base64("the event id", id)));
+      if (bookmark.isEmpty()) {
+        throw malformed(id); // Without a bookmark, the watch would start at the present.
+      }
+      return bookmark;
     } catch (InvalidProtocolBufferException e) {
-      throw Scalars.invalid("the event id", id, "send it exactly as it was received");
+      throw malformed(id);
     }
+  }
+
+  private static CapstanException malformed(String id) {
+    return Scalars.invalid("the event id", id, "send it exactly as it was received");
   }
 }
