@@ -44,7 +44,7 @@ jobs:
         uses: actions/cache@v5
         with:
           path: |
-            ~/.m2/repository
+            ~/.m2/repository/*
             !~/.m2/repository/.capstan-full
             ~/.cache/capstan/releases
           key: full-${{ matrix.part }}-${{ hashFiles('**/pom.xml', '.ci/support/old-release') }}
