@@ -272,6 +272,14 @@
                   <shadedPattern>io.capstan.internal.watch</shadedPattern>
                 </relocation>
                 <relocation>
+                  <pattern>io.capstan.tuple</pattern>
+                  <shadedPattern>io.capstan.internal.tuple</shadedPattern>
+                </relocation>
+                <relocation>
+                  <pattern>io.capstan.stopping</pattern>
+                  <shadedPattern>io.capstan.internal.stopping</shadedPattern>
+                </relocation>
+                <relocation>
                   <pattern>io.grpc</pattern>
                   <shadedPattern>io.capstan.internal.grpc</shadedPattern>
                 </relocation>
@@ -342,6 +350,7 @@
             <version>${plugin.javadoc.version}</version>
             <configuration>
               <doclint>all,-missing</doclint>
+              <excludePackageNames>io.capstan.internal:io.capstan.internal.*</excludePackageNames>
               <failOnWarnings>true</failOnWarnings>
             </configuration>
             <executions>
