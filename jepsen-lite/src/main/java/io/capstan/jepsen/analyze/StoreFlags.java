@@ -42,7 +42,7 @@ final class StoreFlags {
       paramLabel = "TIME",
       converter = Durations.class,
       description =
-          "Request timeout. Default: 2s, or 20s with stall faults. A timed-out write has an unknown outcome.")
+          "Request timeout. Default: 2s; 3s with regions, or 5s for their transactions; 20s with stall faults. A timed-out write has an unknown outcome.")
   private @Nullable Duration timeout;
 
   @Option(

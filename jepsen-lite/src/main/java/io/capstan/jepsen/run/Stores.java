@@ -59,12 +59,16 @@ public record Stores(ServerJvm jvm, Map<String, String> settings, Duration timeo
 
   /**
    * Returns the default request timeout. Under stall faults it is long, because a client that times
-   * out is replaced, which would hide whether it recovers.
+   * out is replaced, which would hide whether it recovers. Transactions across regions get the
+   * client's own default, because with leaders in two regions, one attempt can take 3 s.
    */
   public static Duration defaultTimeout(Plan plan) {
-    return plan.injects(fault -> StallFault.of(fault).isPresent())
-        ? StallFault.SLOW_REQUEST_MAX
-        : Duration.ofSeconds(plan.regions().isPresent() ? 3 : 2);
+    if (plan.injects(fault -> StallFault.of(fault).isPresent())) {
+      return StallFault.SLOW_REQUEST_MAX;
+    } else if (plan.regions().isEmpty()) {
+      return Duration.ofSeconds(2);
+    }
+    return Duration.ofSeconds(Workloads.isTransactional(plan.workload()) ? 5 : 3);
   }
 
   /**
