@@ -37,7 +37,7 @@ import java.util.function.Supplier;
 public final class LabLiveness {
   private static final String VERDICT = "liveness";
 
-  /** The detail that marks a seed which failed only through misses that stalls can explain. */
+  /** The detail that marks an attempt which is followed by a rerun. */
   private static final String STALLED = "stalled";
 
   /** The most failures whose times are kept. No stall excuses a greater number. */
@@ -238,7 +238,7 @@ public final class LabLiveness {
   }
 
   /** Adds the verdict to an outcome. If liveness is required, only VALID is as expected. */
-  synchronized Outcome addTo(Outcome outcome, boolean required) {
+  synchronized Outcome addTo(Outcome outcome, boolean required, boolean mayRerun) {
     Verdict verdict = verdict();
     Map<String, String> details = new TreeMap<>(outcome.details());
     details.put(VERDICT, verdict.kind().name().toLowerCase(Locale.ROOT));
@@ -247,7 +247,7 @@ public final class LabLiveness {
       details.put("failures_by_phase", describeFailures());
     }
     noiseSummary().ifPresent(summary -> details.put("noise", summary));
-    if (finding().stalled() && failsOnlyLiveness(outcome, required)) {
+    if (mayRerun && finding().stalled() && failsOnlyLiveness(outcome, required)) {
       details.put(STALLED, "true");
     }
     boolean asExpected = outcome.asExpected() && (!required || verdict.isValid());
@@ -262,7 +262,7 @@ public final class LabLiveness {
         : isSoleObjection && !outcome.verdict().equals(SeedRunner.ERROR);
   }
 
-  /** Returns true if a seed failed only through misses that stalls can explain. */
+  /** Returns true if a first attempt failed only through misses that stalls can explain. */
   static boolean deservesRerun(Outcome outcome) {
     return outcome.details().containsKey(STALLED);
   }

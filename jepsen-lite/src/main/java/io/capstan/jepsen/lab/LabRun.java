@@ -59,22 +59,16 @@ public record LabRun(SeedRunner attempt, LabFiles files, Terminal terminal, bool
 
   private void run(long seed, ResultsFile results) {
     var unused =
-        attempt.withOneRerun(
-            number ->
-                Optional.of(
-                    runOnce(
-                        seed,
-                        number == 1 ? files.directory(seed) : files.rerunDirectory(seed),
-                        results)),
-            this::say);
+        attempt.withOneRerun(number -> Optional.of(runOnce(seed, number, results)), this::say);
   }
 
-  private ResultLine runOnce(long seed, Path directory, ResultsFile results) {
+  private ResultLine runOnce(long seed, int number, ResultsFile results) {
+    Path directory = number == 1 ? files.directory(seed) : files.rerunDirectory(seed);
     try {
       Directories.makeEmpty(directory);
       LabContext context =
           new LabContext(directory, text -> say("%s seed %d: %s".formatted(lab(), seed, text)));
-      ResultLine line = attempt.run(seed, false, context);
+      ResultLine line = attempt.run(seed, false, number, context);
       results.append(line);
       show(line, directory);
       if (!attempt.lab().keepsFiles(line)) {

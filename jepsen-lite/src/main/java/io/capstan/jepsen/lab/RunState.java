@@ -47,7 +47,7 @@ public record RunState(long pid, Seeds seeds, String commit, int from) {
     }
   }
 
-  /** Returns the latest result of each seed of this run, keyed by seed. */
+  /** Returns the latest result of each seed of this run, except for seeds that await a rerun. */
   Map<Long, ResultLine> latestResults(String lab, List<ResultLine> lines) {
     Map<Long, ResultLine> done = new TreeMap<>();
     lines.stream()
@@ -55,6 +55,7 @@ public record RunState(long pid, Seeds seeds, String commit, int from) {
         .filter(line -> line.lab().equals(lab) && line.commit().equals(commit))
         .filter(line -> seeds.contains(line.seed()))
         .forEach(line -> done.put(line.seed(), line));
+    done.values().removeIf(line -> LabLiveness.deservesRerun(line.outcome()));
     return done;
   }
 }

@@ -47,25 +47,25 @@ public record SeedRunner(
     return last.filter(line -> line.outcome().asExpected()).isPresent();
   }
 
-  ResultLine run(long seed, boolean brief, LabContext context) {
+  ResultLine run(long seed, boolean brief, int attempt, LabContext context) {
     Instant begun = clock.instant().truncatedTo(ChronoUnit.SECONDS);
     long start = ticker.nanos();
     Outcome outcome =
         lab instanceof LivenessLab
-            ? outcomeWithLiveness(seed, brief, context)
+            ? outcomeWithLiveness(seed, brief, attempt, context)
             : outcome(seed, brief, context);
     Duration elapsed = Duration.ofNanos(ticker.nanos() - start);
     String java = Runtime.version().toString();
     return new ResultLine(lab.name(), commit, seed, outcome, elapsed, java, begun);
   }
 
-  private Outcome outcomeWithLiveness(long seed, boolean brief, LabContext context) {
+  private Outcome outcomeWithLiveness(long seed, boolean brief, int attempt, LabContext context) {
     LabLiveness liveness = context.liveness();
     Outcome outcome = liveness.measuring(() -> outcome(seed, brief, context));
     liveness.noiseSummary().ifPresent(noise -> context.progress().accept("noise: " + noise));
     Verdict verdict = liveness.verdict();
     context.progress().accept("liveness: " + verdict.kind() + ", " + verdict.reason());
-    return liveness.addTo(outcome, requiresLiveness);
+    return liveness.addTo(outcome, requiresLiveness, /* mayRerun= */ attempt == 1);
   }
 
   private Outcome outcome(long seed, boolean brief, LabContext context) {

@@ -26,17 +26,18 @@ public record ShortRun(SeedRunner attempt, Terminal terminal, boolean json, Dura
   public boolean run(long seed) {
     String lab = attempt.lab().name();
     terminal.say("%s seed %d; rerun with: kv lab %1$s --short --seed %2$d".formatted(lab, seed));
-    return attempt.withOneRerun(number -> runOnce(seed), terminal::say);
+    return attempt.withOneRerun(number -> runOnce(seed, number), terminal::say);
   }
 
   /** Returns the result of one attempt, or empty if it timed out. */
-  private Optional<ResultLine> runOnce(long seed) {
+  private Optional<ResultLine> runOnce(long seed, int number) {
     String lab = attempt.lab().name();
     Path directory = createTempDirectory(lab);
     LabContext context = new LabContext(directory, text -> terminal.say("    " + text));
     CompletableFuture<ResultLine> result =
         CompletableFuture.supplyAsync(
-            () -> attempt.run(seed, true, context), task -> Threads.start("lab-" + lab, task));
+            () -> attempt.run(seed, true, number, context),
+            task -> Threads.start("lab-" + lab, task));
     try {
       ResultLine line = Timers.system().failAfter(limit, result).join();
       finish(line, directory);

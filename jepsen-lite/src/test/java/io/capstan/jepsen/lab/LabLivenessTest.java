@@ -39,19 +39,19 @@ class LabLivenessTest {
     request.completeExceptionally(CapstanException.of(Failure.OUTCOME_UNKNOWN, "late"));
     liveness.track(
         CompletableFuture.failedFuture(CapstanException.of(Failure.UNAVAILABLE, "down")));
-    Outcome outcome = liveness.addTo(SAFE, false);
+    Outcome outcome = liveness.addTo(SAFE, false, /* mayRerun= */ true);
     assertEquals(
         "2 OUTCOME_UNKNOWN (outage), 1 UNAVAILABLE (recovery)",
         outcome.details().get("failures_by_phase"));
     assertTrue(outcome.asExpected());
-    assertFalse(liveness.addTo(SAFE, true).asExpected());
+    assertFalse(liveness.addTo(SAFE, true, /* mayRerun= */ true).asExpected());
   }
 
   @Test
   void aSeedPassesOnlyOnceARequestHasSucceeded() {
-    assertFalse(liveness.addTo(SAFE, true).asExpected());
+    assertFalse(liveness.addTo(SAFE, true, /* mayRerun= */ true).asExpected());
     liveness.track(CompletableFuture.completedFuture(""));
-    assertTrue(liveness.addTo(SAFE, true).asExpected());
+    assertTrue(liveness.addTo(SAFE, true, /* mayRerun= */ true).asExpected());
   }
 
   @Test

@@ -134,6 +134,19 @@ class RerunTest {
   }
 
   @Test
+  void aSeedIsNotDoneUntilItsRerunHasEnded() throws IOException {
+    assertTrue(run("valid/STALLED valid/VALID", true));
+    Path results = files().results();
+    Files.write(results, Files.readAllLines(results).subList(0, 1));
+    SeedRunner resumed = runner("valid/VALID", true);
+    LabStatus status = LabStatus.of(resumed.lab(), files()).orElseThrow();
+    assertEquals(List.of(), status.objections());
+    assertEquals("ended early", status.state());
+    assertTrue(new LabRun(resumed, files(), kit.terminal(), false).run(new Seeds(1, 1), true));
+    assertEquals(3, directories.size());
+  }
+
+  @Test
   void aShortRunIsRerunToo() throws IOException {
     assertTrue(
         new ShortRun(

@@ -265,12 +265,12 @@ public final class DockerNetwork implements FaultyNetwork {
     return clientLinks.channelsBeside(node);
   }
 
-  /** Saves the servers' console output, then removes all containers and networks of this run. */
   @Override
   public Optional<Executor> proxyLoop() {
     return Optional.of(clientLinks.eventLoop());
   }
 
+  /** Saves the servers' console output, then removes all containers and networks of this run. */
   @Override
   public void close() {
     clientLinks.close();

@@ -218,12 +218,12 @@ public final class NetnsNetwork implements FaultyNetwork {
     return clientLinks.channelsBeside(node);
   }
 
-  /** Releases all namespaces and interfaces. Nodes that are still running are left isolated. */
   @Override
   public Optional<Executor> proxyLoop() {
     return Optional.of(clientLinks.eventLoop());
   }
 
+  /** Releases all namespaces and interfaces. Nodes that are still running are left isolated. */
   @Override
   public void close() {
     clientLinks.close();
