@@ -19,7 +19,9 @@ import org.jspecify.annotations.Nullable;
  * forms, comparisons, the metadata's copying and feature gates, restores, the console and the
  * reference. {@link OptionValues} reads and writes the values.
  *
- * <p>A constant's name is its flag. See docs/internals/keyspace-options.md to add one.
+ * <p>A constant's name is its flag. The metadata log is replayed with this table, so the field,
+ * mode and feature of a released option never change. See docs/internals/keyspace-options.md to add
+ * an option.
  */
 public enum KeyspaceOption {
   MODE(permanent("mode", OptionType.MODE).help("Replication mode, permanent: strong, eventual.")),
