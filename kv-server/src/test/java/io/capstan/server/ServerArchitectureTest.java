@@ -71,20 +71,20 @@ class ServerArchitectureTest extends ModuleRules {
     classes()
         .that()
         .resideOutsideOfPackage(ROOT)
-        .should(ArchCondition.from(in(partsBelow().keySet().toArray(String[]::new))))
+        .should(ArchCondition.from(in(packagesBelow().keySet().toArray(String[]::new))))
         .check(module);
   }
 
   @Test
-  void eachPartDependsOnlyOnThoseDrawnBelowIt() throws IOException {
-    partsBelow().forEach((part, below) -> allowOnly(in(part), in(below.toArray(String[]::new))));
+  void eachPackageDependsOnlyOnThoseDrawnBelowIt() throws IOException {
+    packagesBelow().forEach((part, below) -> allowOnly(in(part), in(below.toArray(String[]::new))));
   }
 
   /** The compiler inlines constants, so the rules about classes do not see their use. */
   @Test
-  void eachPartImportsOnlyThoseDrawnBelowIt() throws IOException {
+  void eachPackageImportsOnlyThoseDrawnBelowIt() throws IOException {
     List<String> violations = new ArrayList<>();
-    for (var part : partsBelow().entrySet()) {
+    for (var part : packagesBelow().entrySet()) {
       for (Path source : sources(part.getKey())) {
         IMPORT
             .matcher(Files.readString(source))
@@ -268,7 +268,7 @@ class ServerArchitectureTest extends ModuleRules {
   }
 
   /** Returns each top-level package in the page's figure, with the packages drawn below it. */
-  private static Map<String, List<String>> partsBelow() throws IOException {
+  private static Map<String, List<String>> packagesBelow() throws IOException {
     Map<String, List<String>> below = new LinkedHashMap<>();
     Matcher rows = LAYER.matcher(Files.readString(PAGE));
     while (rows.find()) {
