@@ -4,26 +4,19 @@ import static io.capstan.server.strong.raft.RatisMember.BUFFER_FILE;
 import static io.capstan.server.strong.raft.RatisMember.CONTEXTS;
 import static io.capstan.server.strong.raft.RatisMember.EVICTABLE_INDEX;
 import static io.capstan.server.strong.raft.RatisMember.LOG_WRITER;
-import static io.capstan.server.strong.raft.RatisMember.RETRY_CACHE;
 import static io.capstan.server.strong.raft.RatisMember.STREAM_BUFFER;
 import static io.capstan.server.strong.raft.RatisMember.STREAM_CHECKSUM;
 import static io.capstan.server.strong.raft.RatisMember.TRANSACTIONS;
 import static io.capstan.server.strong.raft.RatisMember.WRITER_STREAM;
-import static io.capstan.server.strong.raft.RatisMember.WRITE_INDEXES;
-import static io.capstan.server.strong.raft.RatisMember.WRITE_INDEX_CACHE;
 
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
-import java.util.concurrent.Callable;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.ExecutionException;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Function;
 import java.util.zip.CRC32C;
 import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.raftlog.RaftLogIndex;
-import org.apache.ratis.thirdparty.com.google.common.cache.AbstractCache;
-import org.apache.ratis.thirdparty.com.google.common.cache.Cache;
 import org.apache.ratis.util.PureJavaCrc32C;
 import org.jspecify.annotations.Nullable;
 
@@ -43,19 +36,6 @@ public final class LogTuning {
     // A follower would keep each entry's context, and with it the entry, until it is applied.
     // Ratis creates a missing context from the log, as it does after a restart.
     CONTEXTS.set(TRANSACTIONS.get(division), new NonRetainingMap());
-  }
-
-  /** Disables two caches that serve only Ratis's clients, but to which every entry is added. */
-  public static void disableClientCaches(RaftServer.Division division) {
-    if (RatisHook.CLIENT_CACHES.isOn()) {
-      disable(RETRY_CACHE, division.getRetryCache());
-      disable(WRITE_INDEX_CACHE, WRITE_INDEXES.get(division));
-    }
-  }
-
-  @SuppressWarnings("unchecked") // the types of the entries are not public
-  private static void disable(RatisMember cache, Object owner) {
-    cache.set(owner, new NonRetainingCache((Cache<Object, Object>) cache.get(owner)));
   }
 
   /**
@@ -90,7 +70,7 @@ public final class LogTuning {
   /** The same CRC-32C as Ratis's, computed by the CPU's instructions. */
   private static final class IntrinsicChecksum extends PureJavaCrc32C {
     private final CRC32C crc = new CRC32C();
-    private boolean on;
+    private boolean on; // a benchmark switches the hook, which must not split an entry
 
     @Override
     public void reset() {
@@ -114,34 +94,6 @@ public final class LogTuning {
     public long getValue() {
       return on ? crc.getValue() : super.getValue();
     }
-  }
-
-  private static final class NonRetainingCache extends AbstractCache<Object, Object> {
-    private final Cache<Object, Object> original;
-
-    NonRetainingCache(Cache<Object, Object> original) {
-      this.original = original;
-    }
-
-    @Override
-    public @Nullable Object getIfPresent(Object key) {
-      return null;
-    }
-
-    @Override
-    public Object get(Object key, Callable<?> create) throws ExecutionException {
-      if (!RatisHook.CLIENT_CACHES.isOn()) {
-        return original.get(key, create);
-      }
-      try {
-        return create.call();
-      } catch (Exception e) {
-        throw new ExecutionException(e);
-      }
-    }
-
-    @Override
-    public void invalidateAll() {}
   }
 
   private static final class NonRetainingMap extends ConcurrentHashMap<Object, Object> {

@@ -4,7 +4,6 @@ import static io.capstan.server.strong.raft.RatisHook.APPLIER_SIGNAL;
 import static io.capstan.server.strong.raft.RatisHook.BACKLOG_EVICTION;
 import static io.capstan.server.strong.raft.RatisHook.CANDIDACY;
 import static io.capstan.server.strong.raft.RatisHook.CHECKSUM;
-import static io.capstan.server.strong.raft.RatisHook.CLIENT_CACHES;
 import static io.capstan.server.strong.raft.RatisHook.ELECTION_GUARD;
 import static io.capstan.server.strong.raft.RatisHook.EVICTOR_EXIT;
 import static io.capstan.server.strong.raft.RatisHook.INLINE_APPEND;
@@ -51,7 +50,6 @@ enum RatisMember {
   TRANSFER(In.DIVISION, "TransferLeadership transferLeadership", TRANSFER_CHECK),
   TRANSACTIONS(In.DIVISION, "TransactionManager transactionManager", BACKLOG_EVICTION),
   SERVER_EXECUTOR(In.DIVISION, "ExecutorService serverExecutor", INLINE_REPLY),
-  WRITE_INDEXES(In.DIVISION, "WriteIndexCache writeIndexCache", CLIENT_CACHES),
   CHANGE_TO_CANDIDATE(In.DIVISION, "void changeToCandidate(boolean)", CANDIDACY),
   CHANGE_TO_FOLLOWER(
       In.DIVISION,
@@ -69,8 +67,6 @@ enum RatisMember {
       "AwaitForSignal awaitForSignal",
       APPLIER_SIGNAL,
       INLINE_COMMIT),
-  RETRY_CACHE("server.impl.RetryCacheImpl", "Cache cache", CLIENT_CACHES),
-  WRITE_INDEX_CACHE("server.impl.WriteIndexCache", "Cache cache", CLIENT_CACHES),
 
   // The roles.
   FOLLOWER(In.ROLE, "AtomicReference followerState", CANDIDACY),

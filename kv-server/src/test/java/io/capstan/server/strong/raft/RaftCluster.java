@@ -34,6 +34,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
 import java.util.function.Function;
@@ -74,6 +75,7 @@ public final class RaftCluster implements AutoCloseable {
   private final ScheduledExecutorService timers = Threads.scheduler("test-timers");
   private final ExecutorService replies = Threads.fixed("test-replies", 2);
   private final ExecutorService nodeSteps = Threads.fixed("test-nodes", 3);
+  final AtomicLong syncNanos = new AtomicLong();
   private final ReplicaRuntime runtime = runtime(LogDisk.SYSTEM);
 
   /** One node; not running at first. */
@@ -124,7 +126,12 @@ public final class RaftCluster implements AutoCloseable {
         timers,
         replies,
         Randoms.system(),
-        ReplicaEvents.NONE,
+        new ReplicaEvents() {
+          @Override
+          public void logSynced(long nanos) {
+            syncNanos.addAndGet(nanos);
+          }
+        },
         logDisk);
   }
 

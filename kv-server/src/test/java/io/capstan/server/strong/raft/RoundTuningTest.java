@@ -3,6 +3,7 @@ package io.capstan.server.strong.raft;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.capstan.runtime.Threads;
 import io.capstan.server.strong.raft.transport.RaftTransport;
@@ -92,6 +93,13 @@ class RoundTuningTest implements RaftTransport.Interceptor {
   void theThreadsThatRatisMayLeakAreFoundByName() {
     assertEquals(1, DivisionThreads.writers(leader.division().getMemberId()).count());
     assertEquals(1, DivisionThreads.evictors(leader.division().getMemberId()).count());
+  }
+
+  @Test
+  void theTimeOfASyncIsReported() {
+    long before = cluster.syncNanos.get();
+    cluster.submit("entry");
+    assertTrue(cluster.syncNanos.get() > before);
   }
 
   @Test

@@ -381,7 +381,6 @@ final class GroupServer {
     RatisStateMachine machine = (RatisStateMachine) division.getStateMachine();
     long lineage = id.getUuid().getLeastSignificantBits();
     LogTuning.allowEviction(division, LogPurge.lastClosedIndex(directory.log(lineage)));
-    LogTuning.disableClientCaches(division);
     LogTuning.tuneSegments(division);
     RatisRpc peers = (RatisRpc) from.getServerRpc();
     Readers readers =
