@@ -27,8 +27,8 @@ public final class HookGains {
           Sample::throughput,
           sample -> sample.number("p50_us").orElseThrow(),
           sample -> sample.number("p99_us").orElseThrow(),
-          sample -> sample.microsPerOperation("server_cpu").orElseThrow(),
-          sample -> sample.number("wakeups_s").orElseThrow() / sample.throughput());
+          sample -> perOperation(sample, "server_cpu"),
+          sample -> perOperation(sample, "wakeups_s"));
 
   private record Pair(Sample on, Sample off) {
     static Pair of(Sample first, Sample second) {
@@ -64,11 +64,18 @@ public final class HookGains {
     return table.toString();
   }
 
+  /** Divides a rate by the throughput. An idle cluster's rate is used as it is. */
+  private static double perOperation(Sample sample, String field) {
+    double rate = sample.number(field).orElseThrow();
+    return sample.benchmarkCase().isIdle() ? rate : rate / sample.throughput();
+  }
+
   private static String row(String trial, List<Pair> pairs) {
     StringJoiner row = new StringJoiner(" | ", "| ", " |\n").add(trial).add("" + pairs.size());
     for (ToDoubleFunction<Sample> measure : MEASURES) {
       row.add(
-          Spread.confidenceInterval(pairs.stream().mapToDouble(pair -> pair.ratio(measure)))
+          Spread.confidenceInterval(
+                  pairs.stream().mapToDouble(pair -> pair.ratio(measure)).filter(Double::isFinite))
               .map(HookGains::describe)
               .orElse("too few"));
     }

@@ -21,6 +21,23 @@ class HookGainsTest {
         HookGains.table(lines).lines().toList().get(2));
   }
 
+  @Test
+  void anIdleClusterIsComparedPerSecond() throws IOException {
+    String idle =
+        """
+        {"label":"strong","hooks":"h","side":"%s","mix":"idle","dist":"uniform","c":0,\
+        "ops_s":0,"p50_us":0,"p99_us":0,"server_cpu":%s,"wakeups_s":%d}""";
+    List<String> lines = new ArrayList<>();
+    for (int i = 0; i < 6; i++) {
+      lines.addAll(List.of(idle.formatted("on", 0.09, 400), idle.formatted("off", 0.1, 500)));
+    }
+
+    assertEquals(
+        "| h | idle, 0 in flight | 6 | too few | too few | too few"
+            + " | 0.90 (0.90–0.90) | 0.80 (0.80–0.80) |",
+        HookGains.table(lines).lines().toList().get(2));
+  }
+
   private static String line(String side, int throughput) {
     return """
         {"label":"strong","hooks":"checksum","side":"%s","mix":"put","dist":"uniform","c":1,\
