@@ -8,7 +8,9 @@ import io.capstan.server.strong.raft.host.RaftHost;
 import io.capstan.v1.Shard;
 import java.io.IOException;
 import java.io.UncheckedIOException;
-import java.util.List;
+import java.util.HashMap;
+import java.util.LinkedHashSet;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -69,21 +71,32 @@ public final class PlacedGroups {
     }
     openMetadata(state);
     host.connect();
-    for (RaftGroup group : List.copyOf(host.groups())) {
-      long lineage = group.lineage();
-      if (isRemovable(state, lineage) && removalsInFlight.add(lineage)) {
-        Futures.onCompletion(
-            removeIfStillMoved(lineage),
-            (done, failure) -> {
-              removalsInFlight.remove(lineage);
-              if (failure != null) {
-                LOG.info(
-                    "Cannot remove the local replica of group {} yet; will retry",
-                    lineage,
-                    failure);
-              }
-            });
+    Set<Long> moved = new LinkedHashSet<>();
+    for (RaftGroup group : host.groups()) {
+      if (isRemovable(state, group.lineage()) && removalsInFlight.add(group.lineage())) {
+        moved.add(group.lineage());
       }
+    }
+    if (!moved.isEmpty()) {
+      remove(moved);
+    }
+  }
+
+  /** Closes the replicas together, because each may block this thread for a second. */
+  private void remove(Set<Long> moved) {
+    CompletionStage<Map<Long, CompletionStage<Void>>> removals =
+        metadata.latest().thenApplyAsync(latest -> removeIfStillMoved(latest, moved), background);
+    for (long lineage : moved) {
+      Futures.onCompletion(
+          removals.thenCompose(
+              all -> all.getOrDefault(lineage, CompletableFuture.completedFuture(null))),
+          (done, failure) -> {
+            removalsInFlight.remove(lineage);
+            if (failure != null) {
+              LOG.info(
+                  "Cannot remove the local replica of group {} yet; will retry", lineage, failure);
+            }
+          });
     }
   }
 
@@ -105,24 +118,22 @@ public final class PlacedGroups {
         && host.group(lineage).isPresent();
   }
 
-  private CompletionStage<Void> removeIfStillMoved(long lineage) {
-    return metadata
-        .latest()
-        .thenComposeAsync(
-            latest ->
-                isRemovable(latest, lineage)
-                    ? closeAndRecheck(lineage)
-                    : CompletableFuture.completedFuture(null),
-            background);
+  private Map<Long, CompletionStage<Void>> removeIfStillMoved(
+      ClusterState latest, Set<Long> moved) {
+    Set<Long> closing = new LinkedHashSet<>(moved);
+    closing.removeIf(lineage -> !isRemovable(latest, lineage));
+    closing.forEach(beforeClose::accept);
+    Map<Long, Exception> failures = host.closeToLeave(closing);
+    Map<Long, CompletionStage<Void>> removals = new HashMap<>();
+    for (long lineage : closing) {
+      Exception failure = failures.get(lineage);
+      removals.put(
+          lineage, failure == null ? recheck(lineage) : CompletableFuture.failedFuture(failure));
+    }
+    return removals;
   }
 
-  private CompletionStage<Void> closeAndRecheck(long lineage) {
-    try {
-      beforeClose.accept(lineage);
-      host.closeToLeave(lineage);
-    } catch (IOException | RuntimeException e) {
-      return CompletableFuture.failedFuture(e);
-    }
+  private CompletionStage<Void> recheck(long lineage) {
     return metadata
         .latest()
         .thenAcceptAsync(latest -> leave(latest, lineage), background)

@@ -29,8 +29,7 @@ public enum RatisHook {
   INLINE_REPLY(Kind.SPEED),
   INLINE_COMMIT(Kind.SPEED),
   APPLIER_SIGNAL(Kind.SPEED),
-  CHECKSUM(Kind.SPEED),
-  WRITER_WAKE_UP(Kind.SPEED);
+  CHECKSUM(Kind.SPEED);
 
   static final String PROPERTY = "capstan.ratis.hooksOff";
   private static final String ALL = "all";

@@ -17,7 +17,6 @@ import static io.capstan.server.strong.raft.RatisHook.TRANSFER_CHECK;
 import static io.capstan.server.strong.raft.RatisHook.VOTE_REQUESTS;
 import static io.capstan.server.strong.raft.RatisHook.VOTE_TIMEOUT;
 import static io.capstan.server.strong.raft.RatisHook.WRITER_EXIT;
-import static io.capstan.server.strong.raft.RatisHook.WRITER_WAKE_UP;
 
 import java.lang.reflect.AccessibleObject;
 import java.lang.reflect.Field;
@@ -93,16 +92,7 @@ enum RatisMember {
   LOG_WRITER(In.LOG, "SegmentedRaftLogWorker fileLogWorker", SEGMENT_SYNC, WRITER_EXIT, LOG_CACHE),
   WRITER_SEGMENT_SIZE(In.WRITER, "long segmentMaxSize", LOG_CACHE),
   EVICTABLE_INDEX(In.WRITER, "RaftLogIndex safeCacheEvictIndex", LOG_CACHE, BACKLOG_EVICTION),
-  WRITER_EXECUTOR(In.WRITER, "ExecutorService workerThreadExecutor", WRITER_WAKE_UP),
-  WRITER_QUEUE(
-      In.WRITER,
-      "DataBlockingQueue queue",
-      INLINE_APPEND,
-      INLINE_REPLY,
-      INLINE_COMMIT,
-      WRITER_WAKE_UP),
-  QUEUE_LOCK("util.DataBlockingQueue", "Lock lock", WRITER_WAKE_UP),
-  QUEUE_NOT_EMPTY("util.DataBlockingQueue", "Condition notEmpty", WRITER_WAKE_UP),
+  WRITER_QUEUE(In.WRITER, "DataBlockingQueue queue", INLINE_APPEND, INLINE_REPLY, INLINE_COMMIT),
   WRITER_STREAM(In.WRITER, "SegmentedRaftLogOutputStream out", SEGMENT_SYNC),
   STREAM_BUFFER(In.STREAM, "BufferedWriteChannel out", SEGMENT_SYNC),
   STREAM_CHECKSUM(In.STREAM, "PureJavaCrc32C checksum", CHECKSUM),

@@ -1,5 +1,6 @@
 package io.capstan.server.cluster.recovery.online;
 
+import com.google.common.base.Throwables;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.log.v1.ClusterMetadata;
@@ -31,6 +32,7 @@ import io.capstan.server.strong.shard.ReplicaStates;
 import io.capstan.v1.Node;
 import java.io.IOException;
 import java.util.ArrayList;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletionStage;
@@ -139,9 +141,17 @@ public final class SealedGroups {
       if (lineage != states.metadataLineage() && states.shard(lineage).isEmpty()) {
         throw CapstanException.of(Failure.INVALID_ARGUMENT, "there is no group " + lineage);
       }
-      host.seal(lineage);
-      var unused = RecoveryEnvironment.await(stopServing.apply(lineage));
-      states.shard(lineage).ifPresent(states::closeRows);
+    }
+    Map<Long, Exception> failures = host.seal(new LinkedHashSet<>(lineages));
+    for (long lineage : lineages) {
+      if (!failures.containsKey(lineage)) {
+        var unused = RecoveryEnvironment.await(stopServing.apply(lineage));
+        states.shard(lineage).ifPresent(states::closeRows);
+      }
+    }
+    for (Exception failure : failures.values()) {
+      Throwables.throwIfInstanceOf(failure, IOException.class);
+      Throwables.throwIfUnchecked(failure);
     }
     rows.get().flush(); // The applied positions are the evidence of what was committed.
   }

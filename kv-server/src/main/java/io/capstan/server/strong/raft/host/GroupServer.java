@@ -13,7 +13,6 @@ import io.capstan.server.strong.raft.AppliedIndex;
 import io.capstan.server.strong.raft.CampaignPolicy;
 import io.capstan.server.strong.raft.DivisionThreads;
 import io.capstan.server.strong.raft.LogTuning;
-import io.capstan.server.strong.raft.LogWriterExecutor;
 import io.capstan.server.strong.raft.RaftGroup;
 import io.capstan.server.strong.raft.RatisInternals;
 import io.capstan.server.strong.raft.RatisStateMachine;
@@ -377,7 +376,6 @@ final class GroupServer {
 
   private RaftGroup adopt(RaftServer from, RaftGroupId id) throws IOException {
     RaftServer.Division division = from.getDivision(id);
-    LogWriterExecutor.install(division.getRaftLog());
     RatisStateMachine machine = (RatisStateMachine) division.getStateMachine();
     long lineage = id.getUuid().getLeastSignificantBits();
     LogTuning.allowEviction(division, LogPurge.lastClosedIndex(directory.log(lineage)));

@@ -25,8 +25,20 @@ final class Parallel {
    * @return the exceptions of the steps that failed, in the order of the groups
    */
   static <T> Map<T, Exception> run(Collection<T> groups, Step<T> step) {
+    return run(groups, step, Threads.fixed("capstan-open", THREADS_MAX));
+  }
+
+  /**
+   * Like {@link #run}, but with a thread for each group. A step that closes a group mostly waits,
+   * because an idle log writer takes up to a second to notice.
+   */
+  static <T> Map<T, Exception> runAtOnce(Collection<T> groups, Step<T> step) {
+    return run(groups, step, Threads.fixed("capstan-close", Math.max(1, groups.size())));
+  }
+
+  private static <T> Map<T, Exception> run(
+      Collection<T> groups, Step<T> step, ExecutorService threads) {
     Map<T, Exception> failures = new LinkedHashMap<>();
-    ExecutorService threads = Threads.fixed("capstan-open", THREADS_MAX);
     try {
       Map<T, CompletableFuture<Optional<Exception>>> running = new LinkedHashMap<>();
       for (T group : groups) {

@@ -1,5 +1,6 @@
 package io.capstan.server.strong.raft.host;
 
+import com.google.common.collect.Sets;
 import io.capstan.peer.v1.FreshnessRequest;
 import io.capstan.peer.v1.FreshnessResponse;
 import io.capstan.peer.v1.TermCheckRequest;
@@ -23,6 +24,7 @@ import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
@@ -137,13 +139,15 @@ public final class RaftHost implements GroupHost, AutoCloseable {
   }
 
   /**
-   * Closes a group that this node may have to leave, and keeps it closed until {@link #leave} or
+   * Closes groups that this node may have to leave, and keeps each closed until {@link #leave} or
    * {@link #stay} is called.
    *
-   * @throws IOException if the group cannot be closed yet
+   * @return the exceptions of the groups that cannot be closed yet
    */
-  public synchronized void closeToLeave(long lineage) throws IOException {
-    var unused = closeAndHold(lineage);
+  public synchronized Map<Long, Exception> closeToLeave(Set<Long> lineages) {
+    Map<Long, Exception> failures = Parallel.runAtOnce(lineages, this::closeUnlessHeld);
+    Sets.difference(lineages, failures.keySet()).forEach(reopener::keepClosed);
+    return failures;
   }
 
   /** Deletes this node's replica of a group. The node must no longer be needed as a voter. */
@@ -154,17 +158,22 @@ public final class RaftHost implements GroupHost, AutoCloseable {
   }
 
   /**
-   * Closes a group, of which this node need not have a replica, for a recovery. It stays closed,
+   * Closes groups, of which this node need not have replicas, for a recovery. Each stays closed,
    * even across restarts, until this node leaves it or becomes its only voter. Idempotent.
    *
-   * @throws IOException if the group cannot be closed yet
+   * @return the exceptions of the groups that cannot be closed yet
    */
-  public synchronized void seal(long lineage) throws IOException {
+  public synchronized Map<Long, Exception> seal(Set<Long> lineages) {
+    Map<Long, Exception> failures = Parallel.runAtOnce(lineages, this::sealUnlessHeld);
+    Sets.difference(lineages, failures.keySet()).forEach(reopener::forget);
+    return failures;
+  }
+
+  private void sealUnlessHeld(long lineage) throws IOException {
     if (!server.isServing() || reopener.isKeptClosed(lineage)) {
       throw new IOException("group " + lineage + " is being opened, replaced or removed");
     }
     server.seal(lineage);
-    reopener.forget(lineage);
   }
 
   /** Returns true if the groups on disk have been opened, and the host has not been closed. */
@@ -240,12 +249,16 @@ public final class RaftHost implements GroupHost, AutoCloseable {
   }
 
   private synchronized RaftGroup closeAndHold(long lineage) throws IOException {
+    RaftGroup group = closeUnlessHeld(lineage);
+    reopener.keepClosed(lineage);
+    return group;
+  }
+
+  private RaftGroup closeUnlessHeld(long lineage) throws IOException {
     if (reopener.isKeptClosed(lineage)) {
       throw new IOException("group " + lineage + " is already closed by another operation");
     }
-    RaftGroup group = server.closeGroup(lineage);
-    reopener.keepClosed(lineage);
-    return group;
+    return server.closeGroup(lineage);
   }
 
   /** Sets the handler of the term checks that arrive on the Raft port. It must not block. */

@@ -22,7 +22,9 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -171,7 +173,7 @@ class VoteRequestsTest {
     List<LogEntryProto> log =
         List.of(configuration(0, List.of(n1, n2, n3), List.of()), entry(1, 1), entry(1, 2));
     RaftHost host = stage(log.toArray(LogEntryProto[]::new));
-    host.closeToLeave(RaftCluster.LINEAGE);
+    assertEquals(Map.of(), host.closeToLeave(Set.of(RaftCluster.LINEAGE)));
     host.leave(RaftCluster.LINEAGE);
     var unused = host.openToJoin(RaftCluster.LINEAGE);
 

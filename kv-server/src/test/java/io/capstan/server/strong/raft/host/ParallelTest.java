@@ -9,6 +9,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Phaser;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -19,6 +20,17 @@ final class ParallelTest {
     Phaser allStarted = new Phaser(3);
     assertEquals(
         Map.of(), Parallel.run(List.of(1, 2, 3), group -> allStarted.arriveAndAwaitAdvance()));
+  }
+
+  @Test
+  @Timeout(value = 60, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
+  void anyNumberOfGroupsCanCloseAtOnce() {
+    for (int count : List.of(0, 40)) {
+      Phaser allStarted = new Phaser(count);
+      List<Integer> groups = IntStream.range(0, count).boxed().toList();
+      assertEquals(
+          Map.of(), Parallel.runAtOnce(groups, group -> allStarted.arriveAndAwaitAdvance()));
+    }
   }
 
   @Test
