@@ -229,6 +229,6 @@ final class Bank implements AutoCloseable {
   @Override
   public void close() {
     client.close();
-    nodes.forEach(TestNode::close);
+    TestNode.closeAll(nodes);
   }
 }

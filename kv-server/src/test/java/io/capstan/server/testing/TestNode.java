@@ -1,5 +1,6 @@
 package io.capstan.server.testing;
 
+import io.capstan.runtime.Threads;
 import io.capstan.server.config.ServerConfig;
 import io.capstan.server.node.Node;
 import io.capstan.server.node.Seams;
@@ -18,7 +19,10 @@ import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -142,5 +146,15 @@ public final class TestNode implements AutoCloseable {
     channels.forEach(PlaintextChannels::close);
     channels.clear();
     stop();
+  }
+
+  /** Closes nodes at the same time, because each may wait a second for its Raft logs. */
+  public static void closeAll(Collection<TestNode> nodes) {
+    Executor threads = task -> Threads.daemon("close-node", task).start();
+    CompletableFuture.allOf(
+            nodes.stream()
+                .map(node -> CompletableFuture.runAsync(node::close, threads))
+                .toArray(CompletableFuture<?>[]::new))
+        .join();
   }
 }

@@ -124,9 +124,7 @@ public final class ThreeNodes implements AutoCloseable {
 
   @Override
   public void close() {
-    for (int i = 1; i <= 3; i++) {
-      stop(i);
-      node(i).close();
-    }
+    running.clear();
+    TestNode.closeAll(nodes);
   }
 }

@@ -153,6 +153,6 @@ final class ModelCluster implements AutoCloseable {
 
   @Override
   public void close() {
-    nodes.values().forEach(TestNode::close);
+    TestNode.closeAll(nodes.values());
   }
 }

@@ -318,6 +318,6 @@ final class LossyCluster implements Substitutes, AutoCloseable {
   @Override
   public void close() {
     outside.close();
-    nodes.values().forEach(TestNode::close);
+    TestNode.closeAll(nodes.values());
   }
 }
