@@ -57,7 +57,7 @@ public enum KeyspaceOption {
           .help(
               "EVENTUAL, permanent: puts, deletes and gets at level strong are linearizable per"
                   + " key, without a leader. Writes need two round trips and a majority.")),
-  /** The one permanent option that an existing keyspace can gain, through the field {@code pin}. */
+  /** A permanent option that an existing keyspace can still gain, through the field {@code pin}. */
   PINNED(
       permanent("pinned", OptionType.SWITCH)
           .only(MODE_STRONG)
@@ -148,7 +148,7 @@ public enum KeyspaceOption {
   }
 
   /**
-   * How consistency or durability changes as an option's value grows. An application that ensures a
+   * The effect of a greater value on consistency or durability. An application that ensures a
    * keyspace accepts any value of an alterable option, unless it gives a weaker guarantee.
    */
   enum Guarantee {

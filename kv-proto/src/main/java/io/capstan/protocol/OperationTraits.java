@@ -30,7 +30,7 @@ import org.jspecify.annotations.Nullable;
  * a get or a put, unless they return a list.
  */
 public record OperationTraits(Effect effect, Keyspaces keyspaces, Rows rows) {
-  /** What an operation may change. */
+  /** The state that an operation may change. */
   public enum Effect {
     READS,
     WRITES,

@@ -73,7 +73,7 @@ public final class NoiseMonitor implements AutoCloseable {
     }
   }
 
-  /** Also measures the lag of the proxies' event loop, until that is shut down. */
+  /** Measures the lag of the proxies' event loop, until that is shut down. */
   public synchronized void watch(Executor loop) {
     proxyLoop = loop;
   }

@@ -102,7 +102,7 @@ public final class LabLiveness {
     noise = Optional.of(ofSeed);
   }
 
-  /** Also measures the stalls of a network's proxies. */
+  /** Measures the stalls of a network's proxies. */
   public synchronized void watch(FaultyNetwork network) {
     monitor.ifPresent(running -> network.proxyLoop().ifPresent(running::watch));
   }

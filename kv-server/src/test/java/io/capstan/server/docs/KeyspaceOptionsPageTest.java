@@ -38,7 +38,7 @@ class KeyspaceOptionsPageTest {
 
       ## Permanent options
 
-      These options are fixed when the keyspace is created, except that `kv keyspace alter --pin` can pin it later. In JSON,
+      These options are fixed when the keyspace is created. Only `pinned` can be added later, with `kv keyspace alter --pin`. In JSON,
       `history` is `true` or `false`, and `history_millis` or `history_revisions` limits it.
 
       """;

@@ -90,7 +90,7 @@ public final class Liveness {
     return new Result(check.verdict(unjudged), Duration.ofNanos(check.longestOutageNanos));
   }
 
-  /** Checks a single outage that a test has timed by itself. */
+  /** Checks a single outage that the caller has timed. */
   public static LivenessVerdict checkOutage(
       String subject, long fromNanos, long untilNanos, List<Stall> stalls) {
     Liveness check = new Liveness(stalls);

@@ -91,7 +91,7 @@ final class EventualWatch implements KeyspaceWatch {
   CompletionStage<KeyspaceWatch> open() {
     boolean resumes = reached.getNodesCount() > 0;
     List<Region> regions = environment.cluster().get().metadata().getRegionsList();
-    // Other regions cannot stand in for a bookmark, which has no position in their feeds.
+    // A bookmark has no position in the feeds of other regions, so it cannot fall back to them.
     return probe(WatchedReplicas.of(options.region(), regions, reached), resumes)
         .thenCompose(
             probed ->

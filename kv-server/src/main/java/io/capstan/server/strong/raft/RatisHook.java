@@ -38,7 +38,7 @@ public enum RatisHook {
 
   private final Kind kind;
 
-  /** What is lost without a hook. Safety includes liveness. */
+  /** The purpose of a hook. Safety includes liveness. */
   enum Kind {
     SAFETY,
     MEMORY,
