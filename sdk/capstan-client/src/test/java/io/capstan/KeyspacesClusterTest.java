@@ -121,8 +121,7 @@ class KeyspacesClusterTest {
         keyspaces.ensure(existing);
         shop.keyspace("eventual").put("a", "1");
 
-        assertEquals(
-            Failure.KEYSPACE_EXISTS, refusal(() -> keyspaces.ensure(existing.conflictJournal(5))));
+        assertEquals(Failure.KEYSPACE_EXISTS, refusal(() -> keyspaces.ensure(existing.siblings())));
         assertEquals(
             Failure.PERMISSION_DENIED, refusal(() -> keyspaces.ensure(KeyspaceSpec.strong("new"))));
         assertEquals(Failure.PERMISSION_DENIED, refusal(() -> keyspaces.drop("eventual")));

@@ -6,7 +6,6 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.capstan.client.CapstanClient;
 import io.capstan.client.Feed;
-import io.capstan.client.shell.Exit;
 import io.capstan.error.Failure;
 import io.capstan.log.v1.ClusterMetadata;
 import io.capstan.ring.KeyRanges;
@@ -71,15 +70,8 @@ class FeedLifecycleTest {
               SliceRanges.ALL);
       assertEquals(ROWS, changesAfter(client, oldest));
       assertContains(
-          "run: kv keyspace alter strong --feed 90m",
-          cluster.run(
-              Exit.REFUSED.code(),
-              "keyspace",
-              "create",
-              "strong",
-              "--feed",
-              "90m",
-              "--if-not-exists"));
+          "feed 24h",
+          cluster.run(0, "keyspace", "create", "strong", "--feed", "90m", "--if-not-exists"));
       cluster.run(0, "admin", "compact", "strong");
       assertContains(
           "\"feed_millis\":86400000.*\"feed_bytes\":[1-9]",
