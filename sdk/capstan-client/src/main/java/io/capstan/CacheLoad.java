@@ -100,10 +100,14 @@ final class CacheLoad<K, V> {
         .thenApply(answer -> sender.answered(answer).map(Value::bytes));
   }
 
-  /** Reads after another call's load. This call has already missed, so an outage is a miss too. */
+  /**
+   * Reads after another call's load. This call has already missed, so an outage is a miss too.
+   * Without an awaited value to fall back on, a timeout would repeat the load, so that read gets a
+   * whole deadline.
+   */
   private CompletionStage<Optional<byte[]>> reread(
       Caller sender, RowId row, Optional<Loads.Loaded> awaited) {
-    return get(extended ? sender : sender.within(deadline), row)
+    return get(extended || awaited.isEmpty() ? sender : sender.within(deadline), row)
         .exceptionallyCompose(
             thrown ->
                 isTransient(Failures.translate(thrown, "get"))

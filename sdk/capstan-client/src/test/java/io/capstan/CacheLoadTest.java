@@ -4,11 +4,16 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import com.google.protobuf.ByteString;
+import io.capstan.internal.sdk.combine.Loads;
+import io.capstan.internal.sdk.combine.RowId;
+import io.capstan.internal.sdk.request.CallDeadline;
 import io.capstan.server.testing.Await;
 import io.capstan.server.testing.TestNode;
 import io.capstan.v1.Operation.KindCase;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Function;
@@ -158,6 +163,34 @@ class CacheLoadTest {
             .toList();
     waiters.forEach(CompletableFuture::join);
     assertEquals(1, loads.get());
+  }
+
+  @Test
+  @Tag("slow")
+  void aLoadThatOvertookACallIsReadEvenAfterTheDeadline(TestNode node) {
+    Duration limit = Duration.ofSeconds(5);
+    try (RequestGate gate = new RequestGate();
+        Capstan gated = Capstan.builder().seeds(node.address).channels(gate).build()) {
+      gated.connect();
+      var brief = gated.keyspace("strong").async().within(limit);
+      var call = new CacheLoad<>(brief, "overtaken", HOUR);
+      CallDeadline deadline = CallDeadline.after(limit);
+      Await.until("the call's deadline has passed", () -> deadline.leftNanos() < 0);
+      var miss = gate.hold(KindCase.GET);
+      var result = call.runAsync(key -> CompletableFuture.completedFuture("second"));
+      Await.until("the call has missed", () -> gate.withheld.get() >= 1);
+
+      rows.put("overtaken", "first");
+      Caller caller = brief.caller();
+      var other = new Loads.Flight(new RowId(caller.keyspace(), brief.key("overtaken")));
+      var loaded = new Loads.Loaded(ByteString.copyFromUtf8("first"), 0, caller.session());
+      caller.sharing().loads().finish(other, Optional.of(loaded));
+      var hit = gate.hold(KindCase.GET);
+      miss.complete(true);
+      Await.until("the call reads again", () -> gate.withheld.get() >= 2 || result.isDone());
+      hit.complete(true);
+      assertEquals("first", result.join());
+    }
   }
 
   @Test
