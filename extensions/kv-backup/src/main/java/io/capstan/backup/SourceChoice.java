@@ -254,18 +254,15 @@ final class SourceChoice {
                             repository.command("restore"),
                             backup.getId(),
                             request.options() + (others.isEmpty() ? "" : request.at())))
-            .orElse(
-                others.isEmpty()
-                    ? "no backup has those at that time; see: " + repository.command("list")
-                    : "no backup has those at that time; select the others: -k "
-                        + String.join(" -k ", others));
+            .orElse("no backup has those at that time; see: " + repository.command("list"));
     return CommandFailed.usage(
         missing.stream()
             .map(this::whyNotArchived)
             .collect(Collectors.joining("; ", "--at is not possible: ", "")),
         others.isEmpty()
             ? "only a STRONG keyspace with --feed is archived, by kv backup follow; " + advice
-            : advice);
+            : "to leave those out, select the others: -k %s; %s"
+                .formatted(String.join(" -k ", others), advice));
   }
 
   private String whyNotArchived(String name) {
