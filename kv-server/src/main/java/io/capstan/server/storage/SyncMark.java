@@ -72,10 +72,23 @@ public final class SyncMark implements AutoCloseable {
   }
 
   public synchronized void set(long sequence) throws IOException {
-    ByteBuffer bytes = ByteBuffer.allocate(BYTES).putLong(sequence).putInt(checksum(sequence));
     file.seek(0);
     // A single small write is atomic if the process is killed.
-    file.write(bytes.array());
+    file.write(encode(sequence).array());
+  }
+
+  /**
+   * Sets the mark with one system call instead of two. An interrupt closes the mark, so the caller
+   * must be its only writer.
+   */
+  public synchronized void setInterruptibly(long sequence) throws IOException {
+    if (file.getChannel().write(encode(sequence), 0) != BYTES) {
+      throw new IOException("the sync mark was written only in part");
+    }
+  }
+
+  private static ByteBuffer encode(long sequence) {
+    return ByteBuffer.allocate(BYTES).putLong(sequence).putInt(checksum(sequence)).flip();
   }
 
   @Override

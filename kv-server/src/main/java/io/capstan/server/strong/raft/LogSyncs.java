@@ -29,7 +29,7 @@ final class LogSyncs {
 
   void synced(long index) {
     try {
-      mark.set(index + 1);
+      mark.setInterruptibly(index + 1); // an interrupt closes the segment's channel too
     } catch (IOException e) {
       LOG.debug("Cannot raise the sync mark of {}, which only weakens detection", log, e);
     }
