@@ -1,5 +1,8 @@
 package io.capstan.jepsen.lab;
 
+import com.google.common.collect.Range;
+import com.google.common.collect.RangeSet;
+import com.google.common.collect.TreeRangeSet;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.jepsen.checker.Verdict;
@@ -213,7 +216,9 @@ public final class LabLiveness {
         request ->
             stalls.stream()
                 .anyMatch(stall -> stall.affects(request.fromNanos(), request.untilNanos()));
-    if (hasInexcusableFailure || !failedRequests.stream().allMatch(stalled)) {
+    if (hasInexcusableFailure
+        || !failedRequests.stream().allMatch(stalled)
+        || hasLongOutage(stalls)) {
       return LivenessVerdict.of(Verdict.Kind.INVALID, miss);
     }
     return LivenessVerdict.explained(
@@ -221,6 +226,17 @@ public final class LabLiveness {
         stalls,
         failedRequests.stream().mapToLong(Interval::fromNanos).min().orElseThrow(),
         failedRequests.stream().mapToLong(Interval::untilNanos).max().orElseThrow());
+  }
+
+  /** Returns true if overlapping failures span more than the liveness bound and the stalls. */
+  private boolean hasLongOutage(List<Stall> stalls) {
+    RangeSet<Long> outages = TreeRangeSet.create();
+    failedRequests.forEach(one -> outages.add(Range.closed(one.fromNanos(), one.untilNanos())));
+    return outages.asRanges().stream()
+        .map(
+            one ->
+                Liveness.checkOutage("requests", one.lowerEndpoint(), one.upperEndpoint(), stalls))
+        .anyMatch(outage -> outage.verdict().kind() == Verdict.Kind.INVALID);
   }
 
   /** Returns the noise as a phrase, if it was measured. */

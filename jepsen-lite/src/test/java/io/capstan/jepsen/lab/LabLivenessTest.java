@@ -110,6 +110,16 @@ class LabLivenessTest {
   }
 
   @Test
+  void aShortStallDoesNotExcuseALongSeriesOfTimeouts() {
+    liveness.measured(stalledFrom10To14());
+    for (int sent = 1; sent < 16; sent++) {
+      var timeout = CapstanException.of(Failure.DEADLINE_EXCEEDED, "late");
+      liveness.addFailure("hang", timeout, seconds(sent), seconds(sent + 10));
+    }
+    assertEquals(Verdict.Kind.INVALID, liveness.verdict().kind());
+  }
+
+  @Test
   void noStallExcusesAWrongResponse() {
     LabLiveness timed = new LabLiveness(() -> seconds(12));
     timed.measured(stalledFrom10To14());

@@ -5,18 +5,25 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import com.google.common.primitives.Longs;
 import io.capstan.client.CapstanClient;
 import io.capstan.client.Keyspace;
+import io.capstan.error.CapstanException;
+import io.capstan.error.Failure;
 import io.capstan.jepsen.cluster.NodePlan;
 import io.capstan.jepsen.lab.load.Ledger;
 import io.capstan.limits.Limits;
+import io.capstan.runtime.Futures;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpRequest.BodyPublishers;
 import java.net.http.HttpResponse;
 import java.net.http.HttpResponse.BodyHandlers;
+import java.net.http.HttpTimeoutException;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.Arrays;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.stream.Stream;
 
@@ -55,14 +62,24 @@ record Residents(RegionalCluster cluster) {
   private void contend(long round) {
     byte[] key = "hot".getBytes(UTF_8);
     byte[] value = Longs.toByteArray(round);
-    Stream.generate(() -> cluster.local(cluster.home()).async())
-        .limit(CALLERS_ON_ONE_KEY)
-        .map(rows -> rows.put(key, value).thenCompose(done -> rows.get(key)).toCompletableFuture())
-        .toList()
-        .forEach(
-            read ->
-                Traffic.requireFresh(
-                    Arrays.equals(read.join().value().orElseThrow().bytes(), value)));
+    requireAllFresh(
+        Stream.generate(() -> cluster.local(cluster.home()).async())
+            .limit(CALLERS_ON_ONE_KEY)
+            .map(
+                rows ->
+                    rows.put(key, value)
+                        .thenCompose(done -> rows.get(key))
+                        .thenApply(
+                            read -> read.value().filter(row -> Arrays.equals(row.bytes(), value)))
+                        .thenApply(Optional::isPresent)
+                        .toCompletableFuture())
+            .toList());
+  }
+
+  /** Reports a stale read before any failure, because a stall can excuse only the failure. */
+  static void requireAllFresh(List<CompletableFuture<Boolean>> reads) {
+    reads.forEach(read -> Traffic.requireFresh(read.exceptionally(failure -> true).join()));
+    reads.forEach(CompletableFuture::join);
   }
 
   private void connect(long number) {
@@ -85,11 +102,31 @@ record Residents(RegionalCluster cluster) {
   private static String send(
       HttpClient http, AtomicReference<String> token, HttpRequest.Builder request) {
     HttpResponse<String> response =
-        http.sendAsync(request.header(TOKEN, token.get()).build(), BodyHandlers.ofString()).join();
+        http.sendAsync(request.header(TOKEN, token.get()).build(), BodyHandlers.ofString())
+            .exceptionallyCompose(thrown -> CompletableFuture.failedFuture(translate(thrown)))
+            .join();
     if (response.statusCode() != 200) {
-      throw new IllegalStateException("HTTP " + response.statusCode() + ": " + response.body());
+      throw CapstanException.of(
+          failureOf(response.statusCode()),
+          "HTTP " + response.statusCode() + ": " + response.body());
     }
     response.headers().firstValue(TOKEN).ifPresent(token::set);
     return response.body();
+  }
+
+  private static Throwable translate(Throwable thrown) {
+    return Futures.unwrap(thrown) instanceof HttpTimeoutException
+        ? CapstanException.of(Failure.DEADLINE_EXCEEDED, "an HTTP request timed out")
+        : thrown;
+  }
+
+  /** Tells the statuses that a delay can cause from all others, such as that of a missing row. */
+  private static Failure failureOf(int status) {
+    return switch (status) {
+      case 429 -> Failure.OVERLOADED;
+      case 503 -> Failure.UNAVAILABLE;
+      case 504 -> Failure.DEADLINE_EXCEEDED;
+      default -> Failure.INTERNAL;
+    };
   }
 }
