@@ -32,7 +32,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.Timeout;
 
-/** Watches, transactions, leases and the recipes, at a node with four shards. */
+/** Watches, transactions, leases and the recipes. */
 @SharedNode
 @Timeout(60)
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
@@ -104,8 +104,8 @@ class CoordinationTest {
     assertEquals(
         Failure.KEYSPACE_UNKNOWN,
         failure(() -> new Watcher(client.keyspace("none").watch()).close()));
-    assertEquals(
-        Failure.INVALID_ARGUMENT, failure(() -> new Watcher(rows.watch().fromRevision(2)).close()));
+    assertNeedsOneShard(
+        Failure.INVALID_ARGUMENT, () -> new Watcher(rows.watch().fromRevision(2)).close());
     assertThrows(IllegalArgumentException.class, () -> Bookmark.parse(""));
   }
 
@@ -173,11 +173,19 @@ class CoordinationTest {
 
   @Test
   void singleShardOperationsThatSpanShardsAreRefused() {
-    assertEquals(
-        Failure.CROSS_SHARD,
-        failure(() -> rows.history().transaction().deletePrefix("spread/").commit()));
-    assertEquals(
-        Failure.CROSS_SHARD, failure(() -> client.keyspace("untagged").lock("l", LONG).acquire()));
+    assertNeedsOneShard(
+        Failure.CROSS_SHARD, () -> rows.history().transaction().deletePrefix("spread/").commit());
+    assertNeedsOneShard(
+        Failure.CROSS_SHARD, () -> client.keyspace("untagged").lock("l", LONG).acquire().close());
+  }
+
+  /** Asserts that a call succeeds if the node has one shard, and is refused otherwise. */
+  private static void assertNeedsOneShard(Failure refusal, Runnable call) {
+    if (SharedNodeExtension.SHARDS == 1) {
+      call.run();
+    } else {
+      assertEquals(refusal, failure(call));
+    }
   }
 
   @Test
