@@ -24,6 +24,8 @@ import java.util.stream.Stream;
 public record RegionOutage(RegionalCluster cluster, Findings findings) {
   private static final Duration STAGE = Duration.ofSeconds(5);
   private static final Duration RETURN_MAX = Duration.ofMinutes(2);
+  private static final Duration HINTS_TIMEOUT = Duration.ofSeconds(30);
+  private static final String KEPT = "capstan_eventual_hints_rows";
   private static final String DROPPED = "capstan_eventual_hints_dropped_total";
 
   /** The node to kill, which is in the leaders' region. */
@@ -130,23 +132,33 @@ public record RegionOutage(RegionalCluster cluster, Findings findings) {
 
   private Ledger overflow(String region) throws InterruptedException {
     Ledger ledger = new Ledger(cluster.local(region).async()::put, 0);
-    List<String> nodes = cluster.layout.nodesIn(region);
-    LongSupplier dropped =
-        () ->
-            nodes.stream()
-                .mapToLong(node -> cluster.lab.metric(cluster.lab.nodes().node(node), DROPPED))
-                .sum();
-    long before = dropped.getAsLong();
+    long before = total(region, DROPPED);
+    LongSupplier dropped = () -> total(region, DROPPED) - before;
+    Poll poll = new Poll(Ticker.system(), Duration.ofMillis(500));
     // Each coordinator has its own limit.
-    int rows = nodes.size() * RegionalCluster.HINT_ROWS_MAX * 5 / 4;
-    new BulkLoader(128, RETURN_MAX)
-        .writeUntilAcknowledged(rows, i -> ledger.write("overflow/" + region + "/" + i, 1));
-    findings.addRequests(rows);
-    boolean overflowed =
-        new Poll(Ticker.system(), Duration.ofMillis(500))
-            .until(Duration.ofSeconds(30), () -> dropped.getAsLong() > before);
-    findings.check("overflow_hints_dropped_in_" + region, dropped.getAsLong() - before, overflowed);
+    int rows = cluster.layout.nodesIn(region).size() * RegionalCluster.HINT_ROWS_MAX * 5 / 4;
+    load(ledger, "overflow/" + region + "/", rows);
+    boolean hinted =
+        poll.until(HINTS_TIMEOUT, () -> total(region, KEPT) + dropped.getAsLong() >= rows);
+    findings.check("overflow_hints_kept_in_" + region, total(region, KEPT), hinted);
+    if (dropped.getAsLong() == 0) {
+      // The limit counts stored hints. Writes that time out together pass it before any is stored.
+      load(ledger, "overflow/" + region + "/more/", rows / 5);
+    }
+    boolean overflowed = poll.until(HINTS_TIMEOUT, () -> dropped.getAsLong() > 0);
+    findings.check("overflow_hints_dropped_in_" + region, dropped.getAsLong(), overflowed);
     return ledger;
+  }
+
+  private void load(Ledger ledger, String prefix, int rows) throws InterruptedException {
+    new BulkLoader(128, RETURN_MAX).writeUntilAcknowledged(rows, i -> ledger.write(prefix + i, 1));
+    findings.addRequests(rows);
+  }
+
+  private long total(String region, String metric) {
+    return cluster.layout.nodesIn(region).stream()
+        .mapToLong(node -> cluster.lab.metric(cluster.lab.nodes().node(node), metric))
+        .sum();
   }
 
   private void checkEverywhere(String name, Ledger... ledgers) {
