@@ -1,8 +1,7 @@
 package io.capstan.server.coordinator.admission;
 
 import io.capstan.runtime.Flushes;
-import java.util.ArrayList;
-import java.util.List;
+import java.util.ArrayDeque;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.Executor;
@@ -45,7 +44,7 @@ public final class InboundQueue {
   }
 
   private void serve() {
-    List<Frame> taken = new ArrayList<>();
+    Queue<Frame> taken = new ArrayDeque<>();
     for (int operations = 0; operations < OPERATIONS_PER_TASK && !waiting.isEmpty(); ) {
       Frame frame = waiting.remove();
       taken.add(frame);
@@ -57,9 +56,10 @@ public final class InboundQueue {
     if (!waiting.isEmpty()) {
       scheduleTask();
     }
-    for (Frame frame : taken) {
+    // A served frame can refer to its response, which no budget counts once it is sent or refused.
+    while (!taken.isEmpty()) {
       try {
-        frame.serve().run();
+        taken.remove().serve().run();
       } catch (RuntimeException e) {
         LOG.error("Failed to process a frame", e);
       }

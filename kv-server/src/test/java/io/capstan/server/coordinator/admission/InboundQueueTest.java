@@ -3,10 +3,12 @@ package io.capstan.server.coordinator.admission;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import java.lang.ref.WeakReference;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Queue;
+import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
 final class InboundQueueTest {
@@ -39,5 +41,24 @@ final class InboundQueueTest {
         });
     tasks.remove().run();
     assertEquals(List.of(1, 0), served);
+  }
+
+  @Test
+  void aTaskDoesNotRetainTheFramesThatItHasServed() {
+    WeakReference<?> response = addFrameWithResponse();
+    frames.add(
+        1,
+        () -> {
+          System.gc();
+          served.add(response.refersTo(null) ? 0 : 1);
+        });
+    tasks.remove().run();
+    assertEquals(List.of(0), served, "retained responses");
+  }
+
+  private WeakReference<?> addFrameWithResponse() {
+    var response = new CompletableFuture<byte[]>();
+    frames.add(1, () -> response.complete(new byte[1]));
+    return new WeakReference<>(response);
   }
 }
