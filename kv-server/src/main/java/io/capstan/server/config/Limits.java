@@ -66,7 +66,7 @@ public record Limits(
           "limit-shard-queue-operations",
           ValueTypes.integer(1_024, 1_048_576),
           "8192",
-          "maximum number of writes per shard that wait for a log entry",
+          "maximum number of writes per shard that wait for a log entry, plus an eighth for keyspaces with little in the queue",
           "16 full log entries; writes that wait longer would miss their deadlines");
 
   static final Setting<Long> SHARD_QUEUE_BYTES =
@@ -74,7 +74,7 @@ public record Limits(
           "limit-shard-queue-bytes",
           ValueTypes.bytes("8MiB", "1GiB"),
           "32MiB",
-          "maximum total request size of the writes per shard that wait for a log entry",
+          "maximum total request size of the writes per shard that wait for a log entry, plus an eighth for keyspaces with little in the queue",
           "64 full log entries");
 
   static final Setting<Integer> SHARD_READS =

@@ -5,9 +5,11 @@ import io.capstan.error.Failure;
 import io.capstan.server.strong.log.ShardSettings;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
@@ -16,15 +18,22 @@ import org.jspecify.annotations.Nullable;
  * batches in flight. One lock covers both, so a request is either removed from the queue or
  * submitted, never both. A pack counts as its puts, but is never divided. Thread-safe; never
  * blocks.
+ *
+ * <p>Beyond its limits, the queue has a reserve for keyspaces that have little in it, so that a
+ * keyspace that fills it does not get the writes of others refused.
  */
 final class BatchQueue {
   private static final int QUICK_BYTES_MAX = 64 << 10;
+
+  /** The reserve, and the most that a keyspace may have queued to use it, as a part of a limit. */
+  private static final int RESERVE_DIVISOR = 8;
 
   private final ShardSettings settings;
 
   // Guarded by this.
   private final ArrayDeque<Pending> queue = new ArrayDeque<>();
   private final Map<Long, Batch> inFlight = new LinkedHashMap<>();
+  private final Map<Integer, Share> shares = new HashMap<>();
   private int queued;
   private int queuedBytes;
   private long inFlightBytes;
@@ -36,6 +45,13 @@ final class BatchQueue {
   /** The requests of one log entry. */
   record Batch(long number, List<Pending> requests, int weight, int bytes, long takenNanos) {}
 
+  /** The queued requests of one keyspace. */
+  private static final class Share {
+    int requests;
+    int weight;
+    int bytes;
+  }
+
   BatchQueue(ShardSettings settings) {
     this.settings = settings;
   }
@@ -45,14 +61,30 @@ final class BatchQueue {
     if (closed) {
       return CapstanException.of(Failure.UNAVAILABLE, "the shard is closing");
     }
-    if (queued >= settings.queueMax()
-        || queuedBytes + (long) pending.bytes() > settings.queueBytesMax()) {
+    if (!fits(pending, 0, 0) && !fitsInReserve(pending)) {
       return full();
     }
     queue.addLast(pending);
     queued += pending.weight();
     queuedBytes += pending.bytes();
+    Share share = shares.computeIfAbsent(pending.keyspace(), keyspace -> new Share());
+    share.requests++;
+    share.weight += pending.weight();
+    share.bytes += pending.bytes();
     return null;
+  }
+
+  private boolean fits(Pending pending, int extraWeight, int extraBytes) {
+    return queued - extraWeight < settings.queueMax()
+        && queuedBytes + (long) pending.bytes() - extraBytes <= settings.queueBytesMax();
+  }
+
+  private boolean fitsInReserve(Pending pending) {
+    int weight = settings.queueMax() / RESERVE_DIVISOR;
+    int bytes = settings.queueBytesMax() / RESERVE_DIVISOR;
+    Share own = shares.get(pending.keyspace());
+    boolean isLight = own == null || (own.weight < weight && own.bytes < bytes);
+    return isLight && fits(pending, weight, bytes);
   }
 
   synchronized boolean isIdle() {
@@ -142,6 +174,12 @@ final class BatchQueue {
   private void subtract(Pending removed) {
     queued -= removed.weight();
     queuedBytes -= removed.bytes();
+    Share share = Objects.requireNonNull(shares.get(removed.keyspace()));
+    share.weight -= removed.weight();
+    share.bytes -= removed.bytes();
+    if (--share.requests == 0) {
+      shares.remove(removed.keyspace());
+    }
   }
 
   /** Returns a copy of the requests in flight. */
@@ -180,6 +218,7 @@ final class BatchQueue {
     closed = true;
     List<Pending> removed = List.copyOf(queue);
     queue.clear();
+    shares.clear();
     queued = 0;
     queuedBytes = 0;
     return new Expired(removed, submitted(), unfinished());

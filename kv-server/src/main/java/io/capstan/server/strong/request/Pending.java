@@ -22,6 +22,11 @@ sealed interface Pending {
     return 1;
   }
 
+  /** Returns the incarnation of the request's keyspace, or 0 if it names none. */
+  default int keyspace() {
+    return 0;
+  }
+
   /** Returns a value for each write that has an id. The values of duplicates are equal. */
   default List<?> requestIds() {
     return List.of();
@@ -37,6 +42,11 @@ sealed interface Pending {
     @Override
     public int weight() {
       return PutPacks.positions(command);
+    }
+
+    @Override
+    public int keyspace() {
+      return command.getKeyspaceIncarnation();
     }
 
     @Override

@@ -10,7 +10,10 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 class BatchQueueTest {
   private final BatchQueue queue = new BatchQueue(ShardSettings.defaults());
@@ -50,6 +53,28 @@ class BatchQueueTest {
     }
     long median = latencies.stream().sorted().toList().get(latencies.size() / 2);
     assertTrue(median <= roundTrip * 6 / 5, median + " ns");
+  }
+
+  @ParameterizedTest
+  @CsvSource({"10, 8192, 1024", "1048576, 32, 4"})
+  void aKeyspaceThatFillsTheQueueLeavesAReserveForOthers(int bytes, int limit, int reserve) {
+    assertEquals(List.of(limit, reserve, 0), fill(bytes, 1, 2, 3));
+    assertEquals(limit + reserve, queue.removeExpired(10).queued().size());
+    assertEquals(List.of(limit, reserve, 0), fill(bytes, 2, 1, 3));
+  }
+
+  /** Returns the number of writes that each keyspace in turn can add. */
+  private List<Integer> fill(int bytes, int... keyspaces) {
+    List<Integer> counts = new ArrayList<>();
+    for (int keyspace : keyspaces) {
+      var put = ShardEntries.put("k").toBuilder().setKeyspaceIncarnation(keyspace).build();
+      int count = 0;
+      while (queue.offer(new Pending.Write(put, bytes, 10, new CompletableFuture<>())) == null) {
+        count++;
+      }
+      counts.add(count);
+    }
+    return counts;
   }
 
   private Pending offer(long deadlineNanos) {
