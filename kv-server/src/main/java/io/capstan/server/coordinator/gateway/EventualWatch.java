@@ -57,8 +57,17 @@ final class EventualWatch implements KeyspaceWatch {
   private long epoch = -1;
   private boolean started;
 
-  /** The collaborators that all watches share. */
-  record Environment(Supplier<ClusterState> cluster, MergeReads merges, Timers timers) {}
+  /**
+   * What all watches of a node share.
+   *
+   * @param suspects the nodes whose latest read, by any watch, has failed
+   */
+  record Environment(
+      Supplier<ClusterState> cluster, MergeReads merges, Timers timers, Set<String> suspects) {
+    Environment(Supplier<ClusterState> cluster, MergeReads merges, Timers timers) {
+      this(cluster, merges, timers, ConcurrentHashMap.newKeySet());
+    }
+  }
 
   /**
    * Creates a watch that must be opened.
@@ -175,6 +184,9 @@ final class EventualWatch implements KeyspaceWatch {
     if (unreportedFailures.remove(node)) {
       return failureAfterPause(node);
     }
+    if (maxBytes == 0 && environment.suspects().contains(node)) {
+      return completedFuture(new SkippedPage());
+    }
     int waitMillis = maxBytes == 0 ? 0 : WAIT_MILLIS;
     ReadMergesRequest read = readOf(node).setMaxBytes(maxBytes).setWaitMillis(waitMillis).build();
     return fetch(node, read)
@@ -209,7 +221,47 @@ final class EventualWatch implements KeyspaceWatch {
       String node, ReadMergesRequest read) {
     return completedFuture(node)
         .thenCompose(id -> environment.merges().read(id, read))
-        .handle((page, failure) -> Optional.ofNullable(page));
+        .handle(
+            (page, failure) -> {
+              if (failure == null) {
+                environment.suspects().remove(node);
+              } else {
+                environment.suspects().add(node);
+              }
+              return Optional.ofNullable(page);
+            });
+  }
+
+  /**
+   * The substitute for a withheld page of a suspect. If that node hangs, each watch that has such a
+   * page would in turn hold a front end's permit or memory until a timeout. After this page, the
+   * watch polls the node again, which needs neither.
+   */
+  private record SkippedPage() implements Page {
+    @Override
+    public List<Change> changes() {
+      return List.of();
+    }
+
+    @Override
+    public boolean isWithheld() {
+      return false;
+    }
+
+    @Override
+    public int shard() {
+      return 0;
+    }
+
+    @Override
+    public List<Change> consume() {
+      return List.of();
+    }
+
+    @Override
+    public List<Group> consumeGroups() {
+      return List.of();
+    }
   }
 
   /** A node's page, or without a reply, the news that the node has failed. */

@@ -40,6 +40,8 @@ class EventualWatchTest {
   private final Set<String> down = new HashSet<>();
   private final List<String> asked = new ArrayList<>();
   private final List<Runnable> pauses = new ArrayList<>();
+  private final EventualWatch.Environment environment =
+      new EventualWatch.Environment(() -> state, this::read, this::pause);
 
   @Test
   void aWatchReadsOnlyItsRegionWhileAReplicaThereResponds() {
@@ -92,6 +94,7 @@ class EventualWatchTest {
     down.addAll(List.of("eu1", "eu2"));
     KeyspaceWatch watch = open(now);
     WatchPosition before = watch.position();
+    environment.suspects().clear();
     down.add("eu3");
     List<CompletableFuture<KeyspaceWatch.Page>> polls = new ArrayList<>();
     for (KeyspaceWatch.Reader reader : watch.newReaders()) {
@@ -107,6 +110,32 @@ class EventualWatchTest {
     CapstanException end =
         assertThrows(CapstanException.class, () -> polls.forEach(poll -> poll.join().consume()));
     assertEquals(Failure.UNAVAILABLE, end.failure());
+  }
+
+  @Test
+  void onlyTheFirstWatchWaitsForTheWithheldPageOfAFailedReplica() {
+    List<KeyspaceWatch.Reader> first = open(now).newReaders();
+    KeyspaceWatch watch = open(now);
+    List<KeyspaceWatch.Reader> second = watch.newReaders();
+    WatchPosition before = watch.position();
+    down.addAll(EU);
+    asked.clear();
+    readWithheldPages(first);
+    readWithheldPages(second);
+    assertEquals(EU, asked.stream().sorted().toList());
+    assertEquals(before, watch.position());
+
+    down.clear();
+    open(now); // Any successful read ends the suspicion.
+    asked.clear();
+    readWithheldPages(second);
+    assertEquals(EU, asked.stream().sorted().toList());
+  }
+
+  private static void readWithheldPages(List<KeyspaceWatch.Reader> readers) {
+    for (KeyspaceWatch.Reader reader : readers) {
+      assertEquals(List.of(), reader.read(0).toCompletableFuture().join().consume());
+    }
   }
 
   private Timers.Timer pause(Duration delay, Runnable task) {
@@ -125,7 +154,7 @@ class EventualWatchTest {
 
   private KeyspaceWatch open(WatchPosition from, Runnable authorization) {
     return new EventualWatch(
-            new EventualWatch.Environment(() -> state, this::read, this::pause),
+            environment,
             authorization,
             new KeyspaceWatch.EventualOptions("eu", () -> 1 << 20),
             keyspace,
