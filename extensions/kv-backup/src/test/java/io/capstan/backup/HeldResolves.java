@@ -45,11 +45,11 @@ final class HeldResolves implements Substitutes {
 
     @Override
     public CompletionStage<ReadPoint> readPoint(
-        Level asked, long floorIndex, long boundMillis, long deadlineNanos) {
+        Level asked, long floorIndex, long boundMillis, long deadlineNanos, int keyspace) {
       if (asked == Level.LEVEL_STRONG) {
         readsLeft.decrementAndGet();
       }
-      return own.readPoint(asked, floorIndex, boundMillis, deadlineNanos);
+      return own.readPoint(asked, floorIndex, boundMillis, deadlineNanos, keyspace);
     }
 
     @Override

@@ -82,7 +82,7 @@ public record Limits(
           "limit-shard-reads",
           ValueTypes.integer(1, 1_048_576),
           "16384",
-          "maximum number of STRONG reads per shard that wait for a term check",
+          "maximum number of STRONG reads per shard that wait for a term check, plus an eighth for keyspaces with little in the queue",
           "one term check answers all of them, so more reads than writes may wait");
 
   static final Setting<Integer> SHARD_WAITERS =
@@ -91,7 +91,7 @@ public record Limits(
           ValueTypes.integer(1, 1_048_576),
           "16384",
           "maximum number of SESSION and BOUNDED reads per shard that wait for the replica to"
-              + " catch up",
+              + " catch up, plus an eighth for keyspaces with little in the queue",
           "the same as limit-shard-reads");
 
   static final Setting<Integer> ADMIN_REQUESTS =

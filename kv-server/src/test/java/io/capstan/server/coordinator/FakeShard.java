@@ -87,7 +87,7 @@ public final class FakeShard implements ShardLog {
 
   @Override
   public synchronized CompletionStage<ReadPoint> readPoint(
-      Level level, long floorIndex, long boundMillis, long deadlineNanos) {
+      Level level, long floorIndex, long boundMillis, long deadlineNanos, int keyspace) {
     asked.add(new Asked(level, floorIndex, boundMillis));
     if (level == Level.LEVEL_UNSPECIFIED) {
       return CompletableFuture.failedFuture(CapstanException.of(Failure.INTERNAL, "no level"));
@@ -106,7 +106,7 @@ public final class FakeShard implements ShardLog {
   }
 
   @Override
-  public CompletionStage<ReadPoint> followerReadPoint(long deadlineNanos) {
+  public CompletionStage<ReadPoint> followerReadPoint(long deadlineNanos, int keyspace) {
     return CompletableFuture.completedFuture(
         new ReadPoint(
             41, 3, false, List.of("n1", "n2"), ReadPoint.Path.TERM_CHECK, OptionalLong.of(0), 0));

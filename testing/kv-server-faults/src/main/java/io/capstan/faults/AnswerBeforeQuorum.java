@@ -69,7 +69,8 @@ public final class AnswerBeforeQuorum implements BrokenMode {
     @Override
     public CompletionStage<CommandResult> write(Command command, long deadlineNanos) {
       return command.getWrite().hasPut() || command.hasPuts()
-          ? super.readPoint(Level.LEVEL_EVENTUAL, 0, 0, deadlineNanos)
+          ? super.readPoint(
+                  Level.LEVEL_EVENTUAL, 0, 0, deadlineNanos, command.getKeyspaceIncarnation())
               .thenCompose(local -> put(command, local, deadlineNanos))
           : super.write(command, deadlineNanos);
     }

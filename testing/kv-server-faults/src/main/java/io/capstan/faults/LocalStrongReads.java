@@ -39,20 +39,21 @@ public final class LocalStrongReads implements BrokenMode {
 
     @Override
     public CompletionStage<ReadPoint> readPoint(
-        Level asked, long floorIndex, long boundMillis, long deadlineNanos) {
+        Level asked, long floorIndex, long boundMillis, long deadlineNanos, int keyspace) {
       if (asked != Level.LEVEL_STRONG) {
-        return super.readPoint(asked, floorIndex, boundMillis, deadlineNanos);
+        return super.readPoint(asked, floorIndex, boundMillis, deadlineNanos, keyspace);
       }
-      return super.readPoint(Level.LEVEL_EVENTUAL, 0, 0, deadlineNanos)
-          .thenCompose(local -> unconfirmedRead(local, deadlineNanos));
+      return super.readPoint(Level.LEVEL_EVENTUAL, 0, 0, deadlineNanos, keyspace)
+          .thenCompose(local -> unconfirmedRead(local, deadlineNanos, keyspace));
     }
 
-    private CompletionStage<ReadPoint> unconfirmedRead(ReadPoint local, long deadlineNanos) {
+    private CompletionStage<ReadPoint> unconfirmedRead(
+        ReadPoint local, long deadlineNanos, int keyspace) {
       if (local.byLeader()) {
         wasLastLeader = true;
         return CompletableFuture.completedFuture(labeledStrong(local));
       }
-      return super.readPoint(Level.LEVEL_STRONG, 0, 0, deadlineNanos)
+      return super.readPoint(Level.LEVEL_STRONG, 0, 0, deadlineNanos, keyspace)
           .exceptionallyCompose(failure -> asIfLeading(local, CapstanException.from(failure)));
     }
 

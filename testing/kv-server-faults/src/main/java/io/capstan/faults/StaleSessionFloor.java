@@ -32,8 +32,8 @@ public final class StaleSessionFloor implements BrokenMode {
         new ForwardingShardLog(own.log()) {
           @Override
           public CompletionStage<ReadPoint> readPoint(
-              Level asked, long floorIndex, long boundMillis, long deadlineNanos) {
-            return super.readPoint(asked, 0, boundMillis, deadlineNanos);
+              Level asked, long floorIndex, long boundMillis, long deadlineNanos, int keyspace) {
+            return super.readPoint(asked, 0, boundMillis, deadlineNanos, keyspace);
           }
         };
     return new ShardReplica(own.shard(), log, own.rows());

@@ -27,12 +27,12 @@ public final class UncheckedFollowerReads implements BrokenMode {
     ShardLog log =
         new ForwardingShardLog(own.log()) {
           @Override
-          public CompletionStage<ReadPoint> followerReadPoint(long deadlineNanos) {
-            return readPoint(Level.LEVEL_EVENTUAL, 0, 0, deadlineNanos)
+          public CompletionStage<ReadPoint> followerReadPoint(long deadlineNanos, int keyspace) {
+            return readPoint(Level.LEVEL_EVENTUAL, 0, 0, deadlineNanos, keyspace)
                 .thenCompose(
                     local ->
                         local.byLeader()
-                            ? super.followerReadPoint(deadlineNanos)
+                            ? super.followerReadPoint(deadlineNanos, keyspace)
                             : CompletableFuture.completedFuture(labeledStrong(local)));
           }
         };

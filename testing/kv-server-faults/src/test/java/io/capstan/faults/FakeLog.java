@@ -39,7 +39,7 @@ final class FakeLog implements ShardLog {
 
   @Override
   public CompletionStage<ReadPoint> readPoint(
-      Level asked, long floorIndex, long boundMillis, long deadlineNanos) {
+      Level asked, long floorIndex, long boundMillis, long deadlineNanos, int keyspace) {
     if (asked == Level.LEVEL_STRONG && !leads) {
       return refused(Failure.NOT_LEADER);
     }

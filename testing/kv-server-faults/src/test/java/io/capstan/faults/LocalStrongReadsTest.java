@@ -52,7 +52,7 @@ class LocalStrongReadsTest {
         replica
             .broken
             .log()
-            .readPoint(Level.LEVEL_STRONG, 0, 0, Long.MAX_VALUE)
+            .readPoint(Level.LEVEL_STRONG, 0, 0, Long.MAX_VALUE, 1)
             .toCompletableFuture()
             .join();
     assertEquals(ReadPoint.Path.TERM_CHECK, point.path());

@@ -92,7 +92,7 @@ final class OneReplica {
   static @Nullable Failure refusal(ShardReplica replica, Level level, long floor) {
     return replica
         .log()
-        .readPoint(level, floor, 0, DEADLINE)
+        .readPoint(level, floor, 0, DEADLINE, 1)
         .handle((point, failure) -> failure == null ? null : CapstanException.from(failure))
         .thenApply(refusal -> refusal == null ? null : refusal.failure())
         .toCompletableFuture()

@@ -14,7 +14,7 @@ class RegionFaultsTest {
   private static boolean refuses(ShardReplica replica) {
     return replica
         .log()
-        .followerReadPoint(Long.MAX_VALUE)
+        .followerReadPoint(Long.MAX_VALUE, 1)
         .toCompletableFuture()
         .isCompletedExceptionally();
   }

@@ -20,6 +20,7 @@ import io.capstan.server.strong.apply.ReadView;
 import io.capstan.server.strong.apply.ReadViews;
 import io.capstan.server.strong.apply.ViewWindow;
 import io.capstan.server.strong.request.ReadPoint;
+import io.capstan.server.strong.scheduling.QueueLimit;
 import io.capstan.server.strong.shard.ShardCalls;
 import io.capstan.server.strong.shard.ShardReplica;
 import io.capstan.v1.Level;
@@ -149,7 +150,7 @@ public final class SnapshotParticipant implements ShardCalls {
     ShardReplica replica = led(id.shard());
     return replica
         .log()
-        .readPoint(Level.LEVEL_EVENTUAL, 0, 0, deadlineNanos)
+        .readPoint(Level.LEVEL_EVENTUAL, 0, 0, deadlineNanos, QueueLimit.NO_KEYSPACE)
         .thenCompose(local -> awaitReady(replica, local, deadlineNanos))
         .thenComposeAsync(point -> openView(id, open, replica, point), Flushes.hereOr(workers));
   }
@@ -163,7 +164,7 @@ public final class SnapshotParticipant implements ShardCalls {
     }
     return replica
         .log()
-        .readPoint(Level.LEVEL_STRONG, 0, 0, deadlineNanos)
+        .readPoint(Level.LEVEL_STRONG, 0, 0, deadlineNanos, QueueLimit.NO_KEYSPACE)
         .thenApply(
             confirmed -> {
               own.markReadyIn(confirmed.term());
@@ -222,7 +223,7 @@ public final class SnapshotParticipant implements ShardCalls {
     return entry
         .replica()
         .log()
-        .readPoint(Level.LEVEL_STRONG, 0, 0, deadlineNanos)
+        .readPoint(Level.LEVEL_STRONG, 0, 0, deadlineNanos, QueueLimit.NO_KEYSPACE)
         .thenApply(
             point -> {
               if (!point.byLeader() || point.term() != entry.term()) {

@@ -150,10 +150,10 @@ final class StrongLookup {
         && request.header().getFollowerRead()
         && OperationTraits.allowsFollowerRead(request.operation())
         && state.supports(Feature.FOLLOWER_READS)) {
-      return replica.log().followerReadPoint(request.deadlineNanos());
+      return replica.log().followerReadPoint(request.deadlineNanos(), incarnation);
     }
     long boundMillis = request.header().getMaxStalenessMillis();
-    return replica.log().readPoint(given, floor, boundMillis, request.deadlineNanos());
+    return replica.log().readPoint(given, floor, boundMillis, request.deadlineNanos(), incarnation);
   }
 
   private CompletionStage<ReadPoint> readPointWithBound() {

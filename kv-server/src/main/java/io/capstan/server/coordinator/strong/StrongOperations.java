@@ -157,7 +157,7 @@ public final class StrongOperations {
             : readAsInRelease3(state, part, keyspace, request);
     return primary
         .log()
-        .readPoint(Level.LEVEL_STRONG, 0, 0, deadline)
+        .readPoint(Level.LEVEL_STRONG, 0, 0, deadline, keyspace.getIncarnation())
         .thenCombine(rows, receipts::snapshot)
         .whenComplete(
             (response, failure) -> {

@@ -13,6 +13,7 @@ import io.capstan.server.strong.apply.PendingTransactions;
 import io.capstan.server.strong.request.LockWaits;
 import io.capstan.server.strong.request.ReadPoint;
 import io.capstan.server.strong.request.ShardLog;
+import io.capstan.server.strong.scheduling.QueueLimit;
 import io.capstan.server.strong.shard.ShardReplica;
 import io.capstan.v1.Level;
 import java.time.Duration;
@@ -78,7 +79,12 @@ final class BackupPauses {
    * follower must reach.
    */
   private static CompletionStage<ReadPoint> awaitApplied(ShardLog log, long deadlineNanos) {
-    return log.readPoint(Level.LEVEL_SESSION, Math.max(0, log.visibleIndex()), 0, deadlineNanos);
+    return log.readPoint(
+        Level.LEVEL_SESSION,
+        Math.max(0, log.visibleIndex()),
+        0,
+        deadlineNanos,
+        QueueLimit.NO_KEYSPACE);
   }
 
   /**

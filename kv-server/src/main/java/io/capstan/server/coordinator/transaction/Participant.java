@@ -19,6 +19,7 @@ import io.capstan.server.storage.files.DiskGuard;
 import io.capstan.server.strong.apply.LockQueue;
 import io.capstan.server.strong.request.CommandResult;
 import io.capstan.server.strong.request.LockWaits;
+import io.capstan.server.strong.scheduling.QueueLimit;
 import io.capstan.server.strong.shard.ShardCalls;
 import io.capstan.server.strong.shard.ShardReplica;
 import io.capstan.v1.Level;
@@ -109,11 +110,15 @@ public final class Participant implements ShardCalls {
       }
       case READ ->
           afterLeadershipCheck(
-              replica, deadlineNanos, term -> read(replica, command, term, deadlineNanos));
+              replica,
+              deadlineNanos,
+              command.getKeyspaceIncarnation(),
+              term -> read(replica, command, term, deadlineNanos));
       case PAUSE ->
           afterLeadershipCheck(
               replica,
               deadlineNanos,
+              QueueLimit.NO_KEYSPACE,
               term -> pauses.apply(replica, message.getPause(), deadlineNanos));
       default ->
           replica
@@ -170,10 +175,13 @@ public final class Participant implements ShardCalls {
   }
 
   private CompletionStage<WriteOutcome> afterLeadershipCheck(
-      ShardReplica replica, long deadlineNanos, LongFunction<CompletionStage<WriteOutcome>> read) {
+      ShardReplica replica,
+      long deadlineNanos,
+      int keyspace,
+      LongFunction<CompletionStage<WriteOutcome>> read) {
     return replica
         .log()
-        .readPoint(Level.LEVEL_STRONG, 0, 0, deadlineNanos)
+        .readPoint(Level.LEVEL_STRONG, 0, 0, deadlineNanos, keyspace)
         .thenComposeAsync(point -> read.apply(point.term()), Flushes.hereOr(workers));
   }
 

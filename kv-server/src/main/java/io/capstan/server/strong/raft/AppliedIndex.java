@@ -4,6 +4,7 @@ import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.server.log.LogPosition;
 import io.capstan.server.strong.log.ReplicaRuntime;
+import io.capstan.server.strong.scheduling.QueueLimit;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -34,6 +35,7 @@ public final class AppliedIndex {
   // Guarded by lock.
   private final TreeSet<Waiter> waiters =
       new TreeSet<>(Comparator.comparingLong(Waiter::index).thenComparingLong(Waiter::ticket));
+  private final QueueLimit limit;
   private long nextTicket;
 
   private volatile LogPosition applied = LogPosition.NOTHING;
@@ -48,6 +50,7 @@ public final class AppliedIndex {
   public AppliedIndex(ReplicaRuntime runtime, int waitersMax) {
     this.runtime = runtime;
     this.waitersMax = waitersMax;
+    this.limit = new QueueLimit(waitersMax);
   }
 
   public LogPosition get() {
@@ -96,10 +99,11 @@ public final class AppliedIndex {
    * Waits asynchronously until the entry at {@code index} and all entries from before the restart
    * are applied.
    *
+   * @param keyspace the keyspace whose share of the limit the wait counts against
    * @return the applied position; fails with NOT_CAUGHT_UP at the deadline, with OVERLOADED, or
    *     with the reason passed to {@link #stop}
    */
-  public CompletionStage<LogPosition> await(long index, long deadlineNanos) {
+  public CompletionStage<LogPosition> await(long index, long deadlineNanos, int keyspace) {
     CapstanException failure = stopped;
     if (failure != null) {
       return CompletableFuture.failedFuture(failure);
@@ -111,10 +115,10 @@ public final class AppliedIndex {
     long waitNanos = deadlineNanos - runtime.ticker().nanos();
     return waitNanos <= 0
         ? CompletableFuture.failedFuture(timeoutError(index))
-        : enqueue(index, waitNanos);
+        : enqueue(index, waitNanos, keyspace);
   }
 
-  private CompletionStage<LogPosition> enqueue(long index, long waitNanos) {
+  private CompletionStage<LogPosition> enqueue(long index, long waitNanos, int keyspace) {
     Waiter waiter;
     synchronized (lock) {
       CapstanException failure = stopped;
@@ -125,10 +129,10 @@ public final class AppliedIndex {
       if (missing == null && applied.index() >= index) {
         return CompletableFuture.completedFuture(applied);
       }
-      if (waiters.size() >= waitersMax) {
+      if (!limit.tryAdd(keyspace, 1, 0)) {
         return CompletableFuture.failedFuture(full());
       }
-      waiter = new Waiter(index, nextTicket++, new CompletableFuture<>());
+      waiter = new Waiter(index, nextTicket++, keyspace, new CompletableFuture<>());
       waiters.add(waiter);
     }
     Future<?> timer =
@@ -146,7 +150,9 @@ public final class AppliedIndex {
         missing = null;
       }
       while (missing == null && !waiters.isEmpty() && waiters.first().index() <= position.index()) {
-        reached.add(waiters.pollFirst());
+        Waiter first = waiters.first();
+        remove(first);
+        reached.add(first);
       }
     }
     complete(reached, waiter -> waiter.promise().complete(position));
@@ -161,6 +167,7 @@ public final class AppliedIndex {
       }
       remaining = List.copyOf(waiters);
       waiters.clear();
+      limit.clear();
     }
     complete(remaining, waiter -> waiter.promise().completeExceptionally(reason));
   }
@@ -168,12 +175,21 @@ public final class AppliedIndex {
   private void expire(Waiter waiter) {
     boolean waiting;
     synchronized (lock) {
-      waiting = waiters.remove(waiter);
+      waiting = remove(waiter);
     }
     if (waiting) {
       CapstanException late = timeoutError(waiter.index());
       complete(List.of(waiter), expired -> expired.promise().completeExceptionally(late));
     }
+  }
+
+  /** Removes a waiter, under the lock, and returns false if it had been removed already. */
+  private boolean remove(Waiter waiter) {
+    boolean waiting = waiters.remove(waiter);
+    if (waiting) {
+      limit.remove(waiter.keyspace(), 1, 0);
+    }
+    return waiting;
   }
 
   private void complete(List<Waiter> done, Consumer<Waiter> completion) {
@@ -211,8 +227,9 @@ public final class AppliedIndex {
     return CapstanException.of(
         Failure.OVERLOADED,
         waitersMax
-            + " requests are already waiting for this replica to catch up, which is the limit");
+            + " requests are already waiting for this replica to catch up (limit-shard-waiters)");
   }
 
-  private record Waiter(long index, long ticket, CompletableFuture<LogPosition> promise) {}
+  private record Waiter(
+      long index, long ticket, int keyspace, CompletableFuture<LogPosition> promise) {}
 }

@@ -4,6 +4,7 @@ import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.server.log.LogPosition;
 import io.capstan.server.strong.log.EntryLog;
+import io.capstan.server.strong.scheduling.QueueLimit;
 import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
 
@@ -58,10 +59,16 @@ public interface GroupReplica extends EntryLog {
   /**
    * Waits asynchronously until this replica has applied the entry at {@code index}.
    *
-   * @return the applied position; fails with NOT_CAUGHT_UP at the deadline, or with REPLICA_FAILED
-   *     or UNAVAILABLE if the replica stops
+   * @param keyspace the keyspace whose share of the limit on waiters the wait counts against
+   * @return the applied position; fails with NOT_CAUGHT_UP at the deadline, with OVERLOADED, or
+   *     with REPLICA_FAILED or UNAVAILABLE if the replica stops
    */
-  CompletionStage<LogPosition> awaitApplied(long index, long deadlineNanos);
+  CompletionStage<LogPosition> awaitApplied(long index, long deadlineNanos, int keyspace);
+
+  /** Waits for the entry on behalf of the node itself, or of several keyspaces. */
+  default CompletionStage<LogPosition> awaitApplied(long index, long deadlineNanos) {
+    return awaitApplied(index, deadlineNanos, QueueLimit.NO_KEYSPACE);
+  }
 
   /**
    * Assumes that the commands now in the log may have been applied before the restart. Until they

@@ -209,9 +209,9 @@ public final class RaftGroup implements GroupReplica {
   }
 
   @Override
-  public CompletionStage<LogPosition> awaitApplied(long index, long deadlineNanos) {
+  public CompletionStage<LogPosition> awaitApplied(long index, long deadlineNanos, int keyspace) {
     readers.recordRead();
-    return machine.applied().await(index, deadlineNanos);
+    return machine.applied().await(index, deadlineNanos, keyspace);
   }
 
   /**

@@ -3,13 +3,12 @@ package io.capstan.server.strong.request;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.server.strong.log.ShardSettings;
+import io.capstan.server.strong.scheduling.QueueLimit;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
@@ -18,24 +17,16 @@ import org.jspecify.annotations.Nullable;
  * batches in flight. One lock covers both, so a request is either removed from the queue or
  * submitted, never both. A pack counts as its puts, but is never divided. Thread-safe; never
  * blocks.
- *
- * <p>Beyond its limits, the queue has a reserve for keyspaces that have little in it, so that a
- * keyspace that fills it does not get the writes of others refused.
  */
 final class BatchQueue {
   private static final int QUICK_BYTES_MAX = 64 << 10;
-
-  /** The reserve, and the most that a keyspace may have queued to use it, as a part of a limit. */
-  private static final int RESERVE_DIVISOR = 8;
 
   private final ShardSettings settings;
 
   // Guarded by this.
   private final ArrayDeque<Pending> queue = new ArrayDeque<>();
   private final Map<Long, Batch> inFlight = new LinkedHashMap<>();
-  private final Map<Integer, Share> shares = new HashMap<>();
-  private int queued;
-  private int queuedBytes;
+  private final QueueLimit limit;
   private long inFlightBytes;
   private long batchCount;
   private long lastTakenNanos;
@@ -45,15 +36,9 @@ final class BatchQueue {
   /** The requests of one log entry. */
   record Batch(long number, List<Pending> requests, int weight, int bytes, long takenNanos) {}
 
-  /** The queued requests of one keyspace. */
-  private static final class Share {
-    int requests;
-    int weight;
-    int bytes;
-  }
-
   BatchQueue(ShardSettings settings) {
     this.settings = settings;
+    this.limit = new QueueLimit(settings.queueMax(), settings.queueBytesMax());
   }
 
   /** Enqueues a request and returns null, or returns the refusal. */
@@ -61,30 +46,11 @@ final class BatchQueue {
     if (closed) {
       return CapstanException.of(Failure.UNAVAILABLE, "the shard is closing");
     }
-    if (!fits(pending, 0, 0) && !fitsInReserve(pending)) {
+    if (!limit.tryAdd(pending.keyspace(), pending.weight(), pending.bytes())) {
       return full();
     }
     queue.addLast(pending);
-    queued += pending.weight();
-    queuedBytes += pending.bytes();
-    Share share = shares.computeIfAbsent(pending.keyspace(), keyspace -> new Share());
-    share.requests++;
-    share.weight += pending.weight();
-    share.bytes += pending.bytes();
     return null;
-  }
-
-  private boolean fits(Pending pending, int extraWeight, int extraBytes) {
-    return queued - extraWeight < settings.queueMax()
-        && queuedBytes + (long) pending.bytes() - extraBytes <= settings.queueBytesMax();
-  }
-
-  private boolean fitsInReserve(Pending pending) {
-    int weight = settings.queueMax() / RESERVE_DIVISOR;
-    int bytes = settings.queueBytesMax() / RESERVE_DIVISOR;
-    Share own = shares.get(pending.keyspace());
-    boolean isLight = own == null || (own.weight < weight && own.bytes < bytes);
-    return isLight && fits(pending, weight, bytes);
   }
 
   synchronized boolean isIdle() {
@@ -102,7 +68,7 @@ final class BatchQueue {
   }
 
   synchronized int size() {
-    return queued;
+    return limit.operations();
   }
 
   /** Returns the time until the next batch is due, or {@link PipelinePolicy#NEVER}. */
@@ -111,7 +77,7 @@ final class BatchQueue {
       return PipelinePolicy.NEVER;
     }
     PipelinePolicy policy = new PipelinePolicy(roundTripNanos, commitNanos);
-    return policy.overlaps(inFlight.size(), inFlightBytes, queued)
+    return policy.overlaps(inFlight.size(), inFlightBytes, limit.operations())
         ? 0
         : policy.delayNanos(
             inFlight.size(), inFlightBytes, nowNanos - lastTakenNanos, fillsAnEntry());
@@ -119,16 +85,17 @@ final class BatchQueue {
 
   /** Returns true if the next batch would gain little or nothing from waiting. */
   synchronized boolean hasLargeBatch() {
-    return queued >= PipelinePolicy.LARGE_BATCH || fillsAnEntry();
+    return limit.operations() >= PipelinePolicy.LARGE_BATCH || fillsAnEntry();
   }
 
   /** Returns true if encoding the next batch would not delay an event loop's other work. */
   synchronized boolean isQuickToEncode() {
-    return queue.size() <= PipelinePolicy.LARGE_BATCH && queuedBytes <= QUICK_BYTES_MAX;
+    return queue.size() <= PipelinePolicy.LARGE_BATCH && limit.bytes() <= QUICK_BYTES_MAX;
   }
 
   private boolean fillsAnEntry() {
-    return queued >= settings.entryCommandsMax() || queuedBytes >= settings.entryBytesTarget();
+    return limit.operations() >= settings.entryCommandsMax()
+        || limit.bytes() >= settings.entryBytesTarget();
   }
 
   /** Returns the next batch, which is in flight until {@link #finish}, or null if none is due. */
@@ -136,11 +103,11 @@ final class BatchQueue {
     if (delayNanos(nowNanos, roundTripNanos) > 0) {
       return null;
     }
-    int before = queued;
-    int bytesBefore = queuedBytes;
+    int before = limit.operations();
+    long bytesBefore = limit.bytes();
     List<Pending> requests = poll();
-    Batch batch =
-        new Batch(batchCount++, requests, before - queued, bytesBefore - queuedBytes, nowNanos);
+    int bytes = Math.toIntExact(bytesBefore - limit.bytes());
+    Batch batch = new Batch(batchCount++, requests, before - limit.operations(), bytes, nowNanos);
     inFlight.put(batch.number(), batch);
     inFlightBytes += batch.bytes();
     lastTakenNanos = nowNanos;
@@ -172,14 +139,7 @@ final class BatchQueue {
   }
 
   private void subtract(Pending removed) {
-    queued -= removed.weight();
-    queuedBytes -= removed.bytes();
-    Share share = Objects.requireNonNull(shares.get(removed.keyspace()));
-    share.weight -= removed.weight();
-    share.bytes -= removed.bytes();
-    if (--share.requests == 0) {
-      shares.remove(removed.keyspace());
-    }
+    limit.remove(removed.keyspace(), removed.weight(), removed.bytes());
   }
 
   /** Returns a copy of the requests in flight. */
@@ -218,9 +178,7 @@ final class BatchQueue {
     closed = true;
     List<Pending> removed = List.copyOf(queue);
     queue.clear();
-    shares.clear();
-    queued = 0;
-    queuedBytes = 0;
+    limit.clear();
     return new Expired(removed, submitted(), unfinished());
   }
 
@@ -228,9 +186,8 @@ final class BatchQueue {
     return CapstanException.of(
             Failure.OVERLOADED,
             String.format(
-                "the shard's write queue is full with %d requests of %d bytes; limits queueMax ="
-                    + " %d, queueBytesMax = %d",
-                queued, queuedBytes, settings.queueMax(), settings.queueBytesMax()))
+                "the shard's write queue is full with %d requests of %d bytes; limit-shard-queue-operations = %d, limit-shard-queue-bytes = %d",
+                limit.operations(), limit.bytes(), settings.queueMax(), settings.queueBytesMax()))
         .withRetryAfterMillis(settings.retryAfterMillis());
   }
 }

@@ -58,14 +58,14 @@ final class FollowerChecks {
   }
 
   /** Returns a read point, or fails with NOT_LEADER or OVERLOADED. */
-  CompletionStage<ReadPoint> confirm() {
+  CompletionStage<ReadPoint> confirm(int keyspace) {
     group.readers().recordRead();
     String obstacle = obstacle();
     if (obstacle != null) {
       return CompletableFuture.failedFuture(redirect(obstacle));
     }
     CompletableFuture<ReadPoint> read = new CompletableFuture<>();
-    return rounds.offer(read) ? read : CompletableFuture.failedFuture(rounds.full());
+    return rounds.offer(read, keyspace) ? read : CompletableFuture.failedFuture(rounds.full());
   }
 
   private @Nullable String obstacle() {

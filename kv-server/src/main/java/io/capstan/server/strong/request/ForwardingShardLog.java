@@ -20,13 +20,13 @@ public abstract class ForwardingShardLog implements ShardLog {
 
   @Override
   public CompletionStage<ReadPoint> readPoint(
-      Level asked, long floorIndex, long boundMillis, long deadlineNanos) {
-    return own.readPoint(asked, floorIndex, boundMillis, deadlineNanos);
+      Level asked, long floorIndex, long boundMillis, long deadlineNanos, int keyspace) {
+    return own.readPoint(asked, floorIndex, boundMillis, deadlineNanos, keyspace);
   }
 
   @Override
-  public CompletionStage<ReadPoint> followerReadPoint(long deadlineNanos) {
-    return own.followerReadPoint(deadlineNanos);
+  public CompletionStage<ReadPoint> followerReadPoint(long deadlineNanos, int keyspace) {
+    return own.followerReadPoint(deadlineNanos, keyspace);
   }
 
   @Override

@@ -13,6 +13,7 @@ import io.capstan.server.strong.log.ReplicaRuntime;
 import io.capstan.server.strong.log.ShardSettings;
 import io.capstan.server.strong.raft.GroupReplica;
 import io.capstan.server.strong.raft.Leadership;
+import io.capstan.server.strong.scheduling.QueueLimit;
 import java.util.List;
 import java.util.OptionalLong;
 import java.util.Set;
@@ -80,11 +81,11 @@ public final class LeaderReads {
    * @return the read point; failures are always definite: NOT_LEADER, UNAVAILABLE, OVERLOADED or
    *     REPLICA_FAILED
    */
-  public CompletionStage<ReadPoint> confirm(long deadlineNanos) {
+  public CompletionStage<ReadPoint> confirm(long deadlineNanos, int keyspace) {
     if (settings.readMode() == ReadMode.BARRIER) {
       return confirmThroughLog(deadlineNanos);
     }
-    return confirmByTerm(deadlineNanos);
+    return confirmByTerm(deadlineNanos, keyspace);
   }
 
   /**
@@ -92,7 +93,7 @@ public final class LeaderReads {
    * (state-machine.md R9).
    */
   CompletionStage<ReadPoint> confirmThroughLog(long deadlineNanos) {
-    Read read = new Read(deadlineNanos);
+    Read read = new Read(deadlineNanos, QueueLimit.NO_KEYSPACE);
     throughLog(read);
     return read.promise();
   }
@@ -102,8 +103,14 @@ public final class LeaderReads {
    * callers, which would otherwise fill the log of an idle shard.
    */
   CompletionStage<ReadPoint> confirmByTerm(long deadlineNanos) {
-    Read read = new Read(deadlineNanos);
-    return rounds.offer(read) ? read.promise() : CompletableFuture.failedFuture(rounds.full());
+    return confirmByTerm(deadlineNanos, QueueLimit.NO_KEYSPACE);
+  }
+
+  private CompletionStage<ReadPoint> confirmByTerm(long deadlineNanos, int keyspace) {
+    Read read = new Read(deadlineNanos, keyspace);
+    return rounds.offer(read, keyspace)
+        ? read.promise()
+        : CompletableFuture.failedFuture(rounds.full());
   }
 
   private void begin(List<Read> reads) {
@@ -188,7 +195,7 @@ public final class LeaderReads {
 
   private void awaitApplied(Leadership leadership, List<String> replicas, Read read) {
     group
-        .awaitApplied(leadership.committed(), read.deadlineNanos())
+        .awaitApplied(leadership.committed(), read.deadlineNanos(), read.keyspace())
         .whenComplete(
             (applied, failure) ->
                 read.settle(
@@ -231,9 +238,10 @@ public final class LeaderReads {
   }
 
   /** A waiting read. If it began on a thread that may block, so may its continuation. */
-  private record Read(long deadlineNanos, CompletableFuture<ReadPoint> promise, boolean mayBlock) {
-    Read(long deadlineNanos) {
-      this(deadlineNanos, new CompletableFuture<>(), Threads.mayBlock());
+  private record Read(
+      long deadlineNanos, int keyspace, CompletableFuture<ReadPoint> promise, boolean mayBlock) {
+    Read(long deadlineNanos, int keyspace) {
+      this(deadlineNanos, keyspace, new CompletableFuture<>(), Threads.mayBlock());
     }
 
     void settle(Supplier<ReadPoint> point, @Nullable Throwable failure) {

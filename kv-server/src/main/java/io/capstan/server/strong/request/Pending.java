@@ -4,6 +4,7 @@ import io.capstan.error.CapstanException;
 import io.capstan.log.v1.Command;
 import io.capstan.server.core.PutPacks;
 import io.capstan.server.log.LogPosition;
+import io.capstan.server.strong.scheduling.QueueLimit;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
@@ -22,9 +23,9 @@ sealed interface Pending {
     return 1;
   }
 
-  /** Returns the incarnation of the request's keyspace, or 0 if it names none. */
+  /** Returns the incarnation of the request's keyspace, if it names one. */
   default int keyspace() {
-    return 0;
+    return QueueLimit.NO_KEYSPACE;
   }
 
   /** Returns a value for each write that has an id. The values of duplicates are equal. */

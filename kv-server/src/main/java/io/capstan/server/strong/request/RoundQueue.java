@@ -6,6 +6,7 @@ import io.capstan.runtime.Flushes;
 import io.capstan.runtime.Ticker;
 import io.capstan.server.strong.log.ReplicaRuntime;
 import io.capstan.server.strong.log.ShardSettings;
+import io.capstan.server.strong.scheduling.QueueLimit;
 import io.capstan.server.strong.scheduling.SharedTimeouts.Alarm;
 import java.util.ArrayList;
 import java.util.List;
@@ -33,6 +34,7 @@ final class RoundQueue<R> {
   private final Alarm interval;
 
   // Guarded by this.
+  private final QueueLimit limit;
   private List<R> waiting = new ArrayList<>();
   private int inFlight;
   private long startedNanos;
@@ -44,17 +46,18 @@ final class RoundQueue<R> {
       LongSupplier roundTripNanos,
       Consumer<List<R>> round) {
     this.settings = settings;
+    this.limit = new QueueLimit(settings.readsMax());
     this.ticker = runtime.ticker();
     this.roundTripNanos = roundTripNanos;
     this.round = round;
     this.interval = runtime.scheduler().alarms().create(start);
   }
 
-  /** Queues a read, or returns false if the queue is {@link #full}. */
-  boolean offer(R read) {
+  /** Queues a read of a keyspace, or returns false if the queue is {@link #full}. */
+  boolean offer(R read, int keyspace) {
     boolean first;
     synchronized (this) {
-      if (waiting.size() >= settings.readsMax()) {
+      if (!limit.tryAdd(keyspace, 1, 0)) {
         return false;
       }
       first = waiting.isEmpty();
@@ -69,7 +72,7 @@ final class RoundQueue<R> {
   CapstanException full() {
     return CapstanException.of(
             Failure.OVERLOADED,
-            settings.readsMax() + " reads are already waiting for this shard (limit readsMax)")
+            settings.readsMax() + " reads are already waiting for this shard (limit-shard-reads)")
         .withRetryAfterMillis(settings.retryAfterMillis());
   }
 
@@ -89,6 +92,7 @@ final class RoundQueue<R> {
       }
       reads = waiting;
       waiting = new ArrayList<>();
+      limit.clear();
       inFlight++;
       startedNanos = ticker.nanos();
     }

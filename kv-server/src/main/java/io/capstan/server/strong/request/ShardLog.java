@@ -4,6 +4,7 @@ import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.log.v1.Command;
 import io.capstan.server.strong.raft.RaftGroup;
+import io.capstan.server.strong.scheduling.QueueLimit;
 import io.capstan.v1.Level;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -31,18 +32,20 @@ public interface ShardLog {
    * @param floorIndex for SESSION, the highest index the session has seen, 0 for none, or {@link
    *     #FLOOR_READ_STRONG}
    * @param boundMillis for BOUNDED, the maximum staleness
+   * @param keyspace the incarnation of the keyspace whose share of the queues the read counts
+   *     against, or {@link QueueLimit#NO_KEYSPACE}
    * @return the read point; failures are always definite: NOT_LEADER, UNAVAILABLE, OVERLOADED,
    *     NOT_CAUGHT_UP, BOUND_NOT_MET or REPLICA_FAILED
    */
   CompletionStage<ReadPoint> readPoint(
-      Level asked, long floorIndex, long boundMillis, long deadlineNanos);
+      Level asked, long floorIndex, long boundMillis, long deadlineNanos, int keyspace);
 
   /**
    * Obtains a STRONG read point at any replica. A follower checks with its leader (reads.md R31),
    * and fails with NOT_LEADER if it cannot serve the read promptly.
    */
-  default CompletionStage<ReadPoint> followerReadPoint(long deadlineNanos) {
-    return readPoint(Level.LEVEL_STRONG, 0, 0, deadlineNanos);
+  default CompletionStage<ReadPoint> followerReadPoint(long deadlineNanos, int keyspace) {
+    return readPoint(Level.LEVEL_STRONG, 0, 0, deadlineNanos, keyspace);
   }
 
   /** Returns the refusal that sends a read from this follower on to the leader. */

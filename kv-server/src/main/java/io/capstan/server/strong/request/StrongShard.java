@@ -92,17 +92,18 @@ public final class StrongShard implements ShardLog, AutoCloseable {
 
   @Override
   public CompletionStage<ReadPoint> readPoint(
-      Level level, long floorIndex, long boundMillis, long deadlineNanos) {
+      Level level, long floorIndex, long boundMillis, long deadlineNanos, int keyspace) {
     long start = runtime.ticker().nanos();
-    return timed(point(level, floorIndex, boundMillis, start, deadlineNanos), start);
+    return timed(point(level, floorIndex, boundMillis, start, deadlineNanos, keyspace), start);
   }
 
   @Override
-  public CompletionStage<ReadPoint> followerReadPoint(long deadlineNanos) {
+  public CompletionStage<ReadPoint> followerReadPoint(long deadlineNanos, int keyspace) {
     long start = runtime.ticker().nanos();
     String leader = group.leaderNodeId();
     boolean follows = !leader.isEmpty() && !leader.equals(group.nodeId());
-    return timed(follows ? checks.confirm() : reads.confirm(deadlineNanos), start);
+    return timed(
+        follows ? checks.confirm(keyspace) : reads.confirm(deadlineNanos, keyspace), start);
   }
 
   @Override
@@ -116,20 +117,26 @@ public final class StrongShard implements ShardLog, AutoCloseable {
   }
 
   private CompletionStage<ReadPoint> point(
-      Level level, long floorIndex, long boundMillis, long start, long deadlineNanos) {
+      Level level,
+      long floorIndex,
+      long boundMillis,
+      long start,
+      long deadlineNanos,
+      int keyspace) {
     return switch (level) {
-      case LEVEL_STRONG -> reads.confirm(deadlineNanos);
+      case LEVEL_STRONG -> reads.confirm(deadlineNanos, keyspace);
       case LEVEL_SESSION ->
           floorIndex == FLOOR_READ_STRONG
-              ? reads.confirm(deadlineNanos)
-              : session(floorIndex, start, deadlineNanos);
-      case LEVEL_BOUNDED -> bounded(boundMillis, deadlineNanos);
+              ? reads.confirm(deadlineNanos, keyspace)
+              : session(floorIndex, start, deadlineNanos, keyspace);
+      case LEVEL_BOUNDED -> bounded(boundMillis, deadlineNanos, keyspace);
       case LEVEL_EVENTUAL -> local();
       default -> refuse(Failure.INVALID_ARGUMENT, "the read's level is " + level);
     };
   }
 
-  private CompletionStage<ReadPoint> session(long floorIndex, long start, long deadlineNanos) {
+  private CompletionStage<ReadPoint> session(
+      long floorIndex, long start, long deadlineNanos, int keyspace) {
     CapstanException stalled = group.stallError(Failure.NOT_CAUGHT_UP);
     if (stalled != null) {
       return CompletableFuture.failedFuture(stalled);
@@ -138,30 +145,33 @@ public final class StrongShard implements ShardLog, AutoCloseable {
       return local();
     }
     long timeout = Math.min(deadlineNanos - start, checks.catchUpNanos());
-    return group.awaitApplied(floorIndex, start + timeout).thenCompose(applied -> local());
+    return group
+        .awaitApplied(floorIndex, start + timeout, keyspace)
+        .thenCompose(applied -> local());
   }
 
-  private CompletionStage<ReadPoint> bounded(long boundMillis, long deadlineNanos) {
+  private CompletionStage<ReadPoint> bounded(long boundMillis, long deadlineNanos, int keyspace) {
     group.readers().recordRead(); // also if the read is refused
     demand.request();
     if (isWithin(stalenessBoundMillis(), boundMillis) || group.leads()) {
-      return boundedNow(boundMillis, deadlineNanos);
+      return boundedNow(boundMillis, deadlineNanos, keyspace);
     }
     return awaitFirstProof(Duration.ofNanos(checks.catchUpNanos()), deadlineNanos)
-        .thenCompose(waited -> boundedNow(boundMillis, deadlineNanos));
+        .thenCompose(waited -> boundedNow(boundMillis, deadlineNanos, keyspace));
   }
 
   private static boolean isWithin(OptionalLong bound, long limitMillis) {
     return bound.isPresent() && bound.getAsLong() <= limitMillis;
   }
 
-  private CompletionStage<ReadPoint> boundedNow(long boundMillis, long deadlineNanos) {
+  private CompletionStage<ReadPoint> boundedNow(
+      long boundMillis, long deadlineNanos, int keyspace) {
     OptionalLong bound = stalenessBoundMillis();
     if (isWithin(bound, boundMillis)) {
       return local();
     }
     if (group.leads()) {
-      return reads.confirm(deadlineNanos);
+      return reads.confirm(deadlineNanos, keyspace);
     }
     String description = bound.isPresent() ? bound.getAsLong() + " ms" : "not known";
     return refuse(

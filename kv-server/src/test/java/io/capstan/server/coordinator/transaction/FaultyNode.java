@@ -107,11 +107,12 @@ final class FaultyNode implements Substitutes, AutoCloseable {
         new ForwardingShardLog(own.log()) {
           @Override
           public CompletionStage<ReadPoint> readPoint(
-              Level level, long floorIndex, long boundMillis, long deadlineNanos) {
+              Level level, long floorIndex, long boundMillis, long deadlineNanos, int keyspace) {
             CompletableFuture<?> delay =
                 level == Level.LEVEL_STRONG ? beforeConfirmation.get() : CompletableFuture.allOf();
             return delay
-                .thenCompose(due -> super.readPoint(level, floorIndex, boundMillis, deadlineNanos))
+                .thenCompose(
+                    due -> super.readPoint(level, floorIndex, boundMillis, deadlineNanos, keyspace))
                 .thenApply(readPoints);
           }
 

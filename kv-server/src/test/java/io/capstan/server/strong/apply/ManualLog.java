@@ -30,7 +30,7 @@ final class ManualLog implements ShardLog {
 
   @Override
   public CompletionStage<ReadPoint> readPoint(
-      Level asked, long floor, long bound, long deadlineNanos) {
+      Level asked, long floor, long bound, long deadlineNanos, int keyspace) {
     return new CompletableFuture<>();
   }
 

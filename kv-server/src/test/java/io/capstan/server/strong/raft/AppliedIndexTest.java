@@ -11,6 +11,7 @@ import io.capstan.server.log.LogPosition;
 import io.capstan.server.strong.log.FakeRuntime;
 import io.capstan.server.testing.Await;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Future;
@@ -48,13 +49,13 @@ class AppliedIndexTest {
   @Test
   void aWaiterThatIsNotWokenFailsAtItsDeadline() {
     CompletableFuture<LogPosition> waiting =
-        applied.await(1, fake.in(Duration.ofMillis(20))).toCompletableFuture();
+        applied.await(1, fake.in(Duration.ofMillis(20)), 1).toCompletableFuture();
     assertEquals(Failure.NOT_CAUGHT_UP, Await.code(waiting));
   }
 
   @Test
   void aDeadlineInThePastFailsAtOnce() {
-    assertEquals(Failure.NOT_CAUGHT_UP, Await.code(applied.await(1, fake.nanos.get())));
+    assertEquals(Failure.NOT_CAUGHT_UP, Await.code(applied.await(1, fake.nanos.get(), 1)));
   }
 
   @Test
@@ -64,6 +65,27 @@ class AppliedIndexTest {
     applied.advance(at(1));
     assertEquals(List.of(true, true, false), three.stream().map(Future::isDone).toList());
     assertFalse(waitFor(2).isDone());
+  }
+
+  @Test
+  void aKeyspaceThatReachesTheBoundLeavesAReserveForOthers() {
+    AppliedIndex behind = new AppliedIndex(fake.runtime(), 16);
+    assertEquals(List.of(16, 2, 0), fill(behind, 1, List.of(1, 2, 3)));
+    behind.advance(at(1));
+    assertEquals(List.of(16, 2, 0), fill(behind, 2, List.of(2, 1, 3)));
+  }
+
+  /** Returns the number of waiters that each keyspace in turn can add. */
+  private List<Integer> fill(AppliedIndex behind, long index, List<Integer> keyspaces) {
+    List<Integer> counts = new ArrayList<>();
+    for (int keyspace : keyspaces) {
+      int count = 0;
+      while (!behind.await(index, fake.in(LONG), keyspace).toCompletableFuture().isDone()) {
+        count++;
+      }
+      counts.add(count);
+    }
+    return counts;
   }
 
   @Test
@@ -122,7 +144,7 @@ class AppliedIndexTest {
   }
 
   private CompletableFuture<LogPosition> waitFor(long index) {
-    return applied.await(index, fake.in(LONG)).toCompletableFuture();
+    return applied.await(index, fake.in(LONG), 1).toCompletableFuture();
   }
 
   private static LogPosition at(long index) {

@@ -82,7 +82,7 @@ class LeaderReadsTest {
   @Test
   void aMajorityInTheLeadersTermConfirmsARead() {
     LeaderReads reads = reads(leader, batcher(leader), cluster.peers(), longTimeout());
-    ReadPoint point = Await.result(reads.confirm(cluster.inSeconds(30)));
+    ReadPoint point = Await.result(reads.confirm(cluster.inSeconds(30), 1));
     assertEquals(ReadPoint.Path.TERM_CHECK, point.path());
     assertEquals(leader.group().term(), point.term());
     assertTrue(point.replicas().contains(leader.spec.nodeId()));
@@ -97,7 +97,7 @@ class LeaderReadsTest {
     for (int i = 0; i < 20; i++) {
       LogPosition written =
           Await.result(batcher.write(ShardEntries.put("k" + i), cluster.inSeconds(30))).position();
-      ReadPoint point = Await.result(reads.confirm(cluster.inSeconds(30)));
+      ReadPoint point = Await.result(reads.confirm(cluster.inSeconds(30), 1));
       assertTrue(point.index() >= written.index(), point + " after " + written);
       assertTrue(leader.group().applied().index() >= point.index());
     }
@@ -119,9 +119,9 @@ class LeaderReadsTest {
         };
     LeaderReads reads = reads(leader, batcher(leader), held, longTimeout());
     List<CompletionStage<ReadPoint>> asked = new ArrayList<>();
-    asked.add(reads.confirm(cluster.inSeconds(30)));
+    asked.add(reads.confirm(cluster.inSeconds(30), 1));
     for (int i = 0; i < 50; i++) {
-      asked.add(reads.confirm(cluster.inSeconds(30)));
+      asked.add(reads.confirm(cluster.inSeconds(30), 1));
     }
     assertEquals(1, rounds.size());
     release(answers, 2);
@@ -147,8 +147,8 @@ class LeaderReadsTest {
               : new CompletableFuture<>();
         };
     LeaderReads reads = reads(leader, batcher(leader), peers, longTimeout());
-    CompletionStage<ReadPoint> first = reads.confirm(cluster.inSeconds(30));
-    CompletionStage<ReadPoint> second = reads.confirm(cluster.inSeconds(30));
+    CompletionStage<ReadPoint> first = reads.confirm(cluster.inSeconds(30), 1);
+    CompletionStage<ReadPoint> second = reads.confirm(cluster.inSeconds(30), 1);
     queued.complete(true);
     assertTrue(Await.result(first).replicas().contains(asked.get(0)));
     assertEquals(ReadPoint.Path.TERM_CHECK, Await.result(second).path());
@@ -174,7 +174,7 @@ class LeaderReadsTest {
               fake.runtime());
       List<Integer> requests = new ArrayList<>();
       for (int round = 0; round < 5; round++) {
-        Await.result(reads.confirm(cluster.inSeconds(30)));
+        Await.result(reads.confirm(cluster.inSeconds(30), 1));
         requests.add(asked.getAndSet(0));
         fake.advance(Duration.ofMillis(400));
       }
@@ -199,7 +199,7 @@ class LeaderReadsTest {
         Supplier<?> read =
             () ->
                 reads
-                    .confirm(cluster.inSeconds(30))
+                    .confirm(cluster.inSeconds(30), 1)
                     .thenRun(() -> onLoop.complete(!Threads.mayBlock()));
         var unused = beganOnLoop ? loop.inIteration(read) : read.get();
 
@@ -233,7 +233,7 @@ class LeaderReadsTest {
   @Test
   void aReadFallsBackToTheLogIfPeersAreSilent() {
     LeaderReads reads = reads((node, request) -> new CompletableFuture<>());
-    assertEquals(ReadPoint.Path.LOG, Await.result(reads.confirm(cluster.inSeconds(30))).path());
+    assertEquals(ReadPoint.Path.LOG, Await.result(reads.confirm(cluster.inSeconds(30), 1)).path());
   }
 
   @Test
@@ -243,7 +243,7 @@ class LeaderReadsTest {
             (node, request) -> {
               throw new IllegalStateException("no channel to " + node);
             });
-    assertEquals(ReadPoint.Path.LOG, Await.result(reads.confirm(cluster.inSeconds(30))).path());
+    assertEquals(ReadPoint.Path.LOG, Await.result(reads.confirm(cluster.inSeconds(30), 1)).path());
   }
 
   @Test
@@ -259,7 +259,7 @@ class LeaderReadsTest {
                     : cluster.peers().termCheck(node, request),
             longTimeout());
     assertEquals(
-        ReadPoint.Path.TERM_CHECK, Await.result(reads.confirm(cluster.inSeconds(30))).path());
+        ReadPoint.Path.TERM_CHECK, Await.result(reads.confirm(cluster.inSeconds(30), 1)).path());
   }
 
   @Test
@@ -273,7 +273,7 @@ class LeaderReadsTest {
               throw new AssertionError("asked " + node);
             },
             barrierMode());
-    assertEquals(ReadPoint.Path.LOG, Await.result(reads.confirm(cluster.inSeconds(30))).path());
+    assertEquals(ReadPoint.Path.LOG, Await.result(reads.confirm(cluster.inSeconds(30), 1)).path());
     assertEquals(1, batcher.entryCount());
   }
 
@@ -310,7 +310,7 @@ class LeaderReadsTest {
   void aFollowerDoesNotConfirm() {
     RaftCluster.Node follower = cluster.awaitFollower();
     LeaderReads reads = reads(follower, batcher(follower), cluster.peers());
-    var refusal = Await.failure(reads.confirm(cluster.inSeconds(30)));
+    var refusal = Await.failure(reads.confirm(cluster.inSeconds(30), 1));
     assertEquals(Failure.NOT_LEADER, refusal.failure());
     assertEquals(leader.spec.nodeId(), refusal.error().getTryNode());
   }
@@ -320,7 +320,7 @@ class LeaderReadsTest {
     useOwnCluster();
     LeaderReads reads = reads(cluster.peers());
     stopOthers();
-    Failure failure = Await.code(reads.confirm(cluster.inSeconds(3)));
+    Failure failure = Await.code(reads.confirm(cluster.inSeconds(3), 1));
     assertTrue(failure == Failure.UNAVAILABLE || failure == Failure.NOT_LEADER, failure.toString());
   }
 
@@ -337,7 +337,8 @@ class LeaderReadsTest {
           }
           return answer;
         };
-    var read = reads(leader, batcher(leader), late, longTimeout()).confirm(cluster.inSeconds(60));
+    var read =
+        reads(leader, batcher(leader), late, longTimeout()).confirm(cluster.inSeconds(60), 1);
     stopOthers();
     Await.until("the leader has stepped down", () -> leader.group().refusal() != null);
     release(answers, 2);
@@ -364,7 +365,7 @@ class LeaderReadsTest {
             return cluster.peers().termCheck(node, request);
           };
       LeaderReads reads = reads(next, batcher(next), peers);
-      CapstanException refusal = Await.failure(reads.confirm(cluster.inSeconds(30)));
+      CapstanException refusal = Await.failure(reads.confirm(cluster.inSeconds(30), 1));
       assertEquals(Failure.UNAVAILABLE, refusal.failure());
       assertTrue(refusal.error().getMessage().contains("not ready yet"), refusal::toString);
       assertEquals(List.of(), asked);
@@ -379,7 +380,7 @@ class LeaderReadsTest {
   private void assertGoesThroughTheLog(UnaryOperator<TermCheckResponse> change) {
     PeerTerms changed =
         (node, request) -> cluster.peers().termCheck(node, request).thenApply(change);
-    ReadPoint point = Await.result(reads(changed).confirm(cluster.inSeconds(30)));
+    ReadPoint point = Await.result(reads(changed).confirm(cluster.inSeconds(30), 1));
     assertEquals(ReadPoint.Path.LOG, point.path());
   }
 

@@ -73,7 +73,7 @@ class RestartedReplicaTest {
   }
 
   private CompletionStage<ReadPoint> read(StrongShard shard, Level level) {
-    return shard.readPoint(level, 0, 0, cluster.inSeconds(10));
+    return shard.readPoint(level, 0, 0, cluster.inSeconds(10), 1);
   }
 
   private StrongShard shard(RaftCluster.Node node) {

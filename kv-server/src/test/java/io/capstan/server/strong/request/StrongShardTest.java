@@ -226,7 +226,7 @@ class StrongShardTest {
   }
 
   private CompletionStage<ReadPoint> followerRead(StrongShard shard) {
-    return shard.followerReadPoint(cluster.inSeconds(30));
+    return shard.followerReadPoint(cluster.inSeconds(30), 1);
   }
 
   @Test
@@ -282,7 +282,7 @@ class StrongShardTest {
   void aBoundedReadAtAFollowerNeedsAProof() {
     assertEquals(
         Failure.BOUND_NOT_MET,
-        Await.code(follower.readPoint(Level.LEVEL_BOUNDED, 0, 60_000, cluster.inSeconds(1))));
+        Await.code(follower.readPoint(Level.LEVEL_BOUNDED, 0, 60_000, cluster.inSeconds(1), 1)));
     probe(follower);
     Await.until("the probe proved a bound", () -> follower.stalenessBoundMillis().isPresent());
     ReadPoint point = Await.result(read(follower, Level.LEVEL_BOUNDED, 0, 60_000));
@@ -339,7 +339,7 @@ class StrongShardTest {
       Await.until("the leader has a bound", () -> leader.stalenessBoundMillis().isPresent());
       assertEquals(
           Failure.BOUND_NOT_MET,
-          Await.code(follower.readPoint(Level.LEVEL_BOUNDED, 0, 600_000, cluster.inSeconds(1))));
+          Await.code(follower.readPoint(Level.LEVEL_BOUNDED, 0, 600_000, cluster.inSeconds(1), 1)));
       for (int i = 0; i < 100; i++) {
         ReadPoint point = Await.result(read(leader, Level.LEVEL_BOUNDED, 0, 600_000));
         assertEquals(ReadPoint.Path.LOCAL, point.path());
@@ -457,7 +457,7 @@ class StrongShardTest {
 
   private CompletionStage<ReadPoint> read(
       StrongShard shard, Level level, long floor, long boundMillis) {
-    return shard.readPoint(level, floor, boundMillis, cluster.inSeconds(30));
+    return shard.readPoint(level, floor, boundMillis, cluster.inSeconds(30), 1);
   }
 
   private StrongShard shardOf(RaftCluster.Node node) {

@@ -273,8 +273,8 @@ final class LogReplica implements GroupReplica {
   }
 
   @Override
-  public CompletionStage<LogPosition> awaitApplied(long index, long deadlineNanos) {
-    return applied.await(index, deadlineNanos);
+  public CompletionStage<LogPosition> awaitApplied(long index, long deadlineNanos, int keyspace) {
+    return applied.await(index, deadlineNanos, keyspace);
   }
 
   @Override
