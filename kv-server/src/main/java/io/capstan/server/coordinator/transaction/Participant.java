@@ -112,7 +112,7 @@ public final class Participant implements ShardCalls {
           afterLeadershipCheck(
               replica,
               deadlineNanos,
-              command.getKeyspaceIncarnation(),
+              QueueLimit.keyspaceOf(command),
               term -> read(replica, command, term, deadlineNanos));
       case PAUSE ->
           afterLeadershipCheck(

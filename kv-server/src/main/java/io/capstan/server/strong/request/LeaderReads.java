@@ -83,7 +83,7 @@ public final class LeaderReads {
    */
   public CompletionStage<ReadPoint> confirm(long deadlineNanos, int keyspace) {
     if (settings.readMode() == ReadMode.BARRIER) {
-      return confirmThroughLog(deadlineNanos);
+      return confirmThroughLog(deadlineNanos, keyspace);
     }
     return confirmByTerm(deadlineNanos, keyspace);
   }
@@ -92,8 +92,8 @@ public final class LeaderReads {
    * Performs {@link #confirm} through a log entry, which carries this node's clock
    * (state-machine.md R9).
    */
-  CompletionStage<ReadPoint> confirmThroughLog(long deadlineNanos) {
-    Read read = new Read(deadlineNanos, QueueLimit.NO_KEYSPACE);
+  CompletionStage<ReadPoint> confirmThroughLog(long deadlineNanos, int keyspace) {
+    Read read = new Read(deadlineNanos, keyspace);
     throughLog(read);
     return read.promise();
   }
@@ -215,7 +215,7 @@ public final class LeaderReads {
       return;
     }
     batcher
-        .barrier(read.deadlineNanos())
+        .barrier(read.deadlineNanos(), read.keyspace())
         .whenComplete((position, failure) -> read.settle(() -> logPoint(position), failure));
   }
 

@@ -23,10 +23,8 @@ sealed interface Pending {
     return 1;
   }
 
-  /** Returns the incarnation of the request's keyspace, if it names one. */
-  default int keyspace() {
-    return QueueLimit.NO_KEYSPACE;
-  }
+  /** Returns the incarnation of the request's keyspace, or {@link QueueLimit#NO_KEYSPACE}. */
+  int keyspace();
 
   /** Returns a value for each write that has an id. The values of duplicates are equal. */
   default List<?> requestIds() {
@@ -47,7 +45,7 @@ sealed interface Pending {
 
     @Override
     public int keyspace() {
-      return command.getKeyspaceIncarnation();
+      return QueueLimit.keyspaceOf(command);
     }
 
     @Override
@@ -69,9 +67,10 @@ sealed interface Pending {
   }
 
   /** A read barrier. It adds nothing to the entry, and completes once that is applied locally. */
-  record Barrier(long deadlineNanos, CompletableFuture<LogPosition> promise) implements Pending {
-    Barrier(long deadlineNanos) {
-      this(deadlineNanos, new CompletableFuture<>());
+  record Barrier(long deadlineNanos, int keyspace, CompletableFuture<LogPosition> promise)
+      implements Pending {
+    Barrier(long deadlineNanos, int keyspace) {
+      this(deadlineNanos, keyspace, new CompletableFuture<>());
     }
 
     @Override

@@ -7,6 +7,7 @@ import io.capstan.server.strong.log.ReplicaRuntime;
 import io.capstan.server.strong.log.ShardSettings;
 import io.capstan.server.strong.raft.GroupReplica;
 import io.capstan.server.strong.raft.GroupStatus;
+import io.capstan.server.strong.scheduling.QueueLimit;
 import io.capstan.v1.Level;
 import java.time.Duration;
 import java.util.List;
@@ -77,7 +78,7 @@ public final class StrongShard implements ShardLog, AutoCloseable {
   @Override
   public CompletionStage<ReadPoint> tick(long deadlineNanos) {
     if (group.leads()) {
-      return reads.confirmThroughLog(deadlineNanos);
+      return reads.confirmThroughLog(deadlineNanos, QueueLimit.NO_KEYSPACE);
     }
     String leader = group.leaderNodeId();
     return CompletableFuture.failedFuture(

@@ -94,8 +94,8 @@ public final class WriteBatcher implements AutoCloseable {
    * @return the entry's position once it is applied locally, which proves that this replica was the
    *     leader after the call. Failures are always definite, because a read has no effect
    */
-  public CompletionStage<LogPosition> barrier(long deadlineNanos) {
-    Pending.Barrier barrier = new Pending.Barrier(deadlineNanos);
+  public CompletionStage<LogPosition> barrier(long deadlineNanos, int keyspace) {
+    Pending.Barrier barrier = new Pending.Barrier(deadlineNanos, keyspace);
     enqueue(barrier);
     return barrier.promise();
   }

@@ -1,5 +1,6 @@
 package io.capstan.server.strong.scheduling;
 
+import io.capstan.log.v1.Command;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Objects;
@@ -41,6 +42,15 @@ public final class QueueLimit {
   public QueueLimit(int operationsMax, long bytesMax) {
     this.operationsMax = operationsMax;
     this.bytesMax = bytesMax;
+  }
+
+  /**
+   * Returns the keyspace that a command counts against. A transaction's is that of its first step.
+   */
+  public static int keyspaceOf(Command command) {
+    return command.getTransaction().getStepsCount() > 0
+        ? command.getTransaction().getSteps(0).getKeyspaceIncarnation()
+        : command.getKeyspaceIncarnation();
   }
 
   /**

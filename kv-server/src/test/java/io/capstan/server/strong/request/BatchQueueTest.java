@@ -1,9 +1,11 @@
 package io.capstan.server.strong.request;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.capstan.log.v1.Command;
 import io.capstan.server.strong.apply.ShardEntries;
 import io.capstan.server.strong.log.ShardSettings;
 import java.util.ArrayList;
@@ -61,6 +63,25 @@ class BatchQueueTest {
     assertEquals(List.of(limit, reserve, 0), fill(bytes, 1, 2, 3));
     assertEquals(limit + reserve, queue.removeExpired(10).queued().size());
     assertEquals(List.of(limit, reserve, 0), fill(bytes, 2, 1, 3));
+  }
+
+  @Test
+  void transactionsAndBarriersCountAgainstTheirOwnKeyspaces() {
+    fill(10, 1);
+    assertNotNull(queue.offer(prepare(1)));
+    assertNotNull(queue.offer(new Pending.Barrier(10, 1)));
+    assertNull(queue.offer(prepare(2)));
+    assertNull(queue.offer(new Pending.Barrier(10, 2)));
+  }
+
+  private static Pending prepare(int keyspace) {
+    Command.Builder command = Command.newBuilder();
+    command
+        .getTransactionBuilder()
+        .setPrepare(true)
+        .addStepsBuilder()
+        .setKeyspaceIncarnation(keyspace);
+    return new Pending.Write(command.build(), 10);
   }
 
   /** Returns the number of writes that each keyspace in turn can add. */

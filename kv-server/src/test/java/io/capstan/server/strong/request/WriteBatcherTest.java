@@ -254,7 +254,7 @@ class WriteBatcherTest {
 
   @Test
   void aBarrierAloneMakesAnEntryWithoutCommands() {
-    CompletionStage<LogPosition> barrier = batcher.barrier(fake.in(LONG));
+    CompletionStage<LogPosition> barrier = batcher.barrier(fake.in(LONG), 1);
     Submission one = log.next();
     assertEquals(0, one.entry().getCommandsCount());
     assertFalse(barrier.toCompletableFuture().isDone());
@@ -266,7 +266,7 @@ class WriteBatcherTest {
   void aBarrierNeverJoinsAnEntryInFlight() {
     write("first");
     Submission one = log.next();
-    CompletionStage<LogPosition> barrier = batcher.barrier(fake.in(LONG));
+    CompletionStage<LogPosition> barrier = batcher.barrier(fake.in(LONG), 1);
     one.succeed(1);
     Submission two = log.next();
     assertFalse(barrier.toCompletableFuture().isDone());
@@ -276,7 +276,7 @@ class WriteBatcherTest {
 
   @Test
   void aBarrierWithAnUnknownOutcomeFailsAsUnavailable() {
-    CompletionStage<LogPosition> barrier = batcher.barrier(fake.in(LONG));
+    CompletionStage<LogPosition> barrier = batcher.barrier(fake.in(LONG), 1);
     log.next().fail(Failure.OUTCOME_UNKNOWN);
     assertEquals(Failure.UNAVAILABLE, Await.code(barrier));
   }
@@ -354,7 +354,7 @@ class WriteBatcherTest {
   void pipelinedEntriesHaveIndependentOutcomes() {
     var first = write("first");
     Submission one = log.next();
-    var barrier = pipelined(() -> batcher.barrier(fake.in(LONG)));
+    var barrier = pipelined(() -> batcher.barrier(fake.in(LONG), 1));
     Submission two = log.next();
     var third = pipelined(() -> write("third"));
     log.next().fail(Failure.OUTCOME_UNKNOWN);
