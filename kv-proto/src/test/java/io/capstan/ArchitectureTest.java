@@ -4,6 +4,7 @@ import static com.tngtech.archunit.base.DescribedPredicate.not;
 import static com.tngtech.archunit.core.domain.JavaClass.Predicates.belongToAnyOf;
 import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAnyPackage;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.tngtech.archunit.lang.ArchRule;
 import io.capstan.testing.ModuleRules;
@@ -81,6 +82,14 @@ class ArchitectureTest extends ModuleRules {
   @Test
   void clocksThreadsAndRandomnessComeFromTheRuntimePackage() {
     checkEnvironmentComesFromRuntime();
+  }
+
+  @Test
+  void theRuleOnSlicesNamesAMethodThatExists() {
+    assertTrue(
+        module.stream()
+            .flatMap(type -> type.getMethodCallsFromSelf().stream())
+            .anyMatch(SLICE_OF_KEY));
   }
 
   private void check(ArchRule rule) {

@@ -5,11 +5,12 @@ import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import com.tngtech.archunit.ArchConfiguration;
+import com.tngtech.archunit.base.DescribedPredicate;
 import com.tngtech.archunit.core.domain.JavaClass;
 import com.tngtech.archunit.core.domain.JavaClasses;
+import com.tngtech.archunit.core.domain.JavaMethodCall;
 import com.tngtech.archunit.core.domain.JavaModifier;
 import com.tngtech.archunit.core.importer.ClassFileImporter;
-import io.capstan.ring.Token;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -43,6 +44,12 @@ public abstract class ModuleRules {
           "java.util.concurrent.ThreadLocalRandom",
           "java.security.SecureRandom");
 
+  /** Matches by name, because a module that uses the shaded client cannot load the class. */
+  protected static final DescribedPredicate<JavaMethodCall> SLICE_OF_KEY =
+      describe(
+          "it is Token.sliceOf(byte[])",
+          call -> call.getTarget().getFullName().equals("io.capstan.ring.Token.sliceOf([B)"));
+
   private static final String RUNTIME = "io.capstan.runtime";
   private static final Pattern GENERATED = Pattern.compile(".*/io/capstan/(\\w+/)?v1/.*");
 
@@ -66,7 +73,7 @@ public abstract class ModuleRules {
         .that()
         .resideOutsideOfPackages("io.capstan.ring", "io.capstan.jepsen..", "io.capstan.sim")
         .should()
-        .callMethod(Token.class, "sliceOf", byte[].class)
+        .callMethodWhere(SLICE_OF_KEY)
         .because("only KeySlices knows whether a keyspace has hash tags")
         .allowEmptyShould(true)
         .check(module);
