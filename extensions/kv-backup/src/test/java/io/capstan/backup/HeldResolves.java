@@ -53,8 +53,8 @@ final class HeldResolves implements Substitutes {
     }
 
     @Override
-    public CompletionStage<ReadPoint> tick(long deadlineNanos) {
-      return own.tick(deadlineNanos);
+    public CompletionStage<ReadPoint> tick(long deadlineNanos, int keyspace) {
+      return own.tick(deadlineNanos, keyspace);
     }
 
     @Override

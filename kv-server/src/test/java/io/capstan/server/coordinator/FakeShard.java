@@ -26,6 +26,10 @@ public final class FakeShard implements ShardLog {
 
   public final List<Command> written = new ArrayList<>();
   public final List<Asked> asked = new ArrayList<>();
+
+  /** The keyspace that each read point and tick was counted against. */
+  public final List<Integer> keyspaces = new ArrayList<>();
+
   private WriteOutcome outcome = WriteOutcome.newBuilder().setApplied(true).build();
   private @Nullable CompletableFuture<Void> gate;
   private Optional<Runnable> tick = Optional.empty();
@@ -65,7 +69,8 @@ public final class FakeShard implements ShardLog {
   }
 
   @Override
-  public synchronized CompletionStage<ReadPoint> tick(long deadlineNanos) {
+  public synchronized CompletionStage<ReadPoint> tick(long deadlineNanos, int keyspace) {
+    keyspaces.add(keyspace);
     return tick.map(
             effect -> {
               effect.run();
@@ -88,6 +93,7 @@ public final class FakeShard implements ShardLog {
   @Override
   public synchronized CompletionStage<ReadPoint> readPoint(
       Level level, long floorIndex, long boundMillis, long deadlineNanos, int keyspace) {
+    keyspaces.add(keyspace);
     asked.add(new Asked(level, floorIndex, boundMillis));
     if (level == Level.LEVEL_UNSPECIFIED) {
       return CompletableFuture.failedFuture(CapstanException.of(Failure.INTERNAL, "no level"));

@@ -56,7 +56,7 @@ final class FakeLog implements ShardLog {
   }
 
   @Override
-  public CompletionStage<ReadPoint> tick(long deadlineNanos) {
+  public CompletionStage<ReadPoint> tick(long deadlineNanos, int keyspace) {
     return refused(Failure.NOT_CAUGHT_UP);
   }
 

@@ -58,7 +58,7 @@ final class EventualWatch implements KeyspaceWatch {
   private boolean started;
 
   /**
-   * What all watches of a node share.
+   * The collaborators and state that all watches of a node share.
    *
    * @param suspects the nodes whose latest read, by any watch, has failed
    */

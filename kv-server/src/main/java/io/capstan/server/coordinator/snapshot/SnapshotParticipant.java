@@ -107,7 +107,11 @@ public final class SnapshotParticipant implements ShardCalls {
   private CompletionStage<SnapshotReply> execute(
       ReadViewTable.Id id, SnapshotCommand message, long deadlineNanos) {
     return switch (message.getKindCase()) {
-      case TICK -> led(id.shard()).log().tick(deadlineNanos).thenApply(point -> DONE);
+      case TICK ->
+          led(id.shard())
+              .log()
+              .tick(deadlineNanos, QueueLimit.NO_KEYSPACE)
+              .thenApply(point -> DONE);
       case OPEN ->
           open(
               new ReadViewTable.Id(id.shard(), randomIds.getAsLong()),

@@ -100,7 +100,7 @@ final class FeedPoll {
   CompletionStage<ChangesResult> run() {
     CompletionStage<?> ticked =
         request.getFeed().getTick()
-            ? replica.log().tick(deadlineNanos)
+            ? replica.log().tick(deadlineNanos, keyspace.getIncarnation())
             : CompletableFuture.completedFuture(true);
     return after(ticked, () -> after(awaitTransactions(), this::configuredPage))
         .thenCompose(this::awaitChange)

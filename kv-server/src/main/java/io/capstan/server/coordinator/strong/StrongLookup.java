@@ -207,7 +207,7 @@ final class StrongLookup {
     return sawExpiredRow
         ? replica
             .log()
-            .tick(request.deadlineNanos())
+            .tick(request.deadlineNanos(), incarnation)
             .thenComposeAsync(this::readPastIntents, node.readers())
         : CompletableFuture.completedFuture(response);
   }

@@ -10,6 +10,7 @@ import io.capstan.server.core.transaction.Steps;
 import io.capstan.server.strong.apply.LockQueue;
 import io.capstan.server.strong.request.LockWaits;
 import io.capstan.server.strong.request.Reservations.Grant;
+import io.capstan.server.strong.scheduling.QueueLimit;
 import io.capstan.server.strong.shard.ShardReplica;
 import java.time.InstantSource;
 import java.util.List;
@@ -25,8 +26,7 @@ record ReservedRows(Leaders leaders, LockWaits waits, InstantSource clock, Execu
     return waits
         .reserve(locks, command, deadlineNanos)
         .thenComposeAsync(
-            grant -> read(replica, command.getTransaction(), grant, deadlineNanos),
-            Flushes.hereOr(workers))
+            grant -> read(replica, command, grant, deadlineNanos), Flushes.hereOr(workers))
         .whenComplete(
             (outcome, failure) -> {
               if (failure != null) {
@@ -36,18 +36,20 @@ record ReservedRows(Leaders leaders, LockWaits waits, InstantSource clock, Execu
   }
 
   private CompletionStage<WriteOutcome> read(
-      ShardReplica replica, TransactionCommand request, Grant grant, long deadlineNanos) {
+      ShardReplica replica, Command command, Grant grant, long deadlineNanos) {
     leaders.requireLeading(replica.shard().getId());
     if (grant == Grant.NOT_YET) {
       return CompletableFuture.completedFuture(LockingRead.NOT_YET);
     }
+    TransactionCommand request = command.getTransaction();
     TransactionCommand.Reserve terms = request.getReserve();
     List<TransactionStep> own = request.getStepsList().subList(0, terms.getOwnSteps());
     LockQueue locks = replica.rows().transactions().locks();
     Claim claim = Claim.of(own);
     CompletionStage<?> drained =
         terms.getBlocksWrites()
-            ? waits.drain(replica.log(), locks, claim, deadlineNanos)
+            ? waits.drain(
+                replica.log(), locks, claim, deadlineNanos, QueueLimit.keyspaceOf(command))
             : CompletableFuture.completedFuture(true);
     return drained
         .thenCompose(done -> waits.awaitDecided(locks, claim, deadlineNanos))

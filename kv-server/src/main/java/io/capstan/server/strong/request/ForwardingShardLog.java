@@ -30,8 +30,8 @@ public abstract class ForwardingShardLog implements ShardLog {
   }
 
   @Override
-  public CompletionStage<ReadPoint> tick(long deadlineNanos) {
-    return own.tick(deadlineNanos);
+  public CompletionStage<ReadPoint> tick(long deadlineNanos, int keyspace) {
+    return own.tick(deadlineNanos, keyspace);
   }
 
   @Override

@@ -161,10 +161,14 @@ public final class LockWaits {
   }
 
   /** Waits, for a limited time, until the conflicting writes that have arrived are applied. */
-  public CompletionStage<?> drain(ShardLog log, LockQueue locks, Claim claim, long deadlineNanos) {
+  public CompletionStage<?> drain(
+      ShardLog log, LockQueue locks, Claim claim, long deadlineNanos, int keyspace) {
     LockQueue.Ticket ticket = locks.enter(claim, true);
     return whenAllowed(
-            ticket, waitUntil(deadlineNanos), () -> log.tick(deadlineNanos), point -> false)
+            ticket,
+            waitUntil(deadlineNanos),
+            () -> log.tick(deadlineNanos, keyspace),
+            point -> false)
         .handleAsync(
             (point, failure) -> {
               ticket.close();

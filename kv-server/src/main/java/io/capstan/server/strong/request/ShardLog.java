@@ -70,10 +70,11 @@ public interface ShardLog {
    * Advances shard time to the leader's clock, so that rows due by then expire (state-machine.md
    * R9). Piggybacks on the next entry if there is one.
    *
+   * @param keyspace as for {@link #readPoint}
    * @return a read point after the tick; failures are always definite, and NOT_CAUGHT_UP if this
    *     replica is not the leader
    */
-  CompletionStage<ReadPoint> tick(long deadlineNanos);
+  CompletionStage<ReadPoint> tick(long deadlineNanos, int keyspace);
 
   /** Returns {@link RaftGroup#visibleIndex}, which a session must record after a read here. */
   long visibleIndex();

@@ -7,7 +7,6 @@ import io.capstan.server.strong.log.ReplicaRuntime;
 import io.capstan.server.strong.log.ShardSettings;
 import io.capstan.server.strong.raft.GroupReplica;
 import io.capstan.server.strong.raft.GroupStatus;
-import io.capstan.server.strong.scheduling.QueueLimit;
 import io.capstan.v1.Level;
 import java.time.Duration;
 import java.util.List;
@@ -76,9 +75,9 @@ public final class StrongShard implements ShardLog, AutoCloseable {
   }
 
   @Override
-  public CompletionStage<ReadPoint> tick(long deadlineNanos) {
+  public CompletionStage<ReadPoint> tick(long deadlineNanos, int keyspace) {
     if (group.leads()) {
-      return reads.confirmThroughLog(deadlineNanos, QueueLimit.NO_KEYSPACE);
+      return reads.confirmThroughLog(deadlineNanos, keyspace);
     }
     String leader = group.leaderNodeId();
     return CompletableFuture.failedFuture(

@@ -8,6 +8,7 @@ import io.capstan.server.core.feed.FeedCommands;
 import io.capstan.server.metadata.ClusterState;
 import io.capstan.server.strong.apply.ShardApplier;
 import io.capstan.server.strong.log.ReplicaRuntime;
+import io.capstan.server.strong.scheduling.QueueLimit;
 import java.time.Duration;
 import java.util.Map;
 import java.util.stream.Stream;
@@ -105,7 +106,7 @@ public final class ShardHousekeeping {
   /** Writes consecutive ticks, because each entry deletes only a limited number of expired rows. */
   private void tickUntilCaughtUp(LocalShard local) {
     Futures.onCompletionAsync(
-        local.log().tick(deadline()),
+        local.log().tick(deadline(), QueueLimit.NO_KEYSPACE),
         runtime.replies(),
         (position, failure) -> {
           if (failure == null && local.applier().hasExpiryBacklog()) {

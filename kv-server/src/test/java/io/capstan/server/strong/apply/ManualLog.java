@@ -35,7 +35,7 @@ final class ManualLog implements ShardLog {
   }
 
   @Override
-  public CompletionStage<ReadPoint> tick(long deadlineNanos) {
+  public CompletionStage<ReadPoint> tick(long deadlineNanos, int keyspace) {
     return new CompletableFuture<>();
   }
 

@@ -18,6 +18,7 @@ import io.capstan.server.strong.raft.Disk;
 import io.capstan.server.strong.raft.RaftCluster;
 import io.capstan.server.strong.raft.RaftGroup;
 import io.capstan.server.strong.raft.SharedRaftCluster;
+import io.capstan.server.strong.scheduling.QueueLimit;
 import io.capstan.server.testing.Await;
 import io.capstan.v1.Level;
 import java.nio.file.Path;
@@ -270,10 +271,11 @@ class StrongShardTest {
   @Test
   void theLeaderLogsATickAndAFollowerRedirectsIt() {
     long before = leader.visibleIndex();
-    ReadPoint point = Await.result(leader.tick(cluster.inSeconds(30)));
+    ReadPoint point = Await.result(leader.tick(cluster.inSeconds(30), QueueLimit.NO_KEYSPACE));
     assertEquals(ReadPoint.Path.LOG, point.path());
     assertTrue(point.index() > before);
-    CapstanException refusal = Await.failure(follower.tick(cluster.inSeconds(30)));
+    CapstanException refusal =
+        Await.failure(follower.tick(cluster.inSeconds(30), QueueLimit.NO_KEYSPACE));
     assertEquals(Failure.NOT_CAUGHT_UP, refusal.failure());
     assertEquals(leader.group().nodeId(), refusal.error().getTryNode());
   }
