@@ -21,3 +21,18 @@ updates:
     groups:
       actions:
         patterns: ["*"]
+
+  - package-ecosystem: pip
+    directory: /deploy/site
+    schedule:
+      interval: monthly
+    groups:
+      site:
+        patterns: ["*"]
+    ignore:
+      # MkDocs 2 cannot run the site's theme or hooks.
+      - dependency-name: mkdocs
+        versions: [">=2"]
+      # Later versions do not run on Debian 12's Python.
+      - dependency-name: pymdown-extensions
+        versions: [">=13"]
