@@ -4,7 +4,7 @@
   comment "<!-- run: COMMAND -->", which readers do not see.
 - A command must exit with 0, unless it is followed by "$ echo $?" and another code.
 - Each line that the page shows must match a line of the command's output. "…" matches any text.
-  Numbers, their units and hex strings may differ, except on a line that is only a number.
+  Numbers, units, hex strings and a node's role may differ, except on a line that is only a number.
 - A java block must be an excerpt of a Java file that the page links to. "// …" skips lines.
 """
 
@@ -23,8 +23,9 @@ BLOCK = re.compile(
     r"^(?P<indent> *)```(?P<language>\w*)\n(?P<body>.*?)^ *```|^<!-- run: (?P<hidden>[^\n]*) -->",
     re.MULTILINE | re.DOTALL,
 )
-UNIT = r"(?: ?(?:[mµ]?s|min|[KMGT]iB|[kMG]?B)\b)"
-VARYING = re.compile(rf"(…|\s+|[0-9a-f]*\d[0-9a-f]*(?:[.,]\d+)*{UNIT}?)")
+UNIT = r"(?: ?(?:[mµ]?s|min|[KMGT]iB|[kMG]?B|attempts?)\b)"
+ROLE = r"\((?:leader|follower)\)"
+VARYING = re.compile(rf"(…|\s+|{ROLE}|[0-9a-f]*\d[0-9a-f]*(?:[.,]\d+)*{UNIT}?)")
 
 
 class PageError(Exception):
@@ -82,6 +83,8 @@ def pattern_of(shown: str) -> str:
             pattern += re.escape(part)
         elif part == "…":
             pattern += ".*"
+        elif re.fullmatch(ROLE, part):
+            pattern += ROLE
         else:
             pattern += r"\s*" if part.isspace() else rf"[0-9a-f.,]+{UNIT}?"
     return pattern
@@ -113,15 +116,17 @@ class Shell:
         )
 
     def run(self, command: str) -> tuple[int, str]:
-        """Returns the exit code, and the standard output and error together."""
+        """Returns the exit code, and the standard output followed by the standard error."""
         assert self.bash.stdin and self.bash.stdout
         self.count += 1
-        file = self.outputs / str(self.count)
-        self.bash.stdin.write(f"{{ {command}\n}} >'{file}' 2>&1 </dev/null; echo $?\n")
+        out, err = (self.outputs / f"{self.count}.{name}" for name in ("out", "err"))
+        self.bash.stdin.write(f"{{ {command}\n}} >'{out}' 2>'{err}' </dev/null; echo $?\n")
         self.bash.stdin.flush()
         ended = select.select([self.bash.stdout], [], [], TIMEOUT_SECONDS)[0]
         status = self.bash.stdout.readline() if ended else ""
-        output = file.read_text("utf-8", errors="replace")
+        # Unless it writes to a terminal, kv get adds no line break to a value.
+        texts = (file.read_text("utf-8", errors="replace") for file in (out, err))
+        output = "".join(text.removesuffix("\n") + "\n" for text in texts if text)
         if not status:
             raise PageError(f"$ {command}\n{output}timed out, or ended the shell")
         return int(status), output
