@@ -33,7 +33,7 @@ import site.ycsb.Status;
 
 /**
  * The YCSB binding for Capstan. A YCSB table maps to an existing keyspace, and a record to one row.
- * The binding's properties are described in docs/start/performance.md.
+ * The binding's properties are described in docs/operations/measuring.md.
  *
  * <p>Thread safety: YCSB creates one instance per thread. All instances share one client.
  */
