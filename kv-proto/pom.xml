@@ -60,20 +60,41 @@
         <artifactId>protobuf-maven-plugin</artifactId>
         <configuration>
           <protocVersion>${protoc.version}</protocVersion>
-          <binaryMavenPlugins>
-            <binaryMavenPlugin>
-              <groupId>io.grpc</groupId>
-              <artifactId>protoc-gen-grpc-java</artifactId>
-              <version>${grpc.version}</version>
-              <options>@generated=omit</options>
-            </binaryMavenPlugin>
-          </binaryMavenPlugins>
         </configuration>
         <executions>
           <execution>
             <goals>
               <goal>generate</goal>
             </goals>
+            <configuration>
+              <binaryMavenPlugins>
+                <binaryMavenPlugin>
+                  <groupId>io.grpc</groupId>
+                  <artifactId>protoc-gen-grpc-java</artifactId>
+                  <version>${grpc.version}</version>
+                  <options>@generated=omit</options>
+                </binaryMavenPlugin>
+              </binaryMavenPlugins>
+            </configuration>
+          </execution>
+          <execution>
+            <!-- For GrpcPageTest. In the execution above, a descriptor would turn off incremental builds. -->
+            <id>public-api-descriptors</id>
+            <goals>
+              <goal>generate-test</goal>
+            </goals>
+            <configuration>
+              <skip>${maven.test.skip}</skip>
+              <sourceDirectories>${project.basedir}/src/main/proto</sourceDirectories>
+              <includes>capstan/v1/*.proto</includes>
+              <ignoreProjectDependencies>true</ignoreProjectDependencies>
+              <javaEnabled>false</javaEnabled>
+              <registerAsCompilationRoot>false</registerAsCompilationRoot>
+              <incrementalCompilation>false</incrementalCompilation>
+              <outputDescriptorFile>${project.build.directory}/public-api.protoset</outputDescriptorFile>
+              <outputDescriptorIncludeImports>true</outputDescriptorIncludeImports>
+              <outputDescriptorIncludeSourceInfo>true</outputDescriptorIncludeSourceInfo>
+            </configuration>
           </execution>
         </executions>
       </plugin>

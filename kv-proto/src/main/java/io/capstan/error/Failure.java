@@ -35,7 +35,8 @@ public enum Failure {
       NEVER_HAPPENS,
       FINAL,
       Exit.USAGE,
-      "A frame of a pipeline violates the protocol, for example with an unknown format."),
+      "A message on a Pipeline stream violates the protocol, for example with an"
+          + " unknown format."),
   KEYSPACE_UNKNOWN(
       ErrorCode.ERROR_CODE_KEYSPACE_UNKNOWN,
       Status.Code.NOT_FOUND,
@@ -77,7 +78,8 @@ public enum Failure {
       NEVER_HAPPENS,
       FINAL,
       Exit.REFUSED,
-      "Keys cannot span shards in a keyspace with history, during an upgrade or with single_shard."),
+      "The keys are in several shards, which is not allowed in a keyspace with"
+          + " history, during an upgrade, or if the request sets single_shard."),
   NOT_A_NUMBER(
       ErrorCode.ERROR_CODE_NOT_A_NUMBER,
       Status.Code.FAILED_PRECONDITION,
@@ -105,7 +107,8 @@ public enum Failure {
       NEVER_HAPPENS,
       FINAL,
       Exit.REFUSED,
-      "The revision has been compacted; read the rows again and continue from their revision."),
+      "The history or change feed no longer has the requested changes; read the"
+          + " rows again and continue from there."),
   REVISION_AHEAD(
       ErrorCode.ERROR_CODE_REVISION_AHEAD,
       Status.Code.OUT_OF_RANGE,
@@ -161,14 +164,16 @@ public enum Failure {
       NEVER_HAPPENS,
       RETRYABLE,
       Exit.UNAVAILABLE,
-      "The client's placement epoch differs from the node's; refresh the placement and retry."),
+      "The client and the node have different versions (epochs) of the cluster's"
+          + " placement; refresh the placement and retry."),
   VERSION_UNSUPPORTED(
       ErrorCode.ERROR_CODE_VERSION_UNSUPPORTED,
       Status.Code.FAILED_PRECONDITION,
       NEVER_HAPPENS,
       FINAL,
       Exit.REFUSED,
-      "The two sides have no protocol version in common."),
+      "The request needs a protocol version or feature that the other side or the"
+          + " cluster lacks, for example until an upgrade is finished."),
   UNAVAILABLE(
       ErrorCode.ERROR_CODE_UNAVAILABLE,
       Status.Code.UNAVAILABLE,
@@ -266,21 +271,24 @@ public enum Failure {
       NEVER_HAPPENS,
       FINAL,
       Exit.REFUSED,
-      "The client session has expired or is unknown to the shard; this attempt was not applied."),
+      "The shard no longer knows the client session in which it remembers this"
+          + " client's writes for retries; this attempt was not applied."),
   DUPLICATE_EXPIRED(
       ErrorCode.ERROR_CODE_DUPLICATE_EXPIRED,
       Status.Code.FAILED_PRECONDITION,
       MAY_HAPPEN,
       FINAL,
       Exit.UNKNOWN,
-      "The request's ID is below the session's window; whether it was applied is not known."),
+      "The shard no longer remembers the outcome of this request ID, so it is not"
+          + " known whether the write was applied."),
   SEQUENCE_TOO_FAR(
       ErrorCode.ERROR_CODE_SEQUENCE_TOO_FAR,
       Status.Code.RESOURCE_EXHAUSTED,
       NEVER_HAPPENS,
       FINAL,
       Exit.REFUSED,
-      "The session has too many requests in flight: the request's ID is beyond its window."),
+      "The client session has too many writes in flight: this request's ID is too"
+          + " far ahead of the oldest unfinished one."),
   TOKEN_MALFORMED(
       ErrorCode.ERROR_CODE_TOKEN_MALFORMED,
       Status.Code.INVALID_ARGUMENT,
@@ -301,7 +309,8 @@ public enum Failure {
       NEVER_HAPPENS,
       FINAL,
       Exit.REFUSED,
-      "The write was fenced by a lookup of its outcome; it was not applied and never will be."),
+      "A lookup of this write's outcome has already answered that it was not"
+          + " applied, so it never will be."),
   IDEMPOTENCY_KEY_REUSED(
       ErrorCode.ERROR_CODE_IDEMPOTENCY_KEY_REUSED,
       Status.Code.FAILED_PRECONDITION,
@@ -344,8 +353,8 @@ public enum Failure {
       NEVER_HAPPENS,
       RETRYABLE,
       Exit.UNAVAILABLE,
-      "The clocks of the client and the node, or of the node and most others, differ by more than"
-          + " the limit; nothing was written."),
+      "Clocks differ by more than eventual-clock-skew-max, between the client and"
+          + " the node or between the node and most others; nothing was written."),
   STAMP_TOO_OLD(
       ErrorCode.ERROR_CODE_STAMP_TOO_OLD,
       Status.Code.FAILED_PRECONDITION,
@@ -360,7 +369,8 @@ public enum Failure {
       NEVER_HAPPENS,
       FINAL,
       Exit.REFUSED,
-      "A held snapshot was released, has exceeded its time or space, or its node has restarted; start the read again."),
+      "A held snapshot has ended, because it was released, exceeded its time or"
+          + " space, or its node restarted; start the read again."),
   OUT_OF_BOUNDS(
       ErrorCode.ERROR_CODE_OUT_OF_BOUNDS,
       Status.Code.OUT_OF_RANGE,

@@ -24,39 +24,46 @@ import org.jspecify.annotations.Nullable;
  * an option.
  */
 public enum KeyspaceOption {
-  MODE(permanent("mode", OptionType.MODE).help("Replication mode, permanent: strong, eventual.")),
+  MODE(
+      permanent("mode", OptionType.MODE)
+          .help(
+              "How rows are replicated: strong (Raft) or eventual (leaderless quorums)."
+                  + " Permanent.")),
   HASH_TAGS(
       permanent("hash_tags", OptionType.SWITCH)
           .needs(Feature.HASH_TAGS, "hash tags")
           .labels("tags", "hash tags")
           .help(
-              "Permanent: keys with the same {tag} are stored together, which makes their scans"
-                  + " faster, and in a STRONG keyspace their batches and transactions.")),
+              "Stores keys with the same {tag} together. This makes their scans faster, and"
+                  + " in a STRONG keyspace also their batches and transactions. Permanent.")),
   HISTORY(
       permanent("history", OptionType.RETENTION)
           .only(MODE_STRONG)
           .needs(Feature.HISTORY, "history")
           .labels("history %s", "history of %s")
           .help(
-              "STRONG, permanent: retains changes for a duration, for N revisions, or forever."
-                  + " Enables watches, leases, locks and queues. Rules out TTLs, splits, and"
-                  + " transactions with begin or client.transact. For watches alone, use --feed.")),
+              "Retains past changes for a duration, for N revisions, or forever. This"
+                  + " enables watches, leases, locks and queues, but rules out TTLs, shard splits,"
+                  + " and transactions with begin or client.transact. If you need only watches,"
+                  + " use --feed. STRONG keyspaces only; permanent.")),
   SIBLINGS(
       permanent("siblings", OptionType.SWITCH)
           .only(MODE_EVENTUAL)
           .needs(Feature.SIBLINGS, "siblings")
           .label("siblings")
           .help(
-              "EVENTUAL, permanent: a put replaces the values its writer has seen and keeps"
-                  + " concurrent writes as siblings. Also enables CRDT sets, maps and counters.")),
+              "Keeps concurrent writes of a key side by side, as siblings: a put replaces"
+                  + " only the values that its writer has seen. Also enables CRDT sets, maps and"
+                  + " counters. EVENTUAL keyspaces only; permanent.")),
   LINEARIZABLE_REGISTER(
       permanent("linearizable_register", OptionType.SWITCH)
           .only(MODE_EVENTUAL)
           .needs(Feature.REGISTERS, "registers")
           .labels("registers", "linearizable registers")
           .help(
-              "EVENTUAL, permanent: puts, deletes and gets at level strong are linearizable per"
-                  + " key, without a leader. Writes need two round trips and a majority.")),
+              "Makes each key linearizable without a leader, for puts, deletes and gets at"
+                  + " level STRONG. A write then needs two round trips and a majority. EVENTUAL"
+                  + " keyspaces only; permanent.")),
   /** A permanent option that an existing keyspace can still gain, through the field {@code pin}. */
   PINNED(
       permanent("pinned", OptionType.SWITCH)
@@ -64,19 +71,22 @@ public enum KeyspaceOption {
           .needs(Feature.PINS, "pin")
           .label("pinned")
           .help(
-              "STRONG, permanent: the rows stay in the initial shards when those are split."
-                  + " Implied by --history.")),
+              "Keeps the rows in the cluster's initial shards when those are split, so the"
+                  + " keyspace does not scale out. Implied by --history. STRONG keyspaces only;"
+                  + " permanent.")),
   DEFAULT_LEVEL(
       alterable("default_level", OptionType.LEVEL)
           .byDefault(Level.LEVEL_SESSION_VALUE)
           .guarantee(Guarantee.RISES)
-          .help("Default read level: strong, session or eventual.")),
+          .help("The level of reads that do not name one: strong, session or eventual.")),
   MAX_VALUE_BYTES(
       alterable("max_value_bytes", OptionType.BYTES)
           .upTo(Limits.VALUE_BYTES_MAX)
           .byDefault(Limits.VALUE_BYTES_MAX)
           .labels("", "values up to %s")
-          .help("Longest value accepted; 0 is the cluster's limit.")),
+          .help(
+              "The size of the largest value that the keyspace accepts. 0 means the"
+                  + " cluster's limit.")),
   READ_QUORUM(
       alterable("read_quorum", OptionType.QUORUM)
           .only(MODE_EVENTUAL)
@@ -84,8 +94,8 @@ public enum KeyspaceOption {
           .guarantee(Guarantee.RISES)
           .labels("", "read quorum %s")
           .help(
-              "EVENTUAL: read quorum: one, majority, all, local-majority, each-majority; default:"
-                  + " majority.")),
+              "How many replicas a read waits for: one, majority (default), all,"
+                  + " local-majority or each-majority. EVENTUAL keyspaces only.")),
   WRITE_QUORUM(
       alterable("write_quorum", OptionType.QUORUM)
           .only(MODE_EVENTUAL)
@@ -93,23 +103,26 @@ public enum KeyspaceOption {
           .guarantee(Guarantee.RISES)
           .labels("", "write quorum %s")
           .help(
-              "EVENTUAL: write quorum: one, majority, all, local-majority, each-majority; default:"
-                  + " majority.")),
+              "How many replicas a write waits for: one, majority (default), all,"
+                  + " local-majority or each-majority. EVENTUAL keyspaces only.")),
   MIN_WRITE(
       alterable("min_write", OptionType.COUNT)
           .only(MODE_EVENTUAL)
           .byDefault(1)
           .guarantee(Guarantee.RISES)
           .labels("", "writes to at least %s replicas")
-          .help("EVENTUAL: rejects writes with a quorum below N replicas; default: 1.")),
+          .help(
+              "Refuses writes whose quorum is fewer than this many replicas; default: 1. A"
+                  + " higher value lets BOUNDED reads ask fewer replicas. EVENTUAL keyspaces only.")),
   SYNC_INTERVAL(
       alterable("sync_interval_millis", OptionType.MILLIS)
           .only(MODE_EVENTUAL)
           .guarantee(Guarantee.FALLS)
           .labels("", "sync every %s")
           .help(
-              "EVENTUAL: acknowledges writes before they are synced to disk, and syncs within this"
-                  + " interval; 0 (default) waits for the sync.")),
+              "Lets replicas acknowledge a write before it is on disk, and sync it within"
+                  + " this interval. With 0 (default), they wait for the sync. EVENTUAL keyspaces"
+                  + " only.")),
   CONFLICT_JOURNAL(
       alterable("conflict_journal", OptionType.COUNT)
           .only(MODE_EVENTUAL)
@@ -117,16 +130,17 @@ public enum KeyspaceOption {
           .needs(Feature.CONFLICT_JOURNALS, "conflict journal")
           .labels("journal of %s", "journal of %s conflicts")
           .help(
-              "EVENTUAL: number of lost writes that each node keeps for kv conflicts; 0 (default)"
-                  + " disables the journal.")),
+              "How many writes that lost to a concurrent write each node keeps, to be"
+                  + " listed by kv conflicts. 0 (default) keeps none. EVENTUAL keyspaces only.")),
   FEED(
       ofFeed("feed_retention_millis", OptionType.PERIOD)
           .upTo(FeedOptions.RETENTION_MILLIS_MAX)
           .needs(Feature.CHANGE_FEEDS, "feed")
           .labels("feed %s", "change feed of %s")
           .help(
-              "STRONG without history: keeps a change feed for 1s to 3650d, which enables watches"
-                  + " and point-in-time restore; off (default) discards it.")),
+              "Keeps a change feed for this long, from 1s to 3650d. The feed enables"
+                  + " watches and point-in-time restore. The value off (default) discards it."
+                  + " STRONG keyspaces without history only.")),
   FEED_BYTES(
       ofFeed("feed_max_bytes", OptionType.SIZE)
           .upTo(FeedOptions.BYTES_MAX)
@@ -134,8 +148,8 @@ public enum KeyspaceOption {
           .needs(Feature.CHANGE_FEEDS, "feed")
           .labels("", "up to %s per shard")
           .help(
-              "Size beyond which a shard discards its oldest changes: 1KiB to 1024GiB; default:"
-                  + " 1GiB."));
+              "Size of the change feed beyond which a shard discards its oldest changes:"
+                  + " 1KiB to 1024GiB; default: 1GiB."));
 
   /** The message in which a keyspace stores an option. */
   public enum Place {

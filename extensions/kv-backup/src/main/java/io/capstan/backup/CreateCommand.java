@@ -53,7 +53,9 @@ final class CreateCommand implements Callable<Integer> {
       names = "--keep",
       paramLabel = "N",
       description =
-          "Afterward, removes all but this cluster's latest N backups, and those that --keep-window needs. A follower's bases do not count.")
+          "Afterward, removes this cluster's older backups, and keeps the latest N and"
+              + " those that --keep-window needs. The backups that kv backup follow took do"
+              + " not count toward N.")
   private @Nullable Integer keep;
 
   @Option(
@@ -61,7 +63,9 @@ final class CreateCommand implements Callable<Integer> {
       paramLabel = "TIME",
       converter = WindowLength.class,
       description =
-          "With --keep, how long archived changes and the last backup of a dropped keyspace are kept; default: each feed's retention, and 7d.")
+          "With --keep, how long archived changes and the last backup of a dropped"
+              + " keyspace are kept. By default, changes are kept for their feed's retention,"
+              + " and such a backup for 7d.")
   private @Nullable Duration keepWindow;
 
   static final class WindowLength implements ITypeConverter<Duration> {

@@ -71,7 +71,7 @@ final class FollowCommand implements Callable<Integer> {
       paramLabel = "TIME",
       converter = Durations.class,
       defaultValue = "5s",
-      description = "How often to store the new changes: ${DEFAULT-VALUE}.")
+      description = "How often to store the new changes; default: ${DEFAULT-VALUE}.")
   private Duration interval = Duration.ofSeconds(5);
 
   @Option(names = "--once", description = "Exits once the current time can be restored.")
@@ -86,7 +86,7 @@ final class FollowCommand implements Callable<Integer> {
   @Option(
       names = "--without",
       paramLabel = "NODE",
-      description = "Skips this node in bases even if it is up.")
+      description = "Skips this node when taking a base backup, even if the node is up.")
   private Set<String> without = new LinkedHashSet<>();
 
   private final Terminal terminal;

@@ -27,7 +27,7 @@ import picocli.CommandLine.Option;
     description = {
       "Lists the backups in a directory or bucket, the oldest first, and the times that restore --at accepts.",
       "",
-      "A scheduled backup is one of kv backup create. A base is one that kv backup follow took."
+      "A scheduled backup is one that kv backup create took. A base is one that kv backup follow took."
     },
     footer = {"%nExamples:", "  kv backup list /mnt/backups"})
 final class ListCommand implements Callable<Integer> {

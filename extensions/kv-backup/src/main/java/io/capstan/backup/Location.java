@@ -40,7 +40,9 @@ final class Location {
       names = "--temp-dir",
       paramLabel = "DIR",
       description =
-          "Holds files on their way to S3 or to the nodes; default: Java's temporary directory, or for the nodes /dev/shm if memory is ample.")
+          "The directory for files on their way to S3 or to the nodes; default: Java's"
+              + " temporary directory. Files for the nodes go to /dev/shm instead if memory is"
+              + " ample.")
   private @Nullable Path temporary;
 
   /** Returns the storage, which the caller closes. */

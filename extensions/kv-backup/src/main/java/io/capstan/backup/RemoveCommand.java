@@ -34,7 +34,7 @@ final class RemoveCommand implements Callable<Integer> {
 
   @Option(
       names = "--force",
-      description = "Removes backups even if a restorable window needs them.")
+      description = "Removes backups even if restore --at needs them to reach some times.")
   private boolean force;
 
   private final Terminal terminal;

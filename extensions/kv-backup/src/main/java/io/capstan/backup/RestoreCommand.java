@@ -97,8 +97,10 @@ final class RestoreCommand implements Callable<Integer> {
   @Option(
       names = "--overwrite",
       description =
-          "Merges the backup into keyspaces that have rows: rows that it does not have stay, and so"
-              + " may newer siblings and counts. Deletions of siblings, set elements, map fields and counters may stay too. Use it to continue after an interruption.")
+          "Merges the backup into keyspaces that already have rows. Use it to continue"
+              + " after an interruption. Rows that are not in the backup stay. Newer siblings"
+              + " and counts may stay too, and so may deletions of siblings, set elements, map"
+              + " fields and counters.")
   private boolean overwrite;
 
   @Option(
@@ -112,10 +114,11 @@ final class RestoreCommand implements Callable<Integer> {
       names = "--users",
       negatable = true,
       description =
-          "Creates the backup's users that the cluster lacks, with their grants and tokens,"
-              + " and gives existing users their missing grants on the restored keyspaces."
-              + " Default: only when everything is restored to another cluster that has none of"
-              + " them, either without --replace or with --at latest.")
+          "Creates the backup's users that the cluster lacks, with their grants and"
+              + " tokens, and gives existing users their missing grants on the restored"
+              + " keyspaces. This happens by default when you restore everything to another"
+              + " cluster that has none of these users, unless you give --replace without --at"
+              + " latest.")
   private @Nullable Boolean users;
 
   @Option(
@@ -123,7 +126,8 @@ final class RestoreCommand implements Callable<Integer> {
       paramLabel = "TIME",
       converter = Durations.class,
       defaultValue = "60s",
-      description = "How long to retry a row, file or request that fails: ${DEFAULT-VALUE}.")
+      description =
+          "How long to retry a row, file or request that fails; default: ${DEFAULT-VALUE}.")
   private Duration timeout = Duration.ofMinutes(1);
 
   @Option(names = "--plan", description = "Shows what would be restored, and changes nothing.")

@@ -41,8 +41,8 @@ import picocli.CommandLine.Parameters;
 @Command(
     name = "analyze",
     description = {
-      "Repeats the checks of a stored kv jepsen run, or checks any other recorded history:",
-      "single keys for linearizability, and transactions for serializability."
+      "Repeats the checks of a stored kv jepsen run, or checks any other recorded history:"
+          + " single keys for linearizability, and transactions for serializability."
     },
     exitCodeListHeading = "%nExit codes:%n",
     exitCodeList = {

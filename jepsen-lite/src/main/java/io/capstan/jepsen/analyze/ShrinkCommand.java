@@ -30,8 +30,7 @@ import picocli.CommandLine.Parameters;
     name = "shrink",
     description = {
       "Minimizes an INVALID run by removing what is not needed to violate the guarantee:"
-          + " operations",
-      "from its history and, with --runs, faults from its schedule."
+          + " operations from its history and, with --runs, faults from its schedule."
     },
     exitCodeListHeading = "%nExit codes:%n",
     exitCodeList = {

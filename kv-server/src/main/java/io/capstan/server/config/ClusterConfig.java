@@ -61,7 +61,9 @@ public record ClusterConfig(
           "strong-shards",
           ValueTypes.integer(1, 64),
           "1",
-          "initial number of Raft groups for STRONG keyspaces; a number above 1 turns the shard policy off, and kv admin shard changes both later",
+          "initial number of shards (Raft groups) for STRONG keyspaces. A number above"
+              + " 1 turns off the shard policy, which splits shards automatically. You can"
+              + " change the shards and the policy later with kv admin shard",
           "each group has its own threads and log, and more groups mean smaller batches");
 
   static final Setting<Integer> REPLICATION =
@@ -69,7 +71,8 @@ public record ClusterConfig(
           "replication",
           ValueTypes.integer(1, 7),
           "3",
-          "initial replicas per shard, at most one per node; kv admin replication changes it later",
+          "initial number of replicas per shard, at most one per node. You can change"
+              + " it later with kv admin replication",
           "survives the loss of one node");
 
   static final Setting<Duration> REPLACE_AFTER =
@@ -77,27 +80,29 @@ public record ClusterConfig(
           "replace-after",
           ValueTypes.duration("0", "24h"),
           "0",
-          "a spare replaces a node that has been unresponsive for this long; 0 means never",
-          "a restart should not trigger a transfer of all the node's data; at least 10s, the same on"
-              + " every node");
+          "time after which an unresponsive node is replaced by a spare, which is a"
+              + " member that holds no data. 0 means never, and any other value must be at"
+              + " least 10s. Use the same value on every node",
+          "a restart should not trigger a transfer of all the node's data");
 
   static final Setting<Boolean> REJOIN =
       Setting.of(
           "rejoin",
           ValueTypes.bool(),
           "false",
-          "a member that starts with an empty directory at its old address rejoins, and fetches its"
-              + " data from the others",
-          "an empty directory may be a volume that failed to mount; otherwise kv admin node rejoin"
-              + " allows it once");
+          "whether a member that starts with an empty directory at its old address"
+              + " rejoins automatically, and fetches its data from the others. If false, allow"
+              + " each rejoin with kv admin node rejoin",
+          "an empty directory may be a volume that failed to mount");
 
   static final Setting<Optional<HostPort>> DISCOVERY =
       Setting.of(
           "discovery",
           ValueTypes.optionalHostPort(),
           "",
-          "a DNS name with the addresses of all nodes; a node that is not in initial-nodes then"
-              + " joins, and no cluster is formed while any of these nodes belongs to one",
+          "a DNS name that resolves to the addresses of all nodes, with their port. A"
+              + " node that is not in initial-nodes joins through these addresses. No new"
+              + " cluster is formed while any of these nodes belongs to one",
           "needed only if all nodes share one configuration, as in a Kubernetes StatefulSet");
 
   static final Setting<Boolean> BOOTSTRAP =
@@ -105,9 +110,11 @@ public record ClusterConfig(
           "bootstrap",
           ValueTypes.bool(),
           "true",
-          "the initial nodes form a new cluster if all of their directories are empty; if false,"
-              + " they wait to join an existing one, which requires discovery",
-          "needed for the first start; afterward, false rules out a second cluster");
+          "whether the initial nodes form a new cluster when all of their directories"
+              + " are empty. If false, they wait to join an existing cluster, which requires"
+              + " the setting discovery",
+          "needed for the first start. Afterward, false keeps emptied nodes from"
+              + " forming a second cluster");
 
   private static final Duration REPLACE_AFTER_MIN = Duration.ofSeconds(10);
 

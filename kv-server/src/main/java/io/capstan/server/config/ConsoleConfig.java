@@ -38,7 +38,8 @@ public record ConsoleConfig(
           "playground-links",
           ValueTypes.optionalHostPort(),
           "",
-          "address of the kv demo --console that can cut the links of this cluster, or nothing",
+          "address of the demo process (kv demo --console) that can cut the network"
+              + " links between this cluster's nodes",
           "only a cluster started for a demo can be partitioned");
 
   static final Section SECTION =

@@ -9,7 +9,7 @@ public record EtcdConfig(int port, String keyspace) {
           "etcd-port",
           ValueTypes.integer(0, 65_535),
           "0",
-          "port for the etcd v3 API, such as 2379; 0: the node does not serve it",
+          "port for the etcd v3 API, such as 2379. With 0, the node does not serve that" + " API",
           "only etcd clients need it");
 
   static final Setting<String> KEYSPACE =

@@ -36,10 +36,11 @@ public record EventualConfig(
           "eventual-clock-skew-max",
           ValueTypes.duration("10ms", "1h"),
           "5s",
-          "how far clocks may differ. A write is refused with CLOCK_SKEW if its timestamp is"
-              + " further ahead of this node's clock, and with STAMP_TOO_OLD if it is behind by"
-              + " more than this plus timeout-request-max. A node whose own clock differs by more"
-              + " from those of most nodes refuses all writes",
+          "how far clocks may differ. A write is refused with CLOCK_SKEW if its"
+              + " timestamp is more than this ahead of the node's clock. It is refused with"
+              + " STAMP_TOO_OLD if its timestamp is behind by more than this plus"
+              + " timeout-request-max. A node whose own clock differs by more than this from"
+              + " the clocks of most nodes refuses all writes",
           "far above the skew that NTP leaves, and far below what a person would notice");
 
   static final Setting<Optional<Integer>> HINT_ROWS_MAX =
@@ -49,7 +50,8 @@ public record EventualConfig(
           "auto",
           "maximum number of hints per unreachable node. A hint is a row kept for a replica that"
               + " could not store it; rows beyond the limit are left to anti-entropy",
-          "one for every 128 bytes of eventual-hint-bytes-max, and at least a million");
+          "auto is one hint for every 128 bytes of eventual-hint-bytes-max, and at"
+              + " least a million");
 
   static final Setting<Optional<Long>> HINT_BYTES_MAX =
       Setting.of(
@@ -58,16 +60,17 @@ public record EventualConfig(
           "auto",
           "maximum size of the hints per unreachable node, counting keys and values; rows beyond"
               + " the limit are left to anti-entropy",
-          "a twentieth of the disk, from 1GiB to 16GiB; hints must not fill the disks of"
-              + " the other nodes");
+          "auto is a twentieth of the disk, from 1GiB to 16GiB, because hints must not"
+              + " fill the disks of the healthy nodes");
 
   static final Setting<Duration> HEDGE_AFTER =
       Setting.of(
           "eventual-hedge-after",
           ValueTypes.duration("1ms", "1min"),
           "20ms",
-          "how long a read waits for missing answers before it asks one more replica for each of"
-              + " them; repeated after each such wait; up to ten times as long, and longer for scans, while most replicas are overloaded",
+          "how long a read waits for slow replicas. It then asks one more replica for"
+              + " each missing answer, and waits again. While most replicas are overloaded,"
+              + " the wait grows: up to ten times for gets, and without a limit for scans",
           "longer than a healthy replica needs, so few reads are sent twice");
 
   static final Setting<Duration> COMPARE_INTERVAL =
@@ -94,9 +97,11 @@ public record EventualConfig(
           "eventual-purge-after",
           ValueTypes.duration("0", "87600h"),
           "2min",
-          "minimum retention of tombstones, including those of expired values. They are then removed once all"
-              + " replicas of their slice agree on the older rows, which a replica that is down prevents. 0 keeps"
-              + " them indefinitely. The setting of the metadata group's leader applies",
+          "minimum time for which tombstones (the markers of deleted rows) and expired"
+              + " rows are kept. After it, they are removed once all replicas of their slice"
+              + " agree on the older rows, so a replica that is down delays the removal. 0"
+              + " keeps them indefinitely. The value on the leader of the metadata group"
+              + " applies to the whole cluster",
           "longer than a write can be in flight; lower values are raised to timeout-request-max"
               + " plus twice eventual-clock-skew-max");
 
@@ -105,7 +110,8 @@ public record EventualConfig(
           "eventual-purge-start-delay",
           ValueTypes.duration("0", "24h"),
           "15min",
-          "how long this node suspends tombstone GC after it starts and after its clock jumps",
+          "how long this node suspends the removal of tombstones after it starts, and"
+              + " after its clock jumps",
           "gives NTP time to set the clocks: if all clocks were ahead, expiring rows would be"
               + " removed too early");
 
@@ -116,16 +122,18 @@ public record EventualConfig(
           "10",
           "maximum number of gets per second that this node compares with all replicas of the row,"
               + " so that kv staleness can say how stale reads are. 0 means none",
-          "enough to see a stale read in a thousand within two minutes, for little work");
+          "enough to notice within two minutes that one read in a thousand is stale,"
+              + " for little work");
 
   static final Setting<List<String>> ACCEPT_LOSS =
       Setting.of(
           "eventual-accept-loss",
           ValueTypes.listOf(ValueTypes.name()),
           "",
-          "IDs of data losses that the operator accepts. A node that has lost rows reports the ID"
-              + " of the loss; with that ID here, it counts in quorums again without first merging"
-              + " its rows with the other replicas",
+          "IDs of data losses that the operator accepts. A node that has lost rows"
+              + " reports an ID for the loss, and stays out of quorums until it has merged its"
+              + " rows with the other replicas. If the ID is listed here, the node counts in"
+              + " quorums again without that merge",
           "rows that no other replica has are then lost permanently, so the operator must decide");
 
   static final Section SECTION =

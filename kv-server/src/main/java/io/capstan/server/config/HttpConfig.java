@@ -32,7 +32,8 @@ public record HttpConfig(
           "http-connections",
           ValueTypes.integer(16, 100_000),
           "512",
-          "maximum number of connections to the admin port; a further one replaces an old one",
+          "maximum number of connections to the admin port. At the limit, a new"
+              + " connection replaces an old one",
           "each connection may buffer about 100 KiB outside http-memory");
 
   static final Setting<Integer> WATCHERS =
@@ -48,8 +49,8 @@ public record HttpConfig(
           "http-memory",
           ValueTypes.bytes("32MiB", "64GiB"),
           "64MiB",
-          "memory for the request bodies and responses of the HTTP API; beyond it, large ones get"
-              + " status 429",
+          "memory for the request bodies and responses of the HTTP API. When it is used"
+              + " up, large requests get status 429",
           "a quarter of a 256 MiB heap; on a smaller heap, the default shrinks with it, down to 32MiB");
 
   static final Section SECTION =

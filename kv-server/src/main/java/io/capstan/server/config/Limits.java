@@ -56,17 +56,21 @@ public record Limits(
           "limit-latency",
           ValueTypes.duration("0", "1min"),
           "1s",
-          "while operations take longer than this, the node lowers its concurrency limit, down to"
-              + " 1,024; 0: never",
-          "below a client's hedge delay, which is a third of its deadline and at most 2 s;"
-              + " lower it if your deadlines are short");
+          "latency above which the node admits fewer concurrent operations. While"
+              + " operations take longer, it lowers its limit, down to 1,024 operations. 0"
+              + " turns this off",
+          "below the time after which a client sends a slow request a second time,"
+              + " which is a third of its deadline and at most 2 s. Lower it if your deadlines"
+              + " are short");
 
   static final Setting<Integer> SHARD_QUEUE_OPERATIONS =
       Setting.of(
           "limit-shard-queue-operations",
           ValueTypes.integer(1_024, 1_048_576),
           "8192",
-          "maximum number of writes per shard that wait for a log entry, plus an eighth for keyspaces with little in the queue",
+          "maximum number of writes per shard that wait for a log entry. A keyspace"
+              + " with little in the queue may exceed the limit by an eighth, so that a busy"
+              + " keyspace cannot block the others",
           "16 full log entries; writes that wait longer would miss their deadlines");
 
   static final Setting<Long> SHARD_QUEUE_BYTES =
@@ -74,7 +78,9 @@ public record Limits(
           "limit-shard-queue-bytes",
           ValueTypes.bytes("8MiB", "1GiB"),
           "32MiB",
-          "maximum total request size of the writes per shard that wait for a log entry, plus an eighth for keyspaces with little in the queue",
+          "maximum total request size of the writes per shard that wait for a log"
+              + " entry. A keyspace with little in the queue may exceed the limit by an"
+              + " eighth, so that a busy keyspace cannot block the others",
           "64 full log entries");
 
   static final Setting<Integer> SHARD_READS =
@@ -82,7 +88,10 @@ public record Limits(
           "limit-shard-reads",
           ValueTypes.integer(1, 1_048_576),
           "16384",
-          "maximum number of STRONG reads per shard that wait for a term check, plus an eighth for keyspaces with little in the queue",
+          "maximum number of STRONG reads per shard that wait for a term check, in"
+              + " which a majority confirms the leader. A keyspace with little in the queue"
+              + " may exceed the limit by an eighth, so that a busy keyspace cannot block the"
+              + " others",
           "one term check answers all of them, so more reads than writes may wait");
 
   static final Setting<Integer> SHARD_WAITERS =
@@ -90,8 +99,9 @@ public record Limits(
           "limit-shard-waiters",
           ValueTypes.integer(1, 1_048_576),
           "16384",
-          "maximum number of SESSION and BOUNDED reads per shard that wait for the replica to"
-              + " catch up, plus an eighth for keyspaces with little in the queue",
+          "maximum number of SESSION and BOUNDED reads per shard that wait for the"
+              + " replica to catch up. A keyspace with little in the queue may exceed the"
+              + " limit by an eighth, so that a busy keyspace cannot block the others",
           "the same as limit-shard-reads");
 
   static final Setting<Integer> ADMIN_REQUESTS =
@@ -108,8 +118,8 @@ public record Limits(
           "limit-key-rate",
           ValueTypes.integer(0, RATE_MAX),
           "0",
-          "maximum number of requests per second that this node serves for one hot key; 0: no"
-              + " limit",
+          "maximum number of requests per second that this node serves for each of its"
+              + " hottest keys. 0 means no limit",
           "only the application knows whether a hot key is a mistake");
 
   static final Setting<List<Map.Entry<String, Integer>>> KEYSPACE_RATES =

@@ -37,7 +37,8 @@ public record ListenConfig(
           "advertise",
           ValueTypes.optionalHost(),
           "",
-          "host name or IP address that clients and other nodes use; if empty, the value of listen",
+          "host name or IP address at which clients and other nodes reach this node. If"
+              + " empty, it is the value of the setting listen",
           "both are the same unless listen is a wildcard address or the node is behind NAT");
 
   static final Setting<Integer> PORT =
@@ -61,7 +62,7 @@ public record ListenConfig(
           "admin-port",
           ValueTypes.integer(1, PORT_MAX),
           "7600",
-          "HTTP port for /metrics, /health and /ready",
+          "HTTP port for /metrics, /health, /ready, the console and the HTTP API",
           "separate from the data port, so that a firewall can close it to clients");
 
   static final Setting<Boolean> INSECURE =
@@ -69,8 +70,9 @@ public record ListenConfig(
           "insecure",
           ValueTypes.bool(),
           "false",
-          "confirms that anyone who can reach the ports may read and write everything; required"
-              + " unless listen is a loopback address or there are users",
+          "confirms that anyone who can reach the ports may read and write everything."
+              + " It is required unless the node listens on a loopback address, or"
+              + " authenticates users with TLS",
           "without certificates connections are neither encrypted nor authenticated");
 
   static final Section SECTION =

@@ -81,7 +81,7 @@ public record LogConfig(
           "log-slow-requests",
           ValueTypes.duration("0", "10min"),
           "1s",
-          "requests that take at least this long are logged in slow.log; 0: none",
+          "requests that take at least this long are logged in slow.log. 0 turns this" + " log off",
           "far above what a healthy cluster needs, so that the log stays short");
 
   static final Setting<AuditOutput> AUDIT =
@@ -89,7 +89,8 @@ public record LogConfig(
           "audit-log",
           ValueTypes.oneOf(AuditOutput.class),
           "file",
-          "destination of the audit log; standard output also uses log-format",
+          "destination of the audit log. On standard output, its format also follows"
+              + " log-format",
           "files need no log collector; in a container, choose stdout or both");
 
   static final Section SECTION =

@@ -36,7 +36,8 @@ public record NodeConfig(
           "region",
           ValueTypes.nameOrEmpty(),
           "",
-          "the site that contains the node's zone; read when the node first joins",
+          "the site, such as a datacenter, that contains the node's zone. It is read"
+              + " only when the node first joins",
           "a cluster at one site needs no regions");
 
   static final Setting<String> ZONE =
@@ -44,7 +45,8 @@ public record NodeConfig(
           "zone",
           ValueTypes.name(),
           "default",
-          "the node's failure domain; each shard's replicas go to as many zones as possible",
+          "the node's failure domain, such as a rack. Each shard's replicas go to as"
+              + " many zones as possible",
           "a cluster with a single zone has no failure domains");
 
   static final Setting<Integer> WEIGHT =

@@ -46,8 +46,9 @@ public record RaftConfig(
           "raft-election-timeout-min",
           ValueTypes.duration("50ms", "1min"),
           "1s",
-          "a follower starts an election after at least this long without hearing from the leader,"
-              + " or at once if the leader's process is gone",
+          "shortest time without a message from the leader after which a follower"
+              + " starts an election. If the leader's process is gone, the election starts at"
+              + " once",
           "above the pauses of a busy machine; heartbeats are sent at half this interval and cost CPU");
 
   static final Setting<Duration> ELECTION_TIMEOUT_MAX =
@@ -55,7 +56,8 @@ public record RaftConfig(
           "raft-election-timeout-max",
           ValueTypes.duration("100ms", "2min"),
           "2s",
-          "a follower starts an election after at most this long without hearing from the leader",
+          "longest time without a message from the leader after which a follower starts"
+              + " an election",
           "far enough above the minimum that two followers rarely start elections at once");
 
   static final Setting<Duration> FIRST_ELECTION_TIMEOUT_MIN =
@@ -95,16 +97,19 @@ public record RaftConfig(
           "raft-spare-follower-delay",
           ValueTypes.duration("0ms", "250ms"),
           "50ms",
-          "how long a leader may collect entries for a follower that is outside the fastest majority"
-              + " and serves no reads; 0ms sends every entry to all followers at once",
+          "how long a leader may delay entries for a follower that is not needed to"
+              + " commit them, in order to send several at once. This applies only to a"
+              + " follower that is outside the fastest majority and serves no reads. 0ms sends"
+              + " every entry to all followers at once",
           "saves that follower a message and a sync per entry; commits still need a majority");
   static final Setting<ReadMode> READ_MODE =
       Setting.of(
           "raft-read-mode",
           ValueTypes.oneOf(ReadMode.class),
           "term-check",
-          "how STRONG reads are made linearizable: the leader confirms its term with a majority"
-              + " (term-check), or each read goes through the Raft log (barrier)",
+          "how reads at level STRONG are made linearizable. With term-check, the leader"
+              + " asks a majority to confirm that it is still the leader. With barrier, each"
+              + " read goes through the Raft log",
           "a round of messages is cheaper than a log entry");
 
   static final Setting<Optional<Long>> LOG_FLUSH_BYTES =
@@ -112,10 +117,10 @@ public record RaftConfig(
           "raft-log-flush-bytes",
           ValueTypes.orAuto(ValueTypes.bytes("16KiB", "1GiB")),
           "auto",
-          "volume of unflushed log entries at which rows are flushed to disk, so that the"
-              + " log can be truncated",
-          "twice storage-memtable and at least 16MiB, so that a full memtable usually"
-              + " causes the flush; a node replays up to this much after a crash");
+          "how many bytes of log entries may be applied before their rows are flushed"
+              + " to disk. The Raft log can be truncated only up to the last flush",
+          "auto is twice storage-memtable, and at least 16MiB, so that a full memtable"
+              + " usually causes the flush first. A node replays up to this much after a crash");
 
   static final Setting<Optional<Long>> LOG_BYTES_MAX =
       Setting.of(
@@ -123,8 +128,8 @@ public record RaftConfig(
           ValueTypes.orAuto(ValueTypes.bytes("16KiB", "64GiB")),
           "auto",
           "maximum size of a Raft group's log that is retained for lagging replicas",
-          "all groups share a tenth of the disk, from 256MiB to 16GiB; a replica that"
-              + " misses more gets a snapshot instead");
+          "with auto, all groups share a tenth of the disk, from 256MiB to 16GiB. A"
+              + " replica that has missed more gets a snapshot instead");
 
   static final Setting<Duration> CHECK_INTERVAL =
       Setting.of(

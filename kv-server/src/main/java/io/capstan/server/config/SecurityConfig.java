@@ -32,7 +32,7 @@ public record SecurityConfig(
           ValueTypes.optionalPath(),
           "",
           "file with the CA certificates that sign the certificates of nodes and users",
-          "TLS is off unless all three files are named");
+          "TLS is off unless tls-ca, tls-cert and tls-key are all set");
 
   static final Setting<Optional<Path>> TLS_CERT =
       Setting.of(
@@ -40,7 +40,7 @@ public record SecurityConfig(
           ValueTypes.optionalPath(),
           "",
           "file with this node's certificate and its intermediate CAs",
-          "see tls-ca");
+          "TLS is off unless tls-ca, tls-cert and tls-key are all set");
 
   static final Setting<Optional<Path>> TLS_KEY =
       Setting.of(
@@ -48,7 +48,7 @@ public record SecurityConfig(
           ValueTypes.optionalPath(),
           "",
           "file with the private key of this node's certificate; may be the same as tls-cert",
-          "see tls-ca");
+          "TLS is off unless tls-ca, tls-cert and tls-key are all set");
 
   static final Setting<Optional<Path>> TLS_KEY_PASSWORD_FILE =
       Setting.of(
@@ -71,7 +71,8 @@ public record SecurityConfig(
           "tls-node-identity",
           IDENTITIES,
           "CN=node",
-          "a certificate with one of these names is a node's, and has access to all data",
+          "the names that identify nodes. A certificate with one of these names has"
+              + " access to all data",
           "the name that kv cert dev uses");
 
   static final Setting<IdentityPatterns> TLS_ADMIN_IDENTITY =
@@ -79,7 +80,8 @@ public record SecurityConfig(
           "tls-admin-identity",
           IDENTITIES,
           "CN=admin",
-          "a certificate with one of these names has all permissions",
+          "the names that identify administrators. A certificate with one of these"
+              + " names has all permissions",
           "the name that kv cert dev uses");
 
   static final Setting<Boolean> USERS =
@@ -87,7 +89,8 @@ public record SecurityConfig(
           "users",
           ValueTypes.bool(),
           "true",
-          "with TLS: only known users may read and write; if false, everybody who can connect may",
+          "whether only known users may read and write, which applies only with TLS. If"
+              + " false, everybody who can connect may read and write",
           "a reachable node must not serve unauthenticated callers");
 
   static final Section SECTION =

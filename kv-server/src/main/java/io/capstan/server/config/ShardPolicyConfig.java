@@ -16,7 +16,10 @@ public record ShardPolicyConfig(long splitBytes, int splitRate, Duration window)
           "shard-split-size",
           ValueTypes.bytes("1MiB", "16384GiB"),
           "8GiB",
-          "the policy splits a shard with more unpinned data, and uses spare nodes from an eighth of it; a merged shard has under a quarter of it",
+          "size above which the shard policy splits a shard, not counting pinned"
+              + " keyspaces. From an eighth of this size, the policy may already rebalance to"
+              + " use idle nodes. It merges two shards only if they together have less than a"
+              + " quarter of this size",
           "a replica of this size can be copied in minutes");
 
   static final Setting<Integer> SPLIT_RATE =
@@ -24,8 +27,10 @@ public record ShardPolicyConfig(long splitBytes, int splitRate, Duration window)
           "shard-split-rate",
           ValueTypes.integer(100, 100_000_000),
           "20000",
-          "the policy splits a shard with more requests per second, not counting its busiest slice"
-              + " or pinned keyspaces, and uses spare nodes from an eighth of them; a merged shard has under a quarter of them",
+          "requests per second above which the shard policy splits a shard, not"
+              + " counting its busiest slice or pinned keyspaces. From an eighth of this rate,"
+              + " the policy may already rebalance to use idle nodes. It merges two shards"
+              + " only if they together have less than a quarter of this rate",
           "depends on the hardware; choose about half of what kv bench measures for one shard");
 
   static final Setting<Duration> WINDOW =
@@ -33,7 +38,9 @@ public record ShardPolicyConfig(long splitBytes, int splitRate, Duration window)
           "shard-policy-window",
           ValueTypes.duration("10s", "24h"),
           "10min",
-          "how long a condition must hold before the policy acts, and the pause after any split, merge or move; see kv admin shard policy",
+          "how long a shard must stay too large, too busy or too small before the shard"
+              + " policy acts. The policy also pauses for this long after any split, merge or"
+              + " move. To see why it is waiting, run kv admin shard policy",
           "a burst of requests should not trigger a copy of the shard");
 
   static final Section SECTION =

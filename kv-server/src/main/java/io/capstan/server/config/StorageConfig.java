@@ -24,22 +24,24 @@ public record StorageConfig(
           "storage-memtable",
           ValueTypes.orAuto(ValueTypes.bytes("1MiB", "4GiB")),
           "auto",
-          "size of a memtable, which holds rows in memory until they are written to a file; at"
-              + " most 1/32 of the disk. A node has one store for STRONG and one for EVENTUAL"
-              + " keyspaces, and each fills one memtable while it writes out another",
-          "64MiB with 3 GiB of memory, and up to 128MiB: large enough for few, large files,"
-              + " and small enough to replay after a crash");
+          "size of a memtable, which holds rows in memory until they are written to a"
+              + " file. The node uses at most 1/32 of the disk's size. A node has one store"
+              + " for STRONG and one for EVENTUAL keyspaces, and each store fills one memtable"
+              + " while it writes out another",
+          "auto is 64MiB with 3 GiB of memory, and up to 128MiB with more. That is"
+              + " large enough for few, large files, and small enough to replay after a crash");
 
   static final Setting<Optional<Long>> BLOCK_CACHE =
       Setting.of(
           "storage-block-cache",
           ValueTypes.orAuto(ValueTypes.bytes("1MiB", "1TiB")),
           "auto",
-          "memory for cached blocks of row files, with their indexes and filters. A size"
-              + " gives each of the two stores its own cache of that size; with auto, they share"
-              + " one",
-          "the cache and the memtables get a third of the memory that the JVM leaves, but"
-              + " at most 512MiB on a node with a loopback address, which may share its machine");
+          "memory for cached blocks of row files, with their indexes and filters. If"
+              + " you set a size, the STRONG store and the EVENTUAL store each get a cache of"
+              + " that size. With auto, they share one cache",
+          "with auto, the cache and the memtables together get a third of the memory"
+              + " that the JVM leaves. A node with a loopback address may share its machine,"
+              + " so it takes at most 512MiB");
 
   static final Setting<Long> ROW_CACHE =
       Setting.of(
@@ -54,9 +56,9 @@ public record StorageConfig(
           "storage-disk-reserve",
           ValueTypes.percent(1, 50),
           "5%",
-          "free disk space below which writes are refused with DISK_FULL. The reserve is never"
-              + " smaller than all memtables plus limit-in-flight-bytes, or than a quarter of the"
-              + " disk if that is less",
+          "share of the disk that must stay free. Below it, writes are refused with"
+              + " DISK_FULL. The reserve is raised, if necessary, to the size of all memtables"
+              + " plus limit-in-flight-bytes, but not beyond a quarter of the disk",
           "compaction and the Raft logs need free space to recover from a full disk");
 
   static final Setting<Long> BACKGROUND_RATE =

@@ -41,7 +41,8 @@ public record Timeouts(
           "timeout-session-wait",
           ValueTypes.duration("0", "1min"),
           "1s",
-          "how long a SESSION or BOUNDED read waits for the replica to catch up, plus two round trips",
+          "how long a SESSION or BOUNDED read waits for the replica to catch up. The"
+              + " node adds two network round trips to this time",
           "a healthy follower lags by milliseconds; after this long, ask another replica");
 
   static final Setting<Duration> TERM_CHECK =
@@ -49,7 +50,8 @@ public record Timeouts(
           "timeout-term-check",
           ValueTypes.duration("10ms", "1min"),
           "500ms",
-          "time limit for one term check, which confirms the leader for STRONG reads, plus a round trip",
+          "time limit for one term check, in which a majority confirms the leader for"
+              + " STRONG reads. The node adds a network round trip to this time",
           "shorter than an election, so a lost message costs only one more round");
 
   static final Setting<Duration> FRESHNESS_INTERVAL =
@@ -57,7 +59,8 @@ public record Timeouts(
           "interval-freshness",
           ValueTypes.duration("10ms", "1min"),
           "200ms",
-          "how often a follower asks the leader how up to date it is, while reads need to know",
+          "how often a follower asks the leader how far behind it is. It asks only"
+              + " while reads need to know its staleness; see freshness-continuous",
           "the smallest staleness bound that followers can meet; a shorter interval would put"
               + " more load on the leader");
 
@@ -66,9 +69,10 @@ public record Timeouts(
           "freshness-continuous",
           ValueTypes.bool(),
           "false",
-          "whether replicas track their staleness at all times, rather than for 10 seconds after a"
-              + " BOUNDED read or a read with a receipt",
-          "idle shards use less CPU; the first such read after idleness needs the leader");
+          "whether replicas track their staleness at all times. If false, they do so"
+              + " only for 10 seconds after a BOUNDED read or a read with a receipt",
+          "idle shards use less CPU, but the first such read after an idle time needs"
+              + " the leader");
 
   static final Setting<Duration> PEER_HELLO =
       Setting.of(

@@ -11,8 +11,8 @@ public record TraceConfig(Optional<URI> endpoint) {
           "trace-endpoint",
           ValueTypes.optionalUrl(),
           "",
-          "URL of an OpenTelemetry collector that takes traces by OTLP over HTTP, such as"
-              + " http://127.0.0.1:4318/v1/traces; empty: no traces",
+          "URL of an OpenTelemetry collector that takes traces by OTLP over HTTP, such"
+              + " as http://127.0.0.1:4318/v1/traces. If empty, the node sends no traces",
           "only the operator knows where a collector is");
 
   static final Section SECTION = new Section("Traces", List.of(ENDPOINT), List.of());

@@ -3,37 +3,56 @@ package io.capstan.server.config;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.capstan.server.docs.GeneratedPage;
+import io.capstan.testing.GeneratedPage;
+import io.capstan.testing.Markdown;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
+@Tag(GeneratedPage.TAG)
 class ConfigurationPageTest {
   private static final String INTRODUCTION =
       """
       # Configuration
 
-      A node reads its settings once, when it starts. A setting can be in three places; if it is in
-      more than one of them, the first in this list wins:
+      This page lists every setting of a node. Only `node-id` and `cluster-id` are required, together with `initial-nodes` for a
+      new cluster or `join` for an existing one. [A first deployment](../start/first-deployment.md) shows a complete configuration.
 
-      1. a command-line flag: `--raft-port=7500` or `--raft-port 7500`
-      2. an environment variable: `CAPSTAN_RAFT_PORT=7500`
-      3. a line in the file `capstan.properties`: `raft-port=7500`
+      A node reads its settings once, when it starts, so a change needs a restart. You can give a setting in three ways. If you
+      use more than one, the first in this list wins:
 
-      The file is read from the working directory; `--config=FILE` or `CAPSTAN_CONFIG=FILE` names
-      another one. A node refuses to start if any of the three has an unknown setting.
+      1. A command-line flag: `--raft-port=7500` or `--raft-port 7500`
+      2. An environment variable: `CAPSTAN_RAFT_PORT=7500`
+      3. A line in the file `capstan.properties`: `raft-port=7500`
 
-      [Writing a configuration](../operations/config-files.md) covers comments, quotes and units, and how
-      to validate the result with `kv server --check`.
+      The node looks for that file in its working directory. To name another file, use `--config=FILE` or `CAPSTAN_CONFIG=FILE`.
+      A node refuses to start if a flag, a variable or a line names an unknown setting.
+
+      [Writing a configuration](../operations/config-files.md) covers comments, quotes and units, and how to validate the result
+      with `kv server --check`. The [glossary](glossary.md) defines terms such as *shard*, *hint* and *tombstone*. A default of `auto`
+      means that the node derives the value from its memory, disk or other settings.
+
       """;
+
+  /** The commands and the names of settings in a description. One-word names are ordinary words. */
+  private static final Pattern CODE =
+      Pattern.compile(
+          Settings.all()
+              .map(Setting::key)
+              .filter(key -> key.contains("-"))
+              .collect(
+                  Collectors.joining(
+                      "|", "\\b(kv (admin )?[a-z]+( rejoin| policy| dev)?|", ")(?![\\w-])")));
 
   @Test
   void thePageListsEverySettingAndRelation() {
     StringBuilder page = new StringBuilder(INTRODUCTION);
     Settings.SECTIONS.forEach(section -> append(page, section));
-    GeneratedPage.check("configuration.md", page.toString(), ConfigurationPageTest.class);
+    GeneratedPage.check("configuration.md", page.toString());
   }
 
   @Test
@@ -61,31 +80,37 @@ class ConfigurationPageTest {
   }
 
   private static void append(StringBuilder page, Section section) {
-    page.append("\n## ").append(section.title()).append("\n\n");
-    page.append("| setting | default | allowed values | description | reason for the default |\n");
-    page.append("| --- | --- | --- | --- | --- |\n");
-    section.settings().forEach(setting -> append(page, setting));
+    page.append(Markdown.heading(2, section.title()));
     if (!section.relations().isEmpty()) {
-      page.append("\nA node starts only if:\n\n");
+      page.append("A node starts only if its settings meet these conditions:\n\n");
       section.relations().forEach(relation -> append(page, relation));
+      page.append('\n');
     }
+    section.settings().forEach(setting -> append(page, setting));
   }
 
   private static void append(StringBuilder page, Setting<?> setting) {
     String text = setting.defaultText();
-    page.append(
-        "| `%s` | %s | %s | %s | %s |\n"
-            .formatted(
-                setting.key(),
-                text == null ? "required" : text.isEmpty() ? "none" : "`" + text + "`",
-                setting.type().allowed(),
-                setting.doc(),
-                setting.reason()));
+    String byDefault =
+        text == null ? "none; you must set it" : text.isEmpty() ? "none" : "`" + text + "`";
+    page.append(Markdown.heading(3, setting.key()))
+        .append(Markdown.paragraph(Markdown.sentence(withCode(setting.doc()))))
+        .append(Markdown.item("Default", byDefault))
+        .append(Markdown.item("Allowed", Markdown.text(setting.type().allowed())))
+        .append(Markdown.item("Why this default", Markdown.text(withCode(setting.reason())) + "."))
+        .append('\n');
   }
 
   private static void append(StringBuilder page, Relation<?> relation) {
     page.append(
-        "- `%s` is less than `%s`: %s.\n"
-            .formatted(relation.smaller().key(), relation.larger().key(), relation.reason()));
+        "- `%s` is less than `%s`. %s\n"
+            .formatted(
+                relation.smaller().key(),
+                relation.larger().key(),
+                Markdown.sentence(relation.reason())));
+  }
+
+  private static String withCode(String phrase) {
+    return CODE.matcher(phrase).replaceAll("`$0`");
   }
 }

@@ -8,6 +8,8 @@ import com.google.gson.JsonPrimitive;
 import com.google.protobuf.ProtocolMessageEnum;
 import io.capstan.protocol.KeyspaceOption;
 import io.capstan.protocol.OptionType;
+import io.capstan.testing.GeneratedPage;
+import io.capstan.testing.Markdown;
 import io.capstan.v1.Mode;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -16,9 +18,11 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Set;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Keeps the reference page and the OpenAPI document equal to {@link KeyspaceOption}. */
+@Tag(GeneratedPage.TAG)
 class KeyspaceOptionsPageTest {
   private static final Path OPEN_API =
       Path.of("src/main/resources/io/capstan/server/frontend/rest/openapi.json");
@@ -27,25 +31,29 @@ class KeyspaceOptionsPageTest {
       """
       # Keyspace options
 
+      A keyspace's options decide how its rows are replicated and which features it has.
+      [Choosing a keyspace](../start/choosing.md) explains which options suit which data.
+
       Set an option with a flag of `kv keyspace create`, with a field of an [HTTP request](../clients/http.md#keyspaces), or
       with a method of the Java client's `KeyspaceSpec`. These two commands create the same keyspace:
 
-          kv keyspace create orders --default-level strong --feed 1h
-          curl -X PUT http://127.0.0.1:7600/v1/keyspaces/orders -d '{"mode":"strong","default_level":"strong","feed_millis":3600000}'
+      ```sh
+      kv keyspace create orders --default-level strong --feed 1h
+      curl -X PUT http://127.0.0.1:7600/v1/keyspaces/orders \\
+          -d '{"mode":"strong","default_level":"strong","feed_millis":3600000}'
+      ```
 
       Flags accept units, as in `1h` or `4KiB`. In JSON, times are numbers of milliseconds, and sizes are numbers of bytes.
-      [Choosing a keyspace](../start/choosing.md) explains which options suit which data.
 
       ## Permanent options
 
-      These options are fixed when the keyspace is created. Only `pinned` can be added later, with `kv keyspace alter --pin`. In JSON,
-      `history` is `true` or `false`, and `history_millis` or `history_revisions` limits it.
+      These options are fixed when the keyspace is created. The one exception is `pinned`, which `kv keyspace alter --pin` can add
+      later.
 
       """;
 
   private static final String ALTERABLE =
       """
-
       ## Alterable options
 
       `kv keyspace alter` changes these options while the keyspace serves requests.
@@ -54,33 +62,36 @@ class KeyspaceOptionsPageTest {
 
   @Test
   void thePageListsEveryOption() {
-    GeneratedPage.check(
-        "keyspace-options.md", HEAD + table(true) + ALTERABLE + table(false), getClass());
+    GeneratedPage.check("keyspace-options.md", HEAD + sections(true) + ALTERABLE + sections(false));
   }
 
-  private static String table(boolean permanent) {
+  private static String sections(boolean permanent) {
     return KeyspaceOption.where(option -> option.isPermanent() == permanent).stream()
         .map(
             option ->
-                "| `--%s` | `%s` | %s | %s | %s |\n"
-                    .formatted(
-                        option.flag(),
-                        option.jsonName(),
-                        modes(option),
-                        byDefault(option),
-                        option.help().replaceAll("--[a-z-]+", "`$0`")))
-        .collect(
-            joining(
-                "",
-                "| flag | JSON field | modes | default | meaning |\n| --- | --- | --- | --- | --- |\n",
-                ""));
+                Markdown.heading(3, option.flag())
+                    + Markdown.paragraph(Markdown.text(option.help()))
+                    + Markdown.item("Flag", "`--" + option.flag() + "`")
+                    + Markdown.item("JSON field", jsonField(option))
+                    + Markdown.item("Keyspaces", modes(option))
+                    + Markdown.item("Default", byDefault(option))
+                    + "\n")
+        .collect(joining());
+  }
+
+  private static String jsonField(KeyspaceOption option) {
+    String field = "`" + option.jsonName() + "`";
+    return option.type() == OptionType.RETENTION
+        ? field
+            + ", which is `true` or `false`. `history_millis` or `history_revisions` limits the history."
+        : field;
   }
 
   private static String modes(KeyspaceOption option) {
     if (!option.appliesTo(Mode.MODE_STRONG)) {
       return "EVENTUAL";
     }
-    return option.appliesTo(Mode.MODE_EVENTUAL) ? "both" : "STRONG";
+    return option.appliesTo(Mode.MODE_EVENTUAL) ? "STRONG and EVENTUAL" : "STRONG";
   }
 
   private static String byDefault(KeyspaceOption option) {
@@ -118,7 +129,7 @@ class KeyspaceOptionsPageTest {
             .map(each -> "          \"%s\": {%s}".formatted(each.getKey(), each.getValue()))
             .collect(joining(",\n", "{\n", ""));
     GeneratedPage.checkFile(
-        OPEN_API, document.substring(0, start) + lines + document.substring(end), getClass());
+        OPEN_API, document.substring(0, start) + lines + document.substring(end));
   }
 
   private static String description(JsonObject written, String name, String otherwise) {

@@ -1,4 +1,4 @@
-/** Pages under docs/ that are generated from the code, and the check that they still agree. */
+/** The generator of the reference page and OpenAPI schema of keyspace options. */
 @NullMarked
 package io.capstan.server.docs;
 

@@ -46,14 +46,14 @@ final class SimCommand implements Callable<Integer> {
       names = "--seeds",
       paramLabel = "N",
       defaultValue = "100",
-      description = "The number of seeds: ${DEFAULT-VALUE}.")
+      description = "The number of seeds; default: ${DEFAULT-VALUE}.")
   private int seeds;
 
   @Option(
       names = "--first-seed",
       paramLabel = "N",
       defaultValue = "1",
-      description = "The first seed: ${DEFAULT-VALUE}.")
+      description = "The first seed; default: ${DEFAULT-VALUE}.")
   private long first;
 
   @Option(

@@ -64,7 +64,8 @@ public final class BenchCommand implements Callable<Integer> {
       names = "--in-flight",
       paramLabel = "N",
       description =
-          "Operations in flight: 64. With --rate, the maximum: 65536, or 32 MiB of values.")
+          "Operations in flight; default: 64. With --rate, this is their maximum, and"
+              + " the default is 65536 operations or 32 MiB of values.")
   private @Nullable Integer inFlight;
 
   @Option(
@@ -84,7 +85,7 @@ public final class BenchCommand implements Callable<Integer> {
       converter = Amounts.InSeconds.class,
       paramLabel = "N",
       defaultValue = "10",
-      description = "How long to measure: ${DEFAULT-VALUE}.")
+      description = "How long to measure; default: ${DEFAULT-VALUE}.")
   private int seconds;
 
   @Option(
@@ -92,14 +93,14 @@ public final class BenchCommand implements Callable<Integer> {
       converter = Amounts.InSeconds.class,
       paramLabel = "N",
       defaultValue = "5",
-      description = "Seconds of warm-up before measuring: ${DEFAULT-VALUE}.")
+      description = "Seconds of warm-up before measuring; default: ${DEFAULT-VALUE}.")
   private int warmUp;
 
   @Option(
       names = "--keys",
       paramLabel = "N",
       defaultValue = "100000",
-      description = "Number of keys: ${DEFAULT-VALUE}.")
+      description = "Number of keys; default: ${DEFAULT-VALUE}.")
   private int keys;
 
   @Option(
@@ -107,7 +108,7 @@ public final class BenchCommand implements Callable<Integer> {
       converter = Amounts.InBytes.class,
       paramLabel = "N",
       defaultValue = "100",
-      description = "Length of the values: ${DEFAULT-VALUE}.")
+      description = "Length of the values; default: ${DEFAULT-VALUE}.")
   private int valueBytes;
 
   @Option(
@@ -131,10 +132,16 @@ public final class BenchCommand implements Callable<Integer> {
   }
 
   private static final class Mix {
-    @Option(names = "--puts", paramLabel = "PERCENT", description = "Share of puts: 50.")
+    @Option(
+        names = "--puts",
+        paramLabel = "PERCENT",
+        description = "Percentage of puts; default: 50.")
     private @Nullable Integer puts;
 
-    @Option(names = "--gets", paramLabel = "PERCENT", description = "Share of gets: 50.")
+    @Option(
+        names = "--gets",
+        paramLabel = "PERCENT",
+        description = "Percentage of gets; default: 50.")
     private @Nullable Integer gets;
 
     int putPercent() {

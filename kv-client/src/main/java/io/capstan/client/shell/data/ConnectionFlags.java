@@ -30,13 +30,16 @@ public final class ConnectionFlags {
   @Option(
       names = "--server",
       paramLabel = "HOST[:PORT]",
-      description = "The node to ask first: the local cluster's, or " + DEFAULT_SERVER + ".")
+      description =
+          "The node to ask first; default: a node of the local cluster, or else "
+              + DEFAULT_SERVER
+              + ".")
   private @Nullable String server;
 
   @Option(
       names = "--dir",
       paramLabel = "DIR",
-      description = "The local cluster's directory: $$KV_HOME or .kv.")
+      description = "The local cluster's directory; default: $$KV_HOME or .kv.")
   private @Nullable Path dir;
 
   @Option(
@@ -55,45 +58,48 @@ public final class ConnectionFlags {
   @Option(
       names = "--region",
       paramLabel = "REGION",
-      description = "Your region, for routing and local-majority: $$KV_REGION.")
+      description =
+          "Your region, for routing and the quorum local-majority; default:" + " $$KV_REGION.")
   private @Nullable String region;
 
   @Option(
       names = "--tls-ca",
       paramLabel = "FILE",
       description =
-          "Connects with TLS and trusts this CA certificate: $$KV_TLS_CA, or the local cluster's.")
+          "Connects with TLS and trusts this CA certificate; default: $$KV_TLS_CA, or"
+              + " the local cluster's.")
   private @Nullable Path authority;
 
   @Option(
       names = "--tls-cert",
       paramLabel = "FILE",
-      description = "The user's certificate: $$KV_TLS_CERT. Its key is --tls-key.")
+      description = "The user's certificate, whose key is --tls-key; default: $$KV_TLS_CERT.")
   private @Nullable Path certificate;
 
   @Option(
       names = "--tls-key",
       paramLabel = "FILE",
-      description = "The key of the user's certificate: $$KV_TLS_KEY.")
+      description = "The key of the user's certificate; default: $$KV_TLS_KEY.")
   private @Nullable Path key;
 
   @Option(
       names = "--tls-key-password-file",
       paramLabel = "FILE",
-      description = "A file with the key's password: $$KV_TLS_KEY_PASSWORD_FILE.")
+      description = "A file with the key's password; default: $$KV_TLS_KEY_PASSWORD_FILE.")
   private @Nullable Path password;
 
   @Option(
       names = "--tls-crl",
       paramLabel = "FILE",
-      description = "Rejects nodes on this certificate revocation list: $$KV_TLS_CRL.")
+      description = "Rejects nodes on this certificate revocation list; default: $$KV_TLS_CRL.")
   private @Nullable Path revocations;
 
   @Option(
       names = "--token-file",
       paramLabel = "FILE",
       description =
-          "A file with the user's token: $$KV_TOKEN_FILE. Or the token itself: $$KV_TOKEN.")
+          "A file with the user's token; default: $$KV_TOKEN_FILE. Alternatively,"
+              + " $$KV_TOKEN holds the token itself.")
   private @Nullable Path tokenFile;
 
   public Optional<Path> directory() {

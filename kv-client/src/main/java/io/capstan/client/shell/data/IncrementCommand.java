@@ -76,7 +76,7 @@ public final class IncrementCommand implements Callable<Integer>, TransactionSte
       arity = "0..1",
       paramLabel = "DELTA",
       defaultValue = "1",
-      description = "What to add, from -2^63 to 2^63-1: ${DEFAULT-VALUE}.")
+      description = "What to add, from -2^63 to 2^63-1; default: ${DEFAULT-VALUE}.")
   private long delta = 1;
 
   @Spec private CommandSpec spec = CommandSpec.create();

@@ -8,7 +8,7 @@ public final class KeyspaceFlag {
       names = {"-k", "--keyspace"},
       paramLabel = "NAME",
       defaultValue = "strong",
-      description = "The keyspace: ${DEFAULT-VALUE}.")
+      description = "The keyspace; default: ${DEFAULT-VALUE}.")
   private String keyspace = "strong";
 
   public String keyspace() {

@@ -57,8 +57,9 @@ public final class PutCommand implements Callable<Integer>, TransactionStep, Wri
       names = "--seen",
       paramLabel = "none|SEEN",
       description =
-          "In a keyspace with siblings: replaces only the values that kv get showed with this"
-              + " token, or none. Default: all current values.")
+          "In a keyspace with siblings, replaces only the values that kv get showed"
+              + " together with this token. With the word none, replaces no value. Default:"
+              + " replaces all current values.")
   private @Nullable String seen;
 
   private final Terminal terminal;

@@ -79,7 +79,7 @@ public final class ScanCommand implements Callable<Integer>, TransactionStep {
       names = "--page-size",
       paramLabel = "N",
       defaultValue = "256",
-      description = "Maximum rows per page, up to 1000: ${DEFAULT-VALUE}.")
+      description = "Maximum rows per page, up to 1000; default: ${DEFAULT-VALUE}.")
   private int pageSize = 256;
 
   @Option(

@@ -43,7 +43,7 @@ public final class ShellCommand implements Callable<Integer> {
       names = {"-k", "--keyspace"},
       paramLabel = "NAME",
       defaultValue = "strong",
-      description = "The initial keyspace: ${DEFAULT-VALUE}.")
+      description = "The initial keyspace; default: ${DEFAULT-VALUE}.")
   private String keyspace = "strong";
 
   @Option(

@@ -10,7 +10,7 @@ public final class DirectoryFlag {
   @Option(
       names = "--dir",
       paramLabel = "DIR",
-      description = "The cluster's directory: $$KV_HOME or .kv.")
+      description = "The cluster's directory; default: $$KV_HOME or .kv.")
   private @Nullable Path dir;
 
   public ClusterDirectory choose(Terminal terminal) {

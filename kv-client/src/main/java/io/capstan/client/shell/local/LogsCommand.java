@@ -34,7 +34,7 @@ public final class LogsCommand implements Callable<Integer> {
       names = {"-n", "--lines"},
       paramLabel = "N",
       defaultValue = "50",
-      description = "How many lines: ${DEFAULT-VALUE}.")
+      description = "How many lines; default: ${DEFAULT-VALUE}.")
   private int lines;
 
   @Option(

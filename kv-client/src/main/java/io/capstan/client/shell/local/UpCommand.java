@@ -51,8 +51,8 @@ public final class UpCommand implements Callable<Integer> {
       names = "--nodes",
       paramLabel = "N",
       description =
-          "Number of nodes: 3. Nodes added to an existing cluster join it, and hold nothing until"
-              + " kv admin node add.")
+          "Number of nodes; default: 3. Nodes added to an existing cluster join it, and"
+              + " hold nothing until you run kv admin node add.")
   private @Nullable Integer nodes;
 
   @Mixin private RegionFlags regions = new RegionFlags();
@@ -63,22 +63,24 @@ public final class UpCommand implements Callable<Integer> {
       names = "--host",
       paramLabel = "ADDRESS",
       description =
-          "Where the nodes of a new cluster listen: 127.0.0.1. For an address that other machines"
-              + " reach add --secure, or --set insecure=true.")
+          "Where the nodes of a new cluster listen; default: 127.0.0.1. For an address"
+              + " that other machines can reach, add --secure or --set insecure=true.")
   private @Nullable String host;
 
   @Option(
       names = "--base-port",
       paramLabel = "PORT",
       description =
-          "Client port of n1 in a new cluster: 7400. The Raft port is PORT+100, the admin port"
-              + " PORT+200.")
+          "Client port of n1 in a new cluster; default: 7400. The Raft port is"
+              + " PORT+100, the admin port PORT+200.")
   private @Nullable Integer basePort;
 
   @Option(
       names = "--strong-shards",
       paramLabel = "N",
-      description = "Number of STRONG shards of a new cluster: the servers' default.")
+      description =
+          "Number of STRONG shards of a new cluster; default: that of the setting"
+              + " strong-shards.")
   private @Nullable Integer strongShards;
 
   @Option(
@@ -96,7 +98,7 @@ public final class UpCommand implements Callable<Integer> {
               + " it.")
   private @Nullable Integer etcdPort;
 
-  @Option(names = "--heap", paramLabel = "SIZE", description = "Heap of each node: 768m.")
+  @Option(names = "--heap", paramLabel = "SIZE", description = "Heap of each node; default: 768m.")
   private @Nullable String heap;
 
   @Option(
@@ -110,8 +112,8 @@ public final class UpCommand implements Callable<Integer> {
       paramLabel = "TIME",
       converter = Durations.class,
       description =
-          "How long to wait until the cluster serves: 60s, and longer while its nodes make"
-              + " progress.")
+          "How long to wait until the cluster serves; default: 60s, and longer while"
+              + " its nodes make progress.")
   private @Nullable Duration timeout;
 
   private static final int USUAL_REPLICAS = 3;

@@ -22,8 +22,8 @@ import picocli.CommandLine.Option;
 @Command(
     name = "capacity",
     description = {
-      "Estimates the number of nodes for a load, the number of requests in flight, and the",
-      "availability of rows.",
+      "Estimates the number of nodes for a load, the number of requests in flight, and the"
+          + " availability of rows.",
       "",
       "The estimate scales a measured throughput at its measured latency, so measure at a latency",
       "within the target: more requests in flight raise both throughput and latency. On a single",
@@ -58,28 +58,28 @@ final class CapacityCommand implements Callable<Integer> {
       names = "--measured-nodes",
       paramLabel = "N",
       defaultValue = "3",
-      description = "How many nodes were measured: ${DEFAULT-VALUE}.")
+      description = "How many nodes were measured; default: ${DEFAULT-VALUE}.")
   private int measuredNodes;
 
   @Option(
       names = "--use",
       paramLabel = "PERCENT",
       defaultValue = "60",
-      description = "Target utilization of each node: ${DEFAULT-VALUE}.")
+      description = "Target utilization of each node; default: ${DEFAULT-VALUE}.")
   private int use;
 
   @Option(
       names = "--replicas",
       paramLabel = "N",
       defaultValue = "3",
-      description = "Replicas of each row, as measured: ${DEFAULT-VALUE}.")
+      description = "Replicas of each row, as measured; default: ${DEFAULT-VALUE}.")
   private int replicas;
 
   @Option(
       names = "--node-availability",
       paramLabel = "PERCENT",
       defaultValue = "99.9",
-      description = "Availability of each node: ${DEFAULT-VALUE}.")
+      description = "Availability of each node; default: ${DEFAULT-VALUE}.")
   private double nodeAvailability;
 
   @Option(

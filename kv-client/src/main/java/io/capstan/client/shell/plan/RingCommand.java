@@ -33,42 +33,43 @@ final class RingCommand implements Callable<Integer> {
       names = "--nodes",
       paramLabel = "N",
       defaultValue = "3",
-      description = "Initial number of nodes: ${DEFAULT-VALUE}.")
+      description = "Initial number of nodes; default: ${DEFAULT-VALUE}.")
   private int nodes;
 
   @Option(
       names = "--add",
       paramLabel = "N",
       defaultValue = "0",
-      description = "Nodes to add: ${DEFAULT-VALUE}.")
+      description = "Nodes to add; default: ${DEFAULT-VALUE}.")
   private int add;
 
   @Option(
       names = "--remove",
       paramLabel = "N",
       defaultValue = "0",
-      description = "Nodes to remove: ${DEFAULT-VALUE}.")
+      description = "Nodes to remove; default: ${DEFAULT-VALUE}.")
   private int remove;
 
   @Option(
       names = "--slices",
       paramLabel = "N",
       defaultValue = "256",
-      description = "Number of slices (token ranges): ${DEFAULT-VALUE}, as in every cluster.")
+      description =
+          "Number of slices (token ranges); default: ${DEFAULT-VALUE}, as in every cluster.")
   private int slices;
 
   @Option(
       names = "--replicas",
       paramLabel = "N",
       defaultValue = "3",
-      description = "Replicas of each slice: ${DEFAULT-VALUE}.")
+      description = "Replicas of each slice; default: ${DEFAULT-VALUE}.")
   private int replicas;
 
   @Option(
       names = "--zones",
       paramLabel = "N",
       defaultValue = "1",
-      description = "Number of zones, assigned to nodes round-robin: ${DEFAULT-VALUE}.")
+      description = "Number of zones, assigned to nodes round-robin; default: ${DEFAULT-VALUE}.")
   private int zones;
 
   @Option(
@@ -76,7 +77,7 @@ final class RingCommand implements Callable<Integer> {
       paramLabel = "N",
       defaultValue = "1",
       description =
-          "Number of regions, each with its own zones and EVENTUAL replicas: ${DEFAULT-VALUE}.")
+          "Number of regions, each with its own zones and EVENTUAL replicas; default: ${DEFAULT-VALUE}.")
   private int regions;
 
   @Option(names = "--json", description = "Prints one JSON object.")

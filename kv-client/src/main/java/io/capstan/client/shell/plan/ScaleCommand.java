@@ -39,7 +39,7 @@ final class ScaleCommand implements Callable<Integer> {
       names = "--from",
       paramLabel = "N",
       defaultValue = "3",
-      description = "Initial number of nodes: ${DEFAULT-VALUE}.")
+      description = "Initial number of nodes; default: ${DEFAULT-VALUE}.")
   private int from;
 
   @Option(
@@ -47,21 +47,21 @@ final class ScaleCommand implements Callable<Integer> {
       paramLabel = "N",
       split = ",",
       defaultValue = "10,100,1000",
-      description = "Successive numbers of nodes: ${DEFAULT-VALUE}.")
+      description = "Successive numbers of nodes; default: ${DEFAULT-VALUE}.")
   private List<Integer> sizes = List.of();
 
   @Option(
       names = "--replicas",
       paramLabel = "N",
       defaultValue = "3",
-      description = "Replication factor: ${DEFAULT-VALUE}.")
+      description = "Replication factor; default: ${DEFAULT-VALUE}.")
   private int replicas;
 
   @Option(
       names = "--zones",
       paramLabel = "N",
       defaultValue = "1",
-      description = "Number of zones, assigned to nodes round-robin: ${DEFAULT-VALUE}.")
+      description = "Number of zones, assigned to nodes round-robin; default: ${DEFAULT-VALUE}.")
   private int zones;
 
   @Option(
@@ -69,7 +69,7 @@ final class ScaleCommand implements Callable<Integer> {
       paramLabel = "N",
       defaultValue = "1",
       description =
-          "Number of regions, each with its own zones and EVENTUAL replicas: ${DEFAULT-VALUE}.")
+          "Number of regions, each with its own zones and EVENTUAL replicas; default: ${DEFAULT-VALUE}.")
   private int regions;
 
   @Option(names = "--json", description = "Prints JSON, one object per size.")

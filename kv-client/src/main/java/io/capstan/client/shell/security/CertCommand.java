@@ -39,7 +39,10 @@ public final class CertCommand extends CommandGroup {
         "%nAnyone who can read DIR/ca.p12 can issue certificates: do not store it on a node."
       })
   private static final class Dev implements Callable<Integer> {
-    @Parameters(arity = "0..1", paramLabel = "DIR", description = "Output directory: certs.")
+    @Parameters(
+        arity = "0..1",
+        paramLabel = "DIR",
+        description = "Output directory; default: certs.")
     private Path directory = Path.of("certs");
 
     @Option(

@@ -31,12 +31,14 @@ public enum Metric {
       "capstan_request_limit_operations",
       Kind.GAUGE,
       Labels.NONE,
-      "the node's limit on concurrent operations; below 65,536 while they exceed limit-latency"),
+      "the node's limit on concurrent operations, which drops below 65,536 while"
+          + " operations take longer than the setting limit-latency"),
   REQUEST_COALESCED(
       "capstan_request_coalesced_total",
       Kind.COUNTER,
       Labels.NONE,
-      "unpacked STRONG gets that were answered by the lookup of another get of the same key"),
+      "gets at level STRONG that shared the lookup of another get of the same key;"
+          + " gets that the client packed together do not count"),
   REQUEST_FORWARDED(
       "capstan_request_forwarded_total",
       Kind.COUNTER,
@@ -51,12 +53,14 @@ public enum Metric {
       "capstan_request_hottest_key_rate",
       Kind.GAUGE,
       Labels.NONE,
-      "requests per second for the hottest key of the last 5 s; kv admin hot names it"),
+      "requests per second for the most requested key of the last 5 s; to see the"
+          + " key, run kv admin hot"),
   REQUEST_OVER_RATE(
       "capstan_request_over_rate_total",
       Kind.COUNTER,
       Labels.NONE,
-      "operations that were refused for limit-key-rate or limit-keyspace-rates"),
+      "operations that were refused because of the settings limit-key-rate or"
+          + " limit-keyspace-rates"),
 
   BATCH_OPERATIONS(
       "capstan_batch_size_operations",
@@ -112,8 +116,9 @@ public enum Metric {
       "capstan_raft_time_ahead_seconds",
       Kind.GAUGE,
       Labels.NONE,
-      "the largest lead of a STRONG shard's time over the clocks; TTLs and leases are paused for"
-          + " that long, or until kv admin clock --reset"),
+      "how far the time of a STRONG shard is ahead of the clocks, for the shard"
+          + " that is furthest ahead. TTLs and leases are paused for that long, unless you"
+          + " run kv admin clock --reset"),
   RAFT_LOG(
       "capstan_raft_log_bytes",
       Kind.GAUGE,
@@ -173,7 +178,8 @@ public enum Metric {
       "capstan_transaction_reservations_total",
       Kind.COUNTER,
       Labels.NONE,
-      "reservations granted to locking reads, one per shard"),
+      "reservations granted, one per shard. A transaction reserves contended rows"
+          + " with a locking read, so that competing transactions take turns"),
   TRANSACTION_EXPIRED_RESERVATIONS(
       "capstan_transaction_expired_reservations_total",
       Kind.COUNTER,
@@ -183,7 +189,7 @@ public enum Metric {
       "capstan_transaction_queued_reads",
       Kind.GAUGE,
       Labels.NONE,
-      "locking reads that are waiting for their turn"),
+      "transactions' locking reads that are waiting for their turn on contended" + " rows"),
   TRANSACTION_RECOVERIES(
       "capstan_transaction_recoveries_total",
       Kind.COUNTER,
@@ -198,7 +204,8 @@ public enum Metric {
       "capstan_snapshot_read_pins",
       Kind.GAUGE,
       Labels.NONE,
-      "views of shards that this node keeps open for snapshot reads and held snapshots"),
+      "point-in-time views of shards that this node keeps open for snapshot reads"
+          + " and held snapshots"),
   SNAPSHOT_READ_PAUSES(
       "capstan_snapshot_read_pauses_total",
       Kind.COUNTER,
@@ -244,7 +251,8 @@ public enum Metric {
       "capstan_watch_compacted_requests_total",
       Kind.COUNTER,
       Labels.NONE,
-      "watch requests that failed because the history or change feed no longer has their revision or bookmark"),
+      "watch requests that failed because the history or change feed no longer has"
+          + " the changes that they asked for"),
   FEED_RETAINED(
       "capstan_feed_retained_bytes",
       Kind.GAUGE,
@@ -309,12 +317,14 @@ public enum Metric {
       "capstan_tunnel_refused_connections_total",
       Kind.COUNTER,
       Labels.NONE,
-      "tunnels refused because the node or the user had too many"),
+      "connections that the node refused to relay for a client, because the node or"
+          + " the user had too many"),
   FRAMES_DROPPED(
       "capstan_request_dropped_frames_total",
       Kind.COUNTER,
       Labels.NONE,
-      "request frames that were dropped as duplicates, or as older than the replay window"),
+      "frames of client streams that were dropped because they were duplicates, or"
+          + " too old to be checked for that"),
 
   ACCESS_REFUSED(
       "capstan_access_refused_total",
@@ -347,7 +357,8 @@ public enum Metric {
       "capstan_eventual_hints_dropped_total",
       Kind.COUNTER,
       Labels.NONE,
-      "rows that could not be kept as hints and are left to anti-entropy"),
+      "rows for an unreachable replica that could not be kept as hints;"
+          + " anti-entropy copies them later"),
   EVENTUAL_INCOMPLETE(
       "capstan_eventual_incomplete_boolean",
       Kind.GAUGE,
@@ -372,17 +383,20 @@ public enum Metric {
       "capstan_eventual_reads_confirmed_total",
       Kind.COUNTER,
       Labels.NONE,
-      "rows of this node's quorum gets that another replica confirmed by its Merkle leaf"),
+      "rows of this node's quorum gets that another replica confirmed by comparing"
+          + " a hash, without reading the row"),
   EVENTUAL_READS_UNCONFIRMED(
       "capstan_eventual_reads_unconfirmed_total",
       Kind.COUNTER,
       Labels.NONE,
-      "rows of this node's quorum gets that another replica had to read"),
+      "rows of this node's quorum gets that another replica had to read, because it"
+          + " could not confirm them by a hash"),
   EVENTUAL_TREE_BYTES(
       "capstan_eventual_tree_bytes",
       Kind.GAUGE,
       Labels.NONE,
-      "the size of the leaves of all Merkle trees"),
+      "size of the leaves of all Merkle trees, the hashes by which anti-entropy"
+          + " finds rows that differ"),
   EVENTUAL_COMPARED_ROWS(
       "capstan_eventual_compared_rows_total",
       Kind.COUNTER,
@@ -403,8 +417,9 @@ public enum Metric {
       "capstan_eventual_uncompared_slices",
       Kind.GAUGE,
       Labels.PEER,
-      "slices that are due to be compared with the peer, counted once per keyspace. Of two nodes,"
-          + " the one with the lower ID reports, once it has reached the other"),
+      "slices that are due for anti-entropy with the peer, counted once per"
+          + " keyspace. Only the node with the lower ID reports a pair, and only after it"
+          + " has reached the peer"),
   EVENTUAL_AGREEMENT_AGE(
       "capstan_eventual_agreement_age_seconds",
       Kind.GAUGE,
@@ -432,8 +447,9 @@ public enum Metric {
       "capstan_eventual_purge_delay_seconds",
       Kind.GAUGE,
       Labels.NONE,
-      "how long the oldest tombstone, expired row or unfolded CRDT has been eligible for GC; a"
-          + " node that is down blocks GC of its slices"),
+      "how long the oldest garbage (a tombstone, an expired row or a CRDT's"
+          + " obsolete bookkeeping) has been eligible for removal. A node that is down"
+          + " blocks the removal in its slices"),
   EVENTUAL_OLD_ROWS_REFUSED(
       "capstan_eventual_old_rows_refused_total",
       Kind.COUNTER,
@@ -443,7 +459,8 @@ public enum Metric {
       "capstan_eventual_fold_failures_total",
       Kind.COUNTER,
       Labels.NONE,
-      "attempts to fold a CRDT that failed and will be retried"),
+      "attempts to fold a CRDT (to discard its obsolete bookkeeping) that failed"
+          + " and will be retried"),
   EVENTUAL_STALENESS(
       "capstan_eventual_staleness_seconds",
       Kind.TIMER,
@@ -459,8 +476,8 @@ public enum Metric {
       "capstan_eventual_conflicts_evicted_total",
       Kind.COUNTER,
       Labels.NONE,
-      "overwritten writes evicted from the conflict journal; alert if none may be lost"
-          + " permanently"),
+      "overwritten writes that were evicted from the full conflict journal; alert"
+          + " on this if you must not lose any of them"),
   CLOCK_SKEW(
       "capstan_clock_skew_millis",
       Kind.GAUGE,
@@ -527,7 +544,8 @@ public enum Metric {
       "capstan_storage_level_zero_files",
       Kind.GAUGE,
       Labels.NONE,
-      "level-0 files of the store that has more; writes slow down at 20 and stop at 36"),
+      "number of RocksDB level-0 files in the STRONG or the EVENTUAL store,"
+          + " whichever has more; writes slow down at 20 and stop at 36"),
   STORAGE_COMPACTION_DEBT(
       "capstan_storage_compaction_debt_bytes",
       Kind.GAUGE,
@@ -579,7 +597,8 @@ public enum Metric {
       "capstan_disk_stalled_boolean",
       Kind.GAUGE,
       Labels.NONE,
-      "1 from a disk write that takes 2 s until the disk has recovered, else 0"),
+      "1 while the disk is stalled, from the time that a write has taken 2 s until"
+          + " the disk has recovered, else 0"),
   DISK_REFUSING(
       "capstan_disk_refusing_boolean",
       Kind.GAUGE,
@@ -645,7 +664,8 @@ public enum Metric {
       "capstan_region_traffic_bytes_total",
       Kind.COUNTER,
       Labels.TRAFFIC,
-      "message bytes between regions on the connections that this node opened; kind is replica, raft, bulk or other");
+      "bytes of messages between regions, on the connections that this node opened;"
+          + " the label kind is replica, raft, bulk or other");
 
   public enum Kind {
     /** A monotonic count that is 0 when the node starts. */

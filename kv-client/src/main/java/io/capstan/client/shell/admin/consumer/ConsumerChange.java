@@ -21,7 +21,7 @@ final class ConsumerChange {
   @Parameters(paramLabel = "CONSUMER", description = "The consumer's name.")
   private String name = "";
 
-  @Option(names = "--yes", description = "Confirms it.")
+  @Option(names = "--yes", description = "Confirms the change.")
   private boolean confirmed;
 
   /** Runs a change, which returns false if there is no such consumer, and returns the exit code. */

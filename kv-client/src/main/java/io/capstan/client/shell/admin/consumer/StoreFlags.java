@@ -15,7 +15,7 @@ final class StoreFlags {
   @Option(
       names = "--stored-in",
       paramLabel = "KEYSPACE",
-      description = "The keyspace that stores the bookmarks: ${DEFAULT-VALUE}.")
+      description = "The keyspace that stores the bookmarks; default: ${DEFAULT-VALUE}.")
   private String keyspace = ConsumerStore.DEFAULT_KEYSPACE;
 
   @Option(names = "--json", description = "Prints JSON, one object per line.")

@@ -109,7 +109,7 @@ public final class ConflictsCommand extends CommandGroup {
         names = "--limit",
         paramLabel = "N",
         defaultValue = "100",
-        description = "Maximum number of writes, 0 for no limit: ${DEFAULT-VALUE}.")
+        description = "Maximum number of writes, 0 for no limit; default: ${DEFAULT-VALUE}.")
     private long limit = 100;
 
     ListAll(Terminal terminal) {

@@ -37,8 +37,8 @@ final class KeyspaceAlterCommand implements Callable<Integer> {
   @Option(
       names = "--pin",
       description =
-          "STRONG, permanent: keeps the rows in the initial shards when those are split. Possible"
-              + " only while every slice is in its initial shard.")
+          "Permanently keeps the rows of a STRONG keyspace in the initial shards when"
+              + " those are split. Possible only while every slice is in its initial shard.")
   private boolean pin;
 
   private final Terminal terminal;

@@ -22,7 +22,7 @@ final class KeyspaceDropCommand implements Callable<Integer> {
   @Parameters(paramLabel = "NAME", description = "The keyspace.")
   private String name = "";
 
-  @Option(names = "--yes", description = "Confirms it.")
+  @Option(names = "--yes", description = "Confirms the change.")
   private boolean confirmed;
 
   @Option(names = "--if-exists", description = "Succeeds if there is no such keyspace.")

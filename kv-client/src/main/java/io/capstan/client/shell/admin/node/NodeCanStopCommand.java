@@ -57,8 +57,8 @@ final class NodeCanStopCommand implements Callable<Integer> {
   @Option(
       names = "--allow-unavoidable",
       description =
-          "Exits with 0 if the only quorums at risk have too few replicas to do without the nodes,"
-              + " as in a region with one.")
+          "Exits with 0 if the outage is unavoidable: every quorum at risk has too few"
+              + " replicas to do without these nodes, as in a region with one replica.")
   private boolean allowUnavoidable;
 
   @Mixin private AdminFlags flags = new AdminFlags();

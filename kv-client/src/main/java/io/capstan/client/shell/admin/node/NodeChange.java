@@ -21,7 +21,9 @@ abstract class NodeChange implements Callable<Integer> {
 
   @Option(
       names = "--plan",
-      description = "Shows the moves, and the losses survived after them, but changes nothing.")
+      description =
+          "Shows the moves, and which failures the cluster would survive after them,"
+              + " but changes nothing.")
   private boolean planOnly;
 
   @Option(

@@ -50,7 +50,9 @@ public final class ReplicationCommand implements Callable<Integer> {
 
   @Option(
       names = "--plan",
-      description = "Shows the moves, and the losses survived after them, but changes nothing.")
+      description =
+          "Shows the moves, and which failures the cluster would survive after them,"
+              + " but changes nothing.")
   private boolean planOnly;
 
   @Option(names = "--yes", description = "Confirms a change that deletes replicas.")

@@ -58,8 +58,9 @@ final class ShardPolicyCommand implements Callable<Integer> {
       names = "--earlier-clients",
       paramLabel = "none|ignored",
       description =
-          "none declares that no client of release 1 or 2 is left; the next one suspends the policy"
-              + " again. ignored lets the policy act despite them.")
+          "With none, declares that no client of release 1 or 2 is left; if one"
+              + " connects, it suspends the policy again. With ignored, the policy acts"
+              + " despite such clients.")
   private @Nullable Clients clients;
 
   private final Terminal terminal;

@@ -90,7 +90,7 @@ public final class ExportCommand implements Callable<Integer> {
       paramLabel = "TIME",
       converter = Durations.class,
       defaultValue = "60s",
-      description = "How long to retry a page that cannot be read: ${DEFAULT-VALUE}.")
+      description = "How long to retry a page that cannot be read; default: ${DEFAULT-VALUE}.")
   private Duration retryTimeout = Duration.ofMinutes(1);
 
   @Option(

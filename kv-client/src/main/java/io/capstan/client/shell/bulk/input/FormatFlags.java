@@ -14,19 +14,24 @@ public final class FormatFlags {
       names = "--format",
       paramLabel = "FORMAT",
       description =
-          "csv, tsv or jsonl; json for a load, lines for an export. Default: from the extension.")
+          "The file format: csv, tsv or jsonl. A load also takes json, and an export"
+              + " also takes lines. Default: from the file's extension.")
   private @Nullable Format format;
 
   @Option(
       names = "--delimiter",
       paramLabel = "C",
-      description = "The ASCII character between fields, \\t for a tab: csv ',', tsv tab.")
+      description =
+          "The ASCII character between fields, or \\t for a tab; default: a comma for"
+              + " csv, a tab for tsv.")
   private @Nullable String delimiter;
 
   @Option(
       names = "--quote",
       paramLabel = "none|C",
-      description = "The ASCII quote character, or none to disable quoting: csv '\"', tsv none.")
+      description =
+          "The ASCII quote character, or none to disable quoting; default: a double"
+              + " quote for csv, none for tsv.")
   private @Nullable String quote;
 
   public boolean namesFormat() {

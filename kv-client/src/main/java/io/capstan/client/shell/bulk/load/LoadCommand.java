@@ -103,8 +103,8 @@ public final class LoadCommand implements Callable<Integer> {
       names = "--encoding",
       paramLabel = "NAME",
       description =
-          "Such as windows-1252; default: UTF-8, or detected from the first bytes. bytes loads the"
-              + " data unchanged.")
+          "The file's encoding, such as windows-1252; default: UTF-8, or detected from"
+              + " the first bytes. The encoding bytes loads the data unchanged.")
   private @Nullable String encoding;
 
   @Option(names = "--dry-run", description = "Shows the first five rows, and loads none.")
@@ -114,7 +114,7 @@ public final class LoadCommand implements Callable<Integer> {
       names = "--in-flight",
       paramLabel = "N",
       defaultValue = "1024",
-      description = "Maximum rows in flight: ${DEFAULT-VALUE}. Also limited to 16 MiB.")
+      description = "Maximum rows in flight; default: ${DEFAULT-VALUE}. Also limited to 16 MiB.")
   private int inFlight;
 
   @Option(
@@ -131,14 +131,14 @@ public final class LoadCommand implements Callable<Integer> {
       paramLabel = "TIME",
       converter = Durations.class,
       defaultValue = "60s",
-      description = "How long to retry a row that cannot be written: ${DEFAULT-VALUE}.")
+      description = "How long to retry a row that cannot be written; default: ${DEFAULT-VALUE}.")
   private Duration retryTimeout = Duration.ofMinutes(1);
 
   @Option(
       names = "--max-rejects",
       paramLabel = "N",
       defaultValue = "100",
-      description = "Stops when more lines are rejected: ${DEFAULT-VALUE}.")
+      description = "Stops when more lines are rejected; default: ${DEFAULT-VALUE}.")
   private long rejectsMax;
 
   @Option(
