@@ -29,7 +29,9 @@ SEARCH_BOOSTS = {
     "CHANGELOG.md": 0.02,
     "CONTRIBUTING.md": 0.1,
     "docs/verification/": 0.2,
-    "docs/reference/": 0.5,
+    "examples/": 0.3,
+    "docs/reference/kv/": 0.5,
+    "docs/how-to/": 1.5,
 }
 
 log = logging.getLogger("mkdocs.hooks")

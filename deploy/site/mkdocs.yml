@@ -21,7 +21,7 @@ theme:
   font: false # Web fonts would come from another host.
   favicon: assets/favicon.svg
   icon:
-    logo: material/ship-wheel
+    logo: material/anchor
   features:
     - content.code.copy
     - navigation.footer
@@ -46,5 +46,9 @@ markdown_extensions:
 
 plugins:
   - search:
-      # Also splits names such as ttl_seconds, withTtl(…) and --default-ttl into words.
-      separator: '[\s\-_,:;!=\[\]()"/`]+|\.(?!\d)|&[lg]t;'
+      # Splits code such as rows.put(key) into words, but not error codes such as NOT_LEADER.
+      # A metric is found with or without its prefix.
+      separator: '[\s\-,:;!=\[\]()"/`]+|\.(?!\d)|&[lg]t;|capstan_'
+      fields:
+        # With the default of 1,000, any heading outranks any text, despite the boosts in hooks.py.
+        title: { boost: 30.0 }
