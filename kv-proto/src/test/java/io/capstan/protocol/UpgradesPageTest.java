@@ -1,36 +1,29 @@
 package io.capstan.protocol;
 
-import static java.util.stream.Collectors.groupingBy;
+import static java.util.stream.Collectors.joining;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import io.capstan.testing.GeneratedPage;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.TreeMap;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Keeps the manual's list of upgrade restrictions equal to {@link Feature}. */
+/** Keeps the restrictions in the manual's upgrade notes equal to {@link Feature}. */
+@Tag(GeneratedPage.TAG)
 class UpgradesPageTest {
-  private static final Path PAGE = Path.of("../docs/operations/upgrades.md");
-  private static final String BEGIN = "<!-- Generated from io.capstan.protocol.Feature. -->\n";
+  private static final String PAGE = "../docs/operations/upgrade-from-release-%d.md";
+  private static final String BEGIN = "<!-- Generated from io.capstan.protocol.Feature. -->\n\n";
   private static final String END = "\n<!-- End of the generated list. -->";
 
   @Test
-  void thePageListsTheRestrictionOfEveryFeature() throws IOException {
-    String page = Files.readString(PAGE);
-    String expected =
-        page.substring(0, page.indexOf(BEGIN))
-            + BEGIN
-            + restrictions()
-            + page.substring(page.indexOf(END));
-    if (Boolean.getBoolean("capstan.regenerate")) {
-      Files.writeString(PAGE, expected);
+  void thePageOfEachReleaseListsTheFeaturesThatItLacks() throws IOException {
+    for (int release :
+        Stream.of(Feature.values()).map(Feature::lastReleaseWithout).distinct().toList()) {
+      checkPage(release);
     }
-    assertEquals(
-        expected,
-        Files.readString(PAGE),
-        "run: ./mvnw -pl kv-proto test -Dtest=UpgradesPageTest -Dcapstan.regenerate=true");
   }
 
   @Test
@@ -40,16 +33,21 @@ class UpgradesPageTest {
         Stream.of(Feature.values()).mapToInt(Feature::format).max().orElseThrow());
   }
 
-  private static String restrictions() {
-    StringBuilder text = new StringBuilder();
-    new TreeMap<>(Stream.of(Feature.values()).collect(groupingBy(Feature::lastReleaseWithout)))
-        .descendingMap()
-        .forEach(
-            (release, features) -> {
-              text.append("\nAfter an upgrade from release ").append(release);
-              text.append(release == 1 ? ":\n\n" : " or earlier:\n\n");
-              features.forEach(each -> text.append("- ").append(each.restriction()).append('\n'));
-            });
-    return text.toString();
+  private static void checkPage(int release) throws IOException {
+    Path path = Path.of(PAGE.formatted(release));
+    String page = Files.readString(path);
+    String expected =
+        page.substring(0, page.indexOf(BEGIN))
+            + BEGIN
+            + restrictions(release)
+            + page.substring(page.indexOf(END));
+    GeneratedPage.checkFile(path, expected);
+  }
+
+  private static String restrictions(int release) {
+    return Stream.of(Feature.values())
+        .filter(feature -> feature.lastReleaseWithout() == release)
+        .map(feature -> "- " + feature.restriction() + "\n")
+        .collect(joining());
   }
 }
