@@ -17,8 +17,8 @@ import org.jspecify.annotations.Nullable;
  * A handle for resolving a write whose outcome is unknown. Thread-safe.
  *
  * <p>Settle the write promptly: a STRONG keyspace remembers it for an hour, and an EVENTUAL
- * keyspace accepts retries for 30 seconds. Until then the write uses memory in the cluster, unless
- * it is {@linkplain #forget forgotten}.
+ * keyspace accepts retries for 35 seconds by default. Until then the write uses memory in the
+ * cluster, unless it is {@linkplain #forget forgotten}.
  */
 public final class PendingWrite {
   private final String request;
@@ -27,6 +27,7 @@ public final class PendingWrite {
   private final Runnable forget;
   private final Function<Duration, CompletableFuture<WriteOutcome>> attempt;
   private @Nullable CompletableFuture<WriteOutcome> latest;
+  private boolean forgotten;
 
   private PendingWrite(
       String request,
@@ -97,12 +98,16 @@ public final class PendingWrite {
 
   /**
    * Retries the write under its original request id until the outcome is known. The write is
-   * applied at most once.
+   * applied at most once. Once the result is final, every further call reports that same result.
    *
    * @param limit how long to keep trying; this method can be called again afterward
    * @return true if the write was applied, or false if it was conditional and its condition failed
-   * @throws OutcomeUnknownException if the outcome is still unknown
+   * @throws OutcomeUnknownException if the outcome is still unknown. The exception has no {@link
+   *     CapstanException#pendingWrite} if retrying can no longer reveal the outcome, for example
+   *     because the client is closed
    * @throws RefusedException if the write was not applied and never will be
+   * @throws IllegalStateException if the write was {@linkplain #forget forgotten} while its outcome
+   *     was unknown
    */
   public boolean settle(Duration limit) {
     return answer(limit).isApplied();
@@ -133,19 +138,34 @@ public final class PendingWrite {
   }
 
   /**
-   * Returns the known outcome, joins the attempt in flight, or starts a new one. A joined attempt
-   * may have a shorter time limit, so its failure triggers another attempt.
+   * Returns the final result, joins the attempt in flight, or starts a new one. A joined attempt
+   * may have a shorter time limit, so another attempt follows if it leaves the write held.
    */
   private synchronized CompletableFuture<WriteOutcome> outcome(Duration limit) {
     CompletableFuture<WriteOutcome> earlier = latest;
     if (earlier != null && !earlier.isDone()) {
       return earlier.exceptionallyCompose(failure -> outcome(limit));
     }
-    if (earlier == null || earlier.isCompletedExceptionally()) {
-      earlier = attempt.apply(limit);
-      latest = earlier;
+    if (earlier != null && earlier.handle((answer, failure) -> isFinal(failure)).join()) {
+      return earlier;
     }
-    return earlier;
+    if (forgotten) {
+      return CompletableFuture.failedFuture(
+          new IllegalStateException(
+              request
+                  + ": the write was forgotten and cannot be settled; it may have been applied"));
+    }
+    CompletableFuture<WriteOutcome> started = attempt.apply(limit);
+    latest = started;
+    return started;
+  }
+
+  /**
+   * Returns whether an attempt's result is final. A handle without a write asks the write's own
+   * handle again after any failure, because that handle remembers a final one.
+   */
+  private boolean isFinal(@Nullable Throwable failure) {
+    return failure == null || (write != null && Failures.unknownWrite(failure) == null);
   }
 
   private Throwable translate(Throwable failure) {
@@ -170,7 +190,15 @@ public final class PendingWrite {
 
   /** Abandons the write. Its outcome can no longer be determined from its request id. */
   public void forget() {
+    CompletableFuture<WriteOutcome> last;
+    synchronized (this) {
+      forgotten = true;
+      last = latest;
+    }
     forget.run();
+    if (last != null) { // a write cannot be released during an attempt
+      Futures.onCompletion(last, (answer, failure) -> forget.run());
+    }
   }
 
   @Override

@@ -38,6 +38,9 @@ final class RequestGate implements ChannelFactory {
 
   volatile long writeDelayMillis;
 
+  /** Whether compare-and-set requests are discarded instead of sent. */
+  volatile boolean dropWrites;
+
   /** Withholds the responses to further operations of a kind, until the result is completed. */
   CompletableFuture<Boolean> hold(KindCase kind) {
     CompletableFuture<Boolean> release = new CompletableFuture<>();
@@ -84,7 +87,9 @@ final class RequestGate implements ChannelFactory {
           writes.addAndGet(latest == KindCase.COMPARE_AND_SET ? 1 : 0);
         }
       }
-      super.sendMessage(message);
+      if (!dropWrites || latest != KindCase.COMPARE_AND_SET) {
+        super.sendMessage(message);
+      }
     }
 
     @Override

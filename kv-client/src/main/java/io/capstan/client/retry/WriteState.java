@@ -166,6 +166,10 @@ final class WriteState {
       write = new UnknownWrite(toSend(), sentUnder, requestId.apply(sentUnder));
     }
     write.hold(singleShard);
-    return new UnknownWriteException(unknown.error(), write);
+    UnknownWriteException retained = new UnknownWriteException(unknown.error(), write);
+    // A closed client cannot retry again. The id stays held, so that another client can look it up.
+    return held != null && cause.failure() == Failure.CLIENT_CLOSED
+        ? CapstanException.from(retained.error())
+        : retained;
   }
 }
