@@ -19,8 +19,12 @@ import java.util.function.BooleanSupplier;
 
 /** The warnings and refusals that precede a restore's first write. All methods block. */
 record RestoreChecks(RestorePlan plan, BackupRepository repository, Terminal terminal) {
-  /** Names the backups, and warns of their known defects. */
-  void announce(ClusterView live) throws IOException {
+  /**
+   * Names the backups, and warns of their known defects.
+   *
+   * @param needsUsersOption whether a repetition would omit the users without {@code --users}
+   */
+  void announce(ClusterView live, boolean needsUsersOption) throws IOException {
     Instant now = Clocks.system().instant();
     for (BackupManifest backup : plan.backups()) {
       terminal.say(
@@ -38,6 +42,7 @@ record RestoreChecks(RestorePlan plan, BackupRepository repository, Terminal ter
       }
     }
     plan.repetition()
+        .map(same -> needsUsersOption ? same + " --users" : same)
         .ifPresent(same -> terminal.say("to repeat or resume this restore, pass: " + same));
     OmittedKeyspaces.warn(repository.archive(), plan, live, terminal);
   }

@@ -169,7 +169,10 @@ final class RestoreCommand implements Callable<Integer> {
       ClusterView cluster = await(client.cluster());
       RestorePlan plan = plan(backups, time, cluster);
       var checks = new RestoreChecks(plan, backups, terminal);
-      checks.announce(cluster);
+      UserRestore.Plan userPlan = retries.get(() -> planUsers(client, plan, cluster));
+      // With --replace, only "--at latest" implies --users, and the hint names a fixed time
+      // instead.
+      checks.announce(cluster, replace && users == null && !userPlan.created().isEmpty());
       Runnable checkTargets =
           () -> {
             if (id == null && isWhole()) {
@@ -180,7 +183,6 @@ final class RestoreCommand implements Callable<Integer> {
       if (!planOnly) {
         checkTargets.run(); // before the slow steps
       }
-      UserRestore.Plan userPlan = retries.get(() -> planUsers(client, plan, cluster));
       try (var open = new OpenSources()) {
         try (Progress progress = Progress.logging(terminal, Ticker.system())) {
           checks.requireIntact(progress, stop::asked);

@@ -93,6 +93,25 @@ class RestorePlanTest {
   }
 
   @Test
+  void theResumeHintOfAReplacementRestoresTheUsersToo() throws IOException {
+    assertFalse(resumeHint("restore " + nightly + " --at latest --replace").contains("--users"));
+    replaceCluster();
+    assertFalse(resumeHint("restore --at latest --replace --no-users").contains("--users"));
+
+    backup(0, "restore " + resumeHint("restore --at latest --replace") + " --replace");
+
+    assertEquals(ARCHIVED, bank.rows("orders"));
+    assertEquals(List.of("shop"), await(bank.admin().users()).stream().map(User::getName).toList());
+  }
+
+  private String resumeHint(String command) {
+    String plan = backup(0, command + " --plan");
+    var hint = Pattern.compile("resume this restore, pass: (.*)").matcher(plan);
+    assertTrue(hint.find(), plan);
+    return hint.group(1);
+  }
+
+  @Test
   void latestTakesNoEventualRowsFromABaseThatSkippedNodes() throws IOException {
     bank.run(0, "keyspace", "create", "stock", "--feed", "1h");
     String base = backUp("follow --once");
