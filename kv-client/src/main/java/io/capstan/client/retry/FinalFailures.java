@@ -3,9 +3,14 @@ package io.capstan.client.retry;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.v1.Node;
+import java.util.regex.Pattern;
 
 /** Pure functions that decide which error a failed call reports (writes.md R7). */
 final class FinalFailures {
+  /** The start of the error of a prerequisite, such as opening a session, that timed out first. */
+  private static final Pattern PREREQUISITE_TIMEOUT =
+      Pattern.compile("^\\w+: not served within \\d+ ms(, after \\d+ attempts)?: ");
+
   private FinalFailures() {}
 
   /** Returns whether retrying with the same request id could still reveal the outcome. */
@@ -23,10 +28,8 @@ final class FinalFailures {
         codeAtDeadline(reason.failure()),
         "not served within "
             + deadlineMillis
-            + " ms, after "
-            + attempts
-            + " attempts: "
-            + reason.getMessage());
+            + (attempts == 0 ? " ms: " : " ms, after " + attempts + " attempts: ")
+            + PREREQUISITE_TIMEOUT.matcher(String.valueOf(reason.getMessage())).replaceFirst(""));
   }
 
   /** Returns the cause to report for a node that has not responded to an attempt. */
@@ -42,7 +45,11 @@ final class FinalFailures {
         switch (cause.failure()) {
           case KEYSPACE_UNKNOWN, KEYSPACE_GONE ->
               "a retry cannot tell once a keyspace was dropped, so pass the request id to the client's outcome() or to kv outcome. ";
-          default -> "retry it with the same request id, or read the row to find out. ";
+          case CLIENT_CLOSED -> "look up its request id with another client. ";
+          default ->
+              isResolvableByRetry(cause.failure())
+                  ? "settle it, or look up its request id (docs/how-to/unknown-outcome.md). "
+                  : "a retry can no longer tell (docs/how-to/unknown-outcome.md). ";
         };
     return CapstanException.of(
         Failure.OUTCOME_UNKNOWN, "the write may have been applied; " + remedy + cause.getMessage());

@@ -39,7 +39,8 @@ final class Reason {
   CapstanException known() {
     return lastCause == null
         ? CapstanException.of(
-            Failure.UNAVAILABLE, "the deadline passed before the request could be sent")
+            Failure.UNAVAILABLE,
+            "the deadline passed before the request could be sent; if the client was still connecting, wait for that first with connect(Duration)")
         : lastCause;
   }
 }

@@ -35,10 +35,9 @@ final class Hints {
           "see the version with kv get KEY --json, then write with kv cas KEY --version HEX";
       case LEVEL_UNSUPPORTED, OPERATION_UNSUPPORTED -> "see: kv keyspace describe NAME";
       case OUTCOME_UNKNOWN, DEADLINE_EXCEEDED ->
-          "a write may have been applied or may still be applied: read the row before you retry";
+          "a change may have been applied or may still be applied: repeat the command only if it is safe to apply twice";
       case UNAVAILABLE, NOT_LEADER, NOT_A_REPLICA, EPOCH_STALE, REPLICA_FAILED ->
-          "check the address and that the cluster is running, or raise --timeout; see: kv admin"
-              + " node list";
+          "see which nodes are down, and whether a majority is up: kv status; otherwise check the address, or raise --timeout";
       case NOT_CAUGHT_UP, BOUND_NOT_MET ->
           "try again, another --node, or a weaker --level; see: kv admin node list";
       case OVERLOADED -> "try again a little later";

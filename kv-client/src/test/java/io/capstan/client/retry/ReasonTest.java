@@ -1,6 +1,7 @@
 package io.capstan.client.retry;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
@@ -21,6 +22,11 @@ final class ReasonTest {
     reason.ended(broken, 0);
     reason.ended(broken, 1);
     assertEquals(tooFew, reason.known());
+  }
+
+  @Test
+  void aCallWithoutAnyFailureSuggestsConnectingFirst() {
+    assertTrue(reason.known().toString().contains("connect(Duration)"));
   }
 
   @Test

@@ -46,6 +46,18 @@ class ErrorReportTest {
   }
 
   @Test
+  void theHintForAnUnknownOutcomeAssumesNoRow() {
+    fail(CapstanException.of(Failure.OUTCOME_UNKNOWN, "no answer"));
+    assertFalse(terminal.err().contains("row"), terminal.err());
+  }
+
+  @Test
+  void anUnavailableClusterSuggestsItsStatus() {
+    fail(CapstanException.of(Failure.UNAVAILABLE, "no leader"));
+    assertTrue(terminal.err().contains("majority is up: kv status"), terminal.err());
+  }
+
+  @Test
   void onlyTheFirstLineOfAMessageIsShown() {
     fail(CapstanException.of(Failure.UNAVAILABLE, "refused\n\tat some.where(Some.java:1)"));
     assertEquals(2, terminal.err().lines().count());
