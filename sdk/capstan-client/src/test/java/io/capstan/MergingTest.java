@@ -240,6 +240,7 @@ class MergingTest {
       RefusedException refused = assertThrows(RefusedException.class, plain);
       assertEquals(Failure.INVALID_ARGUMENT, refused.failure());
       assertTrue(refused.toString().contains("stores siblings"), refused::toString);
+      assertTrue(refused.toString().contains("HTTP routes"), refused::toString);
     }
   }
 }

@@ -48,7 +48,7 @@ record LostNodes(List<String> lost, AdminFlags flags, Terminal terminal) {
       new ReportOutput(plan, terminal).printPlan(false);
     }
     String consequence =
-        "%s could never return, and acknowledged writes may be lost, including parts of transactions"
+        "%s will never be able to return with their data, and acknowledged writes may be lost, including parts of transactions"
             .formatted(String.join(", ", lost));
     return Confirmation.given(terminal, consequence, "Recover?");
   }

@@ -234,7 +234,8 @@ final class PeerConnection implements PeerLinks.Link, AutoCloseable {
   /** Returns a definite failure, because the call after the handshake was never sent. */
   private CapstanException unreachable(@Nullable Throwable thrown) {
     return CapstanException.of(
-        Failure.UNAVAILABLE, "the node at %s cannot be reached: %s".formatted(address, thrown));
+        Failure.UNAVAILABLE,
+        "the node at %s cannot be reached: %s".formatted(address, reason(thrown)));
   }
 
   /** Clears the cached handshake whenever the underlying connection is lost. */

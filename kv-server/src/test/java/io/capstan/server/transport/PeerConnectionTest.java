@@ -1,7 +1,10 @@
 package io.capstan.server.transport;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.peer.v1.ClockRequest;
 import io.capstan.peer.v1.PeerGrpc;
@@ -45,6 +48,29 @@ class PeerConnectionTest {
           awaitDrop(channel);
         }
       }
+    }
+  }
+
+  @Test
+  void theErrorForAnUnreachablePeerNamesNoJavaClass() throws IOException {
+    String address;
+    try (var closed = new ServerSocket(0, 16, InetAddress.getLoopbackAddress())) {
+      address = "127.0.0.1:" + closed.getLocalPort();
+    }
+    Greeting greeting =
+        new Greeting("demo", Node.newBuilder().setId("n1").build(), FormatRanges.OURS);
+    try (var channels = new PlaintextChannels(1);
+        var connection =
+            new PeerConnection(
+                address, channels.open(address), greeting, nanos::get, false, () -> {})) {
+      String message =
+          connection
+              .greet(Await.LONGEST)
+              .handle((hello, failure) -> CapstanException.from(failure).error().getMessage())
+              .toCompletableFuture()
+              .join();
+      assertTrue(message.contains("cannot be reached"), message);
+      assertFalse(message.contains("CapstanException"), message);
     }
   }
 

@@ -107,7 +107,7 @@ public final class SiblingsOperations {
             () ->
                 CapstanException.of(
                     Failure.INVALID_ARGUMENT,
-                    "keyspace '%s' stores siblings and does not accept plain requests: use its counters, sets and maps (docs/guide/data-types.md), or kv"
+                    "keyspace '%s' stores siblings and does not accept plain requests: use the Java client, kv, or the HTTP routes for counters, sets and maps (docs/guide/data-types.md)"
                         .formatted(context.keyspace().getName())));
   }
 }
