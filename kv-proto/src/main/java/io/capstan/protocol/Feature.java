@@ -12,7 +12,7 @@ import io.capstan.v1.GetClusterResponse;
  * 8 are therefore checked against each node's downgrade guard and its peers' handshakes instead.
  *
  * <p>A released format never gains a feature. {@code UpgradesPageTest} generates the restrictions
- * in {@code docs/operations/upgrades.md} from these constants.
+ * in {@code docs/operations/upgrade-from-release-N.md} from these constants.
  */
 public enum Feature {
   EXTENDED_WRITES(

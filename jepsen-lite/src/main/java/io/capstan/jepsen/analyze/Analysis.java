@@ -28,8 +28,9 @@ record Analysis(History history, Format format, String model, List<KeyFinding> k
   @Override
   public String subject() {
     int operations = keys.stream().mapToInt(KeyFinding::operations).sum();
-    return "%d operations on %d keys, format %s, model %s"
-        .formatted(operations, keys.size(), format.word(), model);
+    return "%d operations on %d %s, format %s, model %s"
+        .formatted(
+            operations, keys.size(), keys.size() == 1 ? "key" : "keys", format.word(), model);
   }
 
   @Override

@@ -13,7 +13,7 @@ public final class Report {
 
   /**
    * The file name of the JSON report, whose format is described in {@code
-   * docs/verification/checker.md}.
+   * docs/verification/result-files.md}.
    */
   public static final String NUMBERS = "result.json";
 

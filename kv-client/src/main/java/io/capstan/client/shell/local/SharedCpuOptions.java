@@ -7,7 +7,7 @@ import java.util.List;
 final class SharedCpuOptions {
   /**
    * Reduces C2 inlining to shorten JIT compilation. With the default limits, three nodes on two
-   * CPUs spend minutes compiling the same code. See docs/start/performance.md.
+   * CPUs spend minutes compiling the same code. See docs/operations/sizing.md.
    *
    * <p>C2's thresholds keep their defaults. A Raft round runs only a few hundred times per second,
    * so higher thresholds would leave its code unoptimized for minutes.

@@ -10,7 +10,7 @@ import java.util.stream.Stream;
 /**
  * The state of a rate limiter: one token bucket for each recent rate, stored as the time at which
  * it is full again (the generic cell rate algorithm, ITU-T I.371). Pure. Times are nanoseconds
- * since the epoch, and docs/guide/coordination.md specifies the stored form.
+ * since the epoch, and docs/guide/rate-limiter.md specifies the stored form.
  *
  * <p>A grant needs permits in the caller's bucket, and takes them from every bucket. With a single
  * bucket, a caller with a small, fast rate would keep refilling it for one with a large, slow rate.
