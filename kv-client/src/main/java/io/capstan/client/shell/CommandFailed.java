@@ -1,5 +1,6 @@
 package io.capstan.client.shell;
 
+import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 
 /** An expected command failure, with a message and a hint for the user. Has no stack trace. */
@@ -46,6 +47,17 @@ public final class CommandFailed extends RuntimeException {
   /** Creates a failure for a request that may or may not have taken effect. */
   static CommandFailed unknown(String message, String hint) {
     return new CommandFailed(Exit.UNKNOWN, Failure.OUTCOME_UNKNOWN, message, hint);
+  }
+
+  /**
+   * Creates a failure for a refused lookup, which says nothing about the write that it asks for.
+   */
+  public static CommandFailed lookupRefused(CapstanException refusal) {
+    return new CommandFailed(
+        Exit.UNKNOWN,
+        refusal.failure(),
+        "the lookup was refused, so the write's outcome is still unknown: " + refusal.getMessage(),
+        Hints.of(refusal));
   }
 
   public Exit exit() {

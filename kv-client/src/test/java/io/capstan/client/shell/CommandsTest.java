@@ -95,6 +95,15 @@ final class CommandsTest {
             "(?s)kv: INVALID_ARGUMENT: the request id is invalid or incomplete.*"));
   }
 
+  @Test
+  void aRefusedLookupDoesNotExitLikeAWriteThatWasNotApplied() {
+    String id = requestIdOfLostWrite(Behaviour.applyThenBreakStream(), "incr -k k n 3");
+    cluster.node(1).next(Behaviour.refuse(Failure.PERMISSION_DENIED));
+    runInOrder(
+        fails("outcome " + id, 4, "(?s)kv: .*outcome is still unknown.*"),
+        prints("outcome " + id, 0, "applied: increment, the sum was 3"));
+  }
+
   private String requestIdOfLostWrite(Behaviour lost, String line) {
     cluster.node(1).next(lost, Behaviour.refuse(Failure.DISK_FULL));
     var terminal = CapturedTerminal.within(Map.of("XDG_STATE_HOME", state.toString()));

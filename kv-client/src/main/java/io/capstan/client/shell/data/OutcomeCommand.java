@@ -1,8 +1,11 @@
 package io.capstan.client.shell.data;
 
 import io.capstan.client.WriteOutcome;
+import io.capstan.client.shell.CommandFailed;
 import io.capstan.client.shell.Exit;
 import io.capstan.client.shell.Terminal;
+import io.capstan.error.CapstanException;
+import io.capstan.runtime.Futures;
 import java.util.List;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
@@ -20,7 +23,8 @@ import picocli.CommandLine.Parameters;
       "%nExamples:",
       "  kv outcome eJzjYuRgYGBg...   the request id from the write's error message",
       "%nExits with 0 if the write was applied, 3 if it was not and never will be, and 4 if the",
-      "cluster has no record of it. Exit code 2 means an invalid request id; on 5, try again.",
+      "cluster has no record of it or refuses the lookup. Exit code 2 means an invalid request id;",
+      "on 5, try again.",
       "%nA write that has not been applied by the time you ask never will be, even if its client"
           + " retries.",
       "The cluster remembers a write until its client has been idle for an hour, and forgets it",
@@ -46,8 +50,7 @@ public final class OutcomeCommand implements Callable<Integer> {
 
   @Override
   public Integer call() {
-    WriteOutcome outcome =
-        connection.use(terminal, client -> client.outcome(requestId).toCompletableFuture().join());
+    WriteOutcome outcome = lookUp();
     var answers = new Answers(terminal, json);
     if (outcome instanceof WriteOutcome.Done done) {
       boolean applied = WriteResultText.isApplied(done.result());
@@ -66,6 +69,20 @@ public final class OutcomeCommand implements Callable<Integer> {
     }
     print(answers, "unknown", "unknown: ", ((WriteOutcome.Unknown) outcome).reason());
     return Exit.UNKNOWN.code();
+  }
+
+  /** Returns the outcome. Never fails with exit code 3, on which scripts repeat the write. */
+  private WriteOutcome lookUp() {
+    try {
+      return connection.use(
+          terminal, client -> client.outcome(requestId).toCompletableFuture().join());
+    } catch (RuntimeException e) {
+      if (Futures.unwrap(e) instanceof CapstanException refusal
+          && refusal.failure().exitCode() == Exit.REFUSED.code()) {
+        throw CommandFailed.lookupRefused(refusal);
+      }
+      throw e;
+    }
   }
 
   private static void print(Answers answers, String name, String text, String reason) {
