@@ -502,6 +502,9 @@
       <properties>
         <!-- Error Prone and NullAway skip a file if this regular expression matches its whole path. -->
         <lint.excluded>none</lint.excluded>
+        <!-- The packages that NullAway checks, and further options for Error Prone. -->
+        <lint.packages>io.capstan</lint.packages>
+        <lint.options/>
       </properties>
       <modules>
         <module>examples/lint.xml</module>
@@ -542,7 +545,7 @@
                 <arg>-XDcompilePolicy=simple</arg>
                 <arg>--should-stop=ifError=FLOW</arg>
                 <arg>-XDaddTypeAnnotationsToSymbol=true</arg>
-                <arg>-Xplugin:ErrorProne -XepExcludedPaths:${lint.excluded} -Xep:NullAway:ERROR -XepOpt:NullAway:AnnotatedPackages=io.capstan -XepOpt:NullAway:UnannotatedSubPackages=io.capstan.(v1|peer.v1|log.v1) -XepOpt:NullAway:HandleTestAssertionLibraries=true -XepOpt:NullAway:ExcludedFieldAnnotations=picocli.CommandLine.Option,picocli.CommandLine.Parameters,picocli.CommandLine.Mixin,picocli.CommandLine.ParentCommand,picocli.CommandLine.Spec,org.junit.jupiter.api.io.TempDir</arg>
+                <arg>-Xplugin:ErrorProne -XepExcludedPaths:${lint.excluded} ${lint.options} -Xep:NullAway:ERROR -XepOpt:NullAway:AnnotatedPackages=${lint.packages} -XepOpt:NullAway:UnannotatedSubPackages=io.capstan.(v1|peer.v1|log.v1) -XepOpt:NullAway:HandleTestAssertionLibraries=true -XepOpt:NullAway:ExcludedFieldAnnotations=picocli.CommandLine.Option,picocli.CommandLine.Parameters,picocli.CommandLine.Mixin,picocli.CommandLine.ParentCommand,picocli.CommandLine.Spec,org.junit.jupiter.api.io.TempDir</arg>
               </compilerArgs>
               <annotationProcessorPaths>
                 <path>

@@ -4,7 +4,7 @@
          xsi:schemaLocation="http://maven.apache.org/POM/4.0.0 http://maven.apache.org/xsd/maven-4.0.0.xsd">
   <modelVersion>4.0.0</modelVersion>
 
-  <!-- A module of the lint profile that checks the shop, whose own POM stays that of an ordinary application. -->
+  <!-- A module of the lint profile that checks java/ and the shop, whose own POM stays that of an ordinary application. -->
   <parent>
     <groupId>io.capstan</groupId>
     <artifactId>capstan</artifactId>
@@ -16,6 +16,9 @@
   <properties>
     <enforcer.skip>true</enforcer.skip>
     <maven.install.skip>true</maven.install.skip>
+    <!-- The single-file examples have no package. -->
+    <lint.packages>io.capstan,[A-Z][A-Za-z]+</lint.packages>
+    <lint.options>-Xep:DefaultPackage:OFF</lint.options>
   </properties>
 
   <dependencies>
@@ -42,15 +45,25 @@
   </dependencies>
 
   <build>
-    <sourceDirectory>shop/src/main/java</sourceDirectory>
+    <sourceDirectory>.</sourceDirectory>
     <testSourceDirectory>shop/src/test/java</testSourceDirectory>
     <plugins>
+      <plugin>
+        <artifactId>maven-compiler-plugin</artifactId>
+        <configuration>
+          <includes>
+            <include>java/*.java</include>
+            <include>shop/src/main/**/*.java</include>
+          </includes>
+        </configuration>
+      </plugin>
       <plugin>
         <groupId>com.diffplug.spotless</groupId>
         <artifactId>spotless-maven-plugin</artifactId>
         <configuration>
           <java>
             <includes>
+              <include>java/*.java</include>
               <include>shop/src/**/*.java</include>
             </includes>
           </java>

@@ -4,7 +4,8 @@
   comment "<!-- run: COMMAND -->", which readers do not see.
 - A command must exit with 0, unless it is followed by "$ echo $?" and another code.
 - Each line that the page shows must match a line of the command's output. "…" matches any text.
-  Numbers, units, hex strings and a node's role may differ, except on a line that is only a number.
+  Numbers, units, hex strings and a node's role may differ, except on a line that is only a number,
+  and in a block that follows the comment "<!-- exact -->".
 - A java block must be an excerpt of a Java file that the page links to. "// …" skips lines.
 """
 
@@ -15,12 +16,13 @@ import sys
 import tempfile
 import time
 from collections.abc import Iterator
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from pathlib import Path
 
 TIMEOUT_SECONDS = 300
 BLOCK = re.compile(
-    r"^(?P<indent> *)```(?P<language>\w*)\n(?P<body>.*?)^ *```|^<!-- run: (?P<hidden>[^\n]*) -->",
+    r"^(?P<exact><!-- exact -->\n+)?(?P<indent> *)```(?P<language>\w*)\n(?P<body>.*?)^ *```"
+    r"|^<!-- run: (?P<hidden>[^\n]*) -->",
     re.MULTILINE | re.DOTALL,
 )
 UNIT = r"(?: ?(?:[mµ]?s|min|[KMGT]iB|[kMG]?B|attempts?)\b)"
@@ -39,6 +41,7 @@ class Step:
     command: str
     output: list[str] = field(default_factory=list)
     status: int = 0
+    exact: bool = False
 
 
 def is_complete(command: str) -> bool:
@@ -71,12 +74,13 @@ def steps_of(page: str) -> Iterator[Step]:
             yield Step(block["hidden"])
         elif block["language"] == "console":
             lines = block["body"].splitlines()
-            yield from console_steps([line.removeprefix(block["indent"]) for line in lines])
+            for step in console_steps([line.removeprefix(block["indent"]) for line in lines]):
+                yield replace(step, exact=bool(block["exact"]))
 
 
-def pattern_of(shown: str) -> str:
-    if re.fullmatch(r"-?\d+", shown):
-        return shown
+def pattern_of(shown: str, exact: bool) -> str:
+    if exact or re.fullmatch(r"-?\d+", shown):
+        return ".*".join(re.escape(part) for part in shown.split("…"))
     pattern = ""
     for index, part in enumerate(VARYING.split(shown)):
         if index % 2 == 0:
@@ -139,7 +143,8 @@ def check_step(step: Step, shell: Shell) -> None:
         raise PageError(f"`{step.command}` exited with {status}, not {step.status}")
     printed = [line.strip() for line in output.splitlines()]
     for shown in step.output:
-        if shown != "…" and not any(re.fullmatch(pattern_of(shown), line) for line in printed):
+        pattern = pattern_of(shown, step.exact)
+        if shown != "…" and not any(re.fullmatch(pattern, line) for line in printed):
             raise PageError(f"`{step.command}` did not print: {shown}")
 
 

@@ -49,14 +49,21 @@ public class Tickets {
     return true;
   }
 
+  boolean sellOnce(Session session, String show, String customer) {
+    while (true) {
+      try {
+        return client.transactions().in(session).call(tx -> sell(tx, show, customer));
+      } catch (OutcomeUnknownException e) {
+        if (e.pendingWrite().orElseThrow(() -> e).settle(Duration.ofMinutes(1))) {
+          return true;
+        }
+      }
+    }
+  }
+
   void buy(String show, String customer) throws IOException {
     Session session = loadSession(customer);
-    boolean sold;
-    try {
-      sold = client.transactions().in(session).call(tx -> sell(tx, show, customer));
-    } catch (OutcomeUnknownException e) {
-      sold = e.pendingWrite().orElseThrow().settle(Duration.ofMinutes(1));
-    }
+    boolean sold = sellOnce(session, show, customer);
     saveSession(customer, session);
     System.out.println(sold ? customer + " has a ticket" : "no ticket for " + customer);
   }

@@ -88,19 +88,26 @@ public class UnknownOutcome {
     }
   }
 
-  /** Makes the transfer with this ID, unless any process has made it already. */
-  void transferOnce(String id) {
-    boolean made =
-        client.transactAndGet(
-            tx -> {
-              if (tx.get(transfers, "transfer/" + id).isPresent()) {
-                return false;
-              }
-              tx.put(transfers, "transfer/" + id, "30 from ann to bob");
-              transfer(tx);
-              return true;
-            });
-    System.out.println("Transfer " + id + (made ? " is done." : " was done before."));
+  boolean transferUnlessDone(TransactionContext tx, String id) {
+    if (tx.get(transfers, "transfer/" + id).isPresent()) {
+      return false;
+    }
+    tx.put(transfers, "transfer/" + id, "30 from ann to bob");
+    transfer(tx);
+    return true;
+  }
+
+  /** Makes the transfer with this ID. Returns false if any process has made it already. */
+  boolean transferOnce(String id) {
+    while (true) {
+      try {
+        return client.transactAndGet(tx -> transferUnlessDone(tx, id));
+      } catch (OutcomeUnknownException e) {
+        if (e.pendingWrite().orElseThrow(() -> e).settle(SETTLE_LIMIT)) {
+          return true;
+        }
+      }
+    }
   }
 
   public static void main(String[] arguments) throws IOException {
@@ -140,7 +147,9 @@ public class UnknownOutcome {
         System.out.println("The increment returned " + deposit() + ".");
       }
       case "crash" -> crashBeforeSettling();
-      default -> transferOnce("1042");
+      default ->
+          System.out.println(
+              "Transfer 1042 " + (transferOnce("1042") ? "is done." : "was done before."));
     }
     printBalances();
   }
@@ -152,7 +161,7 @@ public class UnknownOutcome {
 
   private void crashBeforeSettling() {
     try {
-      transferOnce("1042");
+      client.transact(tx -> transferUnlessDone(tx, "1042"));
     } catch (OutcomeUnknownException e) {
       System.out.println("Outcome unknown. Request ID: " + e.requestId().orElse("none"));
       Runtime.getRuntime().halt(0);

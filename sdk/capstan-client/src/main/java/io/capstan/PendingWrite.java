@@ -101,7 +101,9 @@ public final class PendingWrite {
    * applied at most once. Once the result is final, every further call reports that same result.
    *
    * @param limit how long to keep trying; this method can be called again afterward
-   * @return true if the write was applied, or false if it was conditional and its condition failed
+   * @return true if the write was applied, or false if it was conditional and its condition failed.
+   *     A transaction with an {@code otherwise()} branch has then run that branch. For an
+   *     interrupted {@code putAll}, false means that some of its rows failed
    * @throws OutcomeUnknownException if the outcome is still unknown. The exception has no {@link
    *     CapstanException#pendingWrite} if retrying can no longer reveal the outcome, for example
    *     because the client is closed
