@@ -33,7 +33,7 @@ public class LargeValues {
   /** The content of a manifest row: the upload that holds the value, and its number of chunks. */
   record Manifest(String upload, int count) {
     static Manifest parse(String text) {
-      String[] fields = text.split(" ");
+      String[] fields = text.split(" ", -1);
       return new Manifest(fields[0], Integer.parseInt(fields[1]));
     }
 
