@@ -171,7 +171,11 @@ public enum Feature {
   PROVISIONAL_SNAPSHOTS(
       11,
       "a provisional snapshot",
-      "A call that takes a snapshot and times out can leave it held until its lifetime ends, or until `kv admin snapshot release`.");
+      "A call that takes a snapshot and times out can leave it held until its lifetime ends, or until `kv admin snapshot release`."),
+  HTTP_CLIENT_LIBRARIES(
+      11,
+      "merging session tokens or naming an incarnation over HTTP",
+      "HTTP requests with several session tokens or an incarnation are refused, and so is `POST /v1/session`. The Python and TypeScript libraries send a session's calls one at a time, and can apply a retried write again if its keyspace was replaced.");
 
   /** The latest metadata format, in which new clusters start. */
   public static final byte LATEST_FORMAT = 11;

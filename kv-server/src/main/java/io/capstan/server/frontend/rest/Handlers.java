@@ -8,6 +8,7 @@ import io.capstan.server.config.HttpConfig;
 import io.capstan.server.frontend.http.WebResponse;
 import io.capstan.server.frontend.rest.call.BulkWork;
 import io.capstan.server.frontend.rest.call.Call;
+import io.capstan.server.frontend.rest.call.SessionRoute;
 import io.capstan.server.frontend.rest.crdt.CollectionRoutes;
 import io.capstan.server.frontend.rest.crdt.CounterRoutes;
 import io.capstan.server.frontend.rest.keyspaces.KeyspaceRoutes;
@@ -51,6 +52,7 @@ final class Handlers implements AutoCloseable {
   private CompletionStage<WebResponse> dispatch(Route route, Call call) {
     return switch (route) {
       case OPENAPI -> completedFuture(OpenApiDocument.RESPONSE);
+      case SESSION -> SessionRoute.serve(call, work);
       case KEYSPACES -> completedFuture(keyspaces.list(call));
       case GET_KEYSPACE -> completedFuture(keyspaces.get(call));
       case ENSURE_KEYSPACE -> keyspaces.ensure(call);

@@ -1,7 +1,9 @@
 package io.capstan.server.frontend.rest;
 
 import io.capstan.limits.Limits;
+import io.capstan.server.frontend.rest.call.Incarnations;
 import io.capstan.server.frontend.rest.call.Query;
+import io.capstan.server.frontend.rest.call.SessionRoute;
 import io.capstan.server.frontend.rest.call.Target;
 import io.capstan.server.security.Need;
 import io.capstan.v1.Operation.KindCase;
@@ -15,6 +17,7 @@ import java.util.stream.Stream;
 /** The operations of the API, and the inputs that each accepts. */
 enum Route {
   OPENAPI("GET", "/v1/openapi.json"),
+  SESSION("POST", "/v1/session"),
   KEYSPACES("GET", "/v1/keyspaces"),
   GET_KEYSPACE("GET", Target.KEYSPACE),
   ENSURE_KEYSPACE("PUT", Target.KEYSPACE),
@@ -67,6 +70,7 @@ enum Route {
   private List<String> listParameters() {
     return switch (this) {
       case OPENAPI, KEYSPACES, GET_KEYSPACE -> List.of();
+      case SESSION -> List.of("max_length");
       case DROP_KEYSPACE -> List.of("confirm", "timeout");
       case SCAN ->
           ofRead(
@@ -124,7 +128,9 @@ enum Route {
       case SCAN, GET_COUNTER, GET_SET, GET_MAP -> List.of("If-Match", "If-Unmodified-Since");
       case PUT_FIELD -> conditionsAnd("Content-Range");
       // A retry would also delete what was added or created after the first attempt.
-      case DELETE_COUNTER, DROP_KEYSPACE -> conditionsAnd("Idempotency-Key");
+      case DELETE_COUNTER -> conditionsAnd("Idempotency-Key");
+      case DROP_KEYSPACE -> conditionsAnd("Idempotency-Key", Incarnations.HEADER);
+      case SESSION -> conditionsAnd("Capstan-Session");
       default -> List.of("If-Match", "If-None-Match", "If-Unmodified-Since");
     };
   }
@@ -134,8 +140,10 @@ enum Route {
     return this == SCAN || this == GET_COUNTER || this == GET_SET || this == GET_MAP;
   }
 
-  private static List<String> conditionsAnd(String header) {
-    return List.of("If-Match", "If-None-Match", "If-Unmodified-Since", header);
+  private static List<String> conditionsAnd(String... headers) {
+    return Stream.concat(
+            Stream.of("If-Match", "If-None-Match", "If-Unmodified-Since"), Stream.of(headers))
+        .toList();
   }
 
   /**
@@ -144,7 +152,7 @@ enum Route {
    */
   Need need(String keyspace) {
     return switch (this) {
-      case OPENAPI, KEYSPACES, GET_KEYSPACE, ENSURE_KEYSPACE, DROP_KEYSPACE -> Need.KNOWN;
+      case OPENAPI, SESSION, KEYSPACES, GET_KEYSPACE, ENSURE_KEYSPACE, DROP_KEYSPACE -> Need.KNOWN;
       case SCAN, GET, HEAD, BATCH, TRANSACT, WATCH, GET_COUNTER, GET_SET, GET_MAP ->
           Need.of(Role.ROLE_READ, keyspace);
       default -> Need.of(Role.ROLE_WRITE, keyspace);
@@ -154,7 +162,7 @@ enum Route {
   /** Returns the operation label of a request that ends before it reaches the gateway. */
   KindCase operation() {
     return switch (this) {
-      case OPENAPI, KEYSPACES, GET_KEYSPACE, ENSURE_KEYSPACE, DROP_KEYSPACE, BATCH ->
+      case OPENAPI, SESSION, KEYSPACES, GET_KEYSPACE, ENSURE_KEYSPACE, DROP_KEYSPACE, BATCH ->
           KindCase.KIND_NOT_SET;
       case SCAN -> KindCase.SCAN;
       case GET, HEAD, GET_COUNTER, GET_SET, GET_MAP -> KindCase.GET;
@@ -172,6 +180,7 @@ enum Route {
     return switch (this) {
       case PUT, PUT_FIELD -> Limits.VALUE_BYTES_MAX;
       case BATCH, TRANSACT -> RestApi.BODY_BYTES_MAX;
+      case SESSION -> SessionRoute.BODY_BYTES_MAX;
       case ENSURE_KEYSPACE -> SPECIFICATION_BYTES_MAX;
       default -> 0;
     };
@@ -183,7 +192,7 @@ enum Route {
    */
   boolean resolvesKeyspace() {
     return switch (this) {
-      case OPENAPI, KEYSPACES, ENSURE_KEYSPACE, DROP_KEYSPACE -> false;
+      case OPENAPI, SESSION, KEYSPACES, ENSURE_KEYSPACE, DROP_KEYSPACE -> false;
       case GET, HEAD, PUT, DELETE, INCREMENT, TOUCH -> false;
       default -> true;
     };

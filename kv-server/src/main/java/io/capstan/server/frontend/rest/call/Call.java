@@ -6,6 +6,7 @@ import com.google.protobuf.ByteString;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.limits.Limits;
+import io.capstan.protocol.Feature;
 import io.capstan.server.coordinator.gateway.SnapshotScans;
 import io.capstan.server.coordinator.request.IdempotencyKeys;
 import io.capstan.server.frontend.http.WebRequest;
@@ -62,6 +63,15 @@ public final class Call {
   private long stalenessMillis = -1;
   private boolean repeatable = true;
 
+  /** The incarnation that the path's keyspace must have, or 0 for any. */
+  private int incarnation;
+
+  /**
+   * The incarnation for the response, or 0 for the current one. It is chosen before the request
+   * runs, so that no result is attributed to a later keyspace.
+   */
+  private int reportedIncarnation;
+
   /** Parses the options that all routes share, or throws. */
   public Call(
       Backend backend,
@@ -82,10 +92,20 @@ public final class Call {
         query.has("timeout") ? query.millis("timeout", Integer.MAX_VALUE) : DEFAULT_TIMEOUT_MILLIS;
     this.timeout = Duration.ofMillis(Math.min(millis, timeoutMax.toMillis()));
     this.operationTimeoutMax = timeout;
+    if (!target.keyspace().isEmpty()) {
+      ClusterState state = backend.state();
+      this.incarnation =
+          onlyHeader(request, Incarnations.HEADER)
+              .map(text -> Incarnations.parse(state, Incarnations.HEADER, text))
+              .orElse(0);
+      this.reportedIncarnation =
+          incarnation != 0 ? incarnation : Incarnations.current(state, target.keyspace());
+    }
     this.header =
         consistency(query)
             .setKeyspace(target.keyspace())
-            .setSession(session(request))
+            .setKeyspaceIncarnation(incarnation)
+            .setSession(SessionTokens.ofHeader(backend, onlyHeader(request, SESSION).orElse("")))
             .setNoForwarding(forbidsForwarding(request))
             .setTraceparent(request.header("traceparent"))
             .setRegion(Regions.of(backend, request, query))
@@ -105,6 +125,7 @@ public final class Call {
     this.ended = parent.ended;
     this.operationTimeoutMax = parent.timeout;
     this.header = parent.header.clone();
+    this.incarnation = parent.incarnation;
   }
 
   /** Returns a copy for a step that runs concurrently with others, or only prepares a write. */
@@ -139,14 +160,6 @@ public final class Call {
         .setQuorum(query.choice("quorum", quorums, Quorum.QUORUM_UNSPECIFIED));
   }
 
-  private static ByteString session(WebRequest request) {
-    return Scalars.decodeBase64(onlyHeader(request, SESSION).orElse(""))
-        .orElseThrow(
-            () ->
-                CapstanException.of(
-                    Failure.TOKEN_MALFORMED, "send Capstan-Session exactly as it was received"));
-  }
-
   private static boolean forbidsForwarding(WebRequest request) {
     Optional<String> forward = onlyHeader(request, "Capstan-Forward");
     Errors.require(
@@ -164,7 +177,17 @@ public final class Call {
   }
 
   public Keyspace keyspace() {
-    return backend.state().keyspace(target.keyspace(), header.getKeyspaceIncarnation());
+    return backend.state().keyspace(target.keyspace(), incarnation);
+  }
+
+  /** Returns the incarnation that the request requires of a keyspace, or 0 for any. */
+  public int incarnationOf(String keyspace) {
+    return keyspace.equals(target.keyspace()) ? incarnation : 0;
+  }
+
+  /** Names the keyspace that the response describes, which this node may not know yet. */
+  public void report(Keyspace keyspace) {
+    reportedIncarnation = keyspace.getIncarnation();
   }
 
   public String keyspaceName() {
@@ -174,7 +197,8 @@ public final class Call {
   /** Returns the keyspace, and keeps the following operations out of a later one of that name. */
   public Keyspace bindKeyspace() {
     Keyspace keyspace = keyspace();
-    header.setKeyspaceIncarnation(keyspace.getIncarnation());
+    incarnation = keyspace.getIncarnation();
+    header.setKeyspaceIncarnation(incarnation);
     return keyspace;
   }
 
@@ -285,7 +309,7 @@ public final class Call {
 
   /** Sends the following operations to this keyspace instead of the path's. */
   public void routeTo(String keyspace) {
-    header.setKeyspace(keyspace);
+    header.setKeyspace(keyspace).setKeyspaceIncarnation(incarnationOf(keyspace));
   }
 
   /** Limits the time of each following operation. */
@@ -341,6 +365,9 @@ public final class Call {
   }
 
   public WebResponse failed(Throwable failure) {
+    if (CapstanException.from(failure).failure() == Failure.KEYSPACE_GONE) {
+      reportedIncarnation = 0;
+    }
     return Errors.of(failure, repeatable);
   }
 
@@ -348,6 +375,19 @@ public final class Call {
     if (!header.getSession().isEmpty()) {
       responseHeaders.put(SESSION, Scalars.token(header.getSession()));
     }
+    if (!target.keyspace().isEmpty()) {
+      noteIncarnation(backend.state());
+    }
     return response.withHeaders(responseHeaders);
+  }
+
+  private void noteIncarnation(ClusterState state) {
+    int reported =
+        reportedIncarnation != 0
+            ? reportedIncarnation
+            : Incarnations.current(state, target.keyspace());
+    if (reported != 0 && state.supports(Feature.HTTP_CLIENT_LIBRARIES)) {
+      responseHeaders.put(Incarnations.HEADER, Incarnations.format(state, reported));
+    }
   }
 }

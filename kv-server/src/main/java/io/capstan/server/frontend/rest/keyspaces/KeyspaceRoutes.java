@@ -38,19 +38,20 @@ public record KeyspaceRoutes(KeyspaceAdministration administration) {
   }
 
   public WebResponse get(Call call) {
-    return describe(200, call.keyspace());
+    return describe(call, 200, call.keyspace());
   }
 
   /** Creates a keyspace unless it exists. Only a change needs the role admin and a majority. */
   public CompletionStage<WebResponse> ensure(Call call) {
     KeyspaceDefinition wanted = KeyspaceParser.parse(call.keyspaceName(), call.request.body());
+    int expected = call.incarnationOf(wanted.name());
     return withinTimeout(
         call,
         recentState(call)
             .thenCompose(
                 state ->
-                    state.hasKeyspace(wanted.name())
-                        ? complete(call, wanted, state.keyspace(wanted.name(), 0), 200)
+                    state.hasKeyspace(wanted.name()) || expected != 0
+                        ? complete(call, wanted, state.keyspace(wanted.name(), expected), 200)
                         : create(call, wanted)));
   }
 
@@ -125,7 +126,7 @@ public record KeyspaceRoutes(KeyspaceAdministration administration) {
                     .map(
                         message ->
                             call.failed(CapstanException.of(Failure.KEYSPACE_EXISTS, message)))
-                    .orElseGet(() -> describe(status, keyspace)));
+                    .orElseGet(() -> describe(call, status, keyspace)));
   }
 
   /** Returns the unchanged keyspace if the user may not alter it, and otherwise throws. */
@@ -172,7 +173,8 @@ public record KeyspaceRoutes(KeyspaceAdministration administration) {
     return result.whenComplete((value, failure) -> timer.cancel());
   }
 
-  private static WebResponse describe(int status, Keyspace keyspace) {
+  private static WebResponse describe(Call call, int status, Keyspace keyspace) {
+    call.report(keyspace);
     return Json.response(status, json -> KeyspaceJson.write(json, keyspace));
   }
 }

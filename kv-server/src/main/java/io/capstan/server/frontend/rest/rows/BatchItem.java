@@ -4,7 +4,9 @@ import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonToken;
 import com.google.protobuf.ByteString;
 import io.capstan.limits.Limits;
+import io.capstan.server.frontend.rest.call.Call;
 import io.capstan.server.frontend.rest.call.Errors;
+import io.capstan.server.frontend.rest.call.Incarnations;
 import io.capstan.server.frontend.rest.call.Scalars;
 import io.capstan.server.frontend.rest.call.TupleParser;
 import io.capstan.v1.BatchWrite;
@@ -33,6 +35,7 @@ public final class BatchItem {
       List.of(
           "op",
           "keyspace",
+          "incarnation",
           "key",
           "key_base64",
           "key_tuple",
@@ -126,9 +129,13 @@ public final class BatchItem {
     return write;
   }
 
-  Transact.Step toStep(String defaultKeyspace) {
-    String keyspace = take("keyspace").orElse(defaultKeyspace);
+  Transact.Step toStep(Call call) {
+    String keyspace = take("keyspace").orElse(call.keyspaceName());
     Limits.checkKeyspaceName(keyspace);
+    int incarnation =
+        take("incarnation")
+            .map(text -> Incarnations.parse(call.backend.state(), "incarnation", text))
+            .orElse(call.incarnationOf(keyspace));
     String op = take("op").orElse("");
     Transact.Step.Builder step =
         switch (op) {
@@ -140,7 +147,7 @@ public final class BatchItem {
           default -> step(write(op, "put, delete, increment, scan, check_range, check or get"));
         };
     requireAllRead("op " + op);
-    return step.setKeyspace(keyspace).build();
+    return step.setKeyspace(keyspace).setKeyspaceIncarnation(incarnation).build();
   }
 
   private static Transact.Step.Builder step(BatchWrite.Write.Builder write) {

@@ -5,6 +5,7 @@ import com.fasterxml.jackson.core.JsonToken;
 import com.google.protobuf.ByteString;
 import io.capstan.error.CapstanException;
 import io.capstan.limits.Limits;
+import io.capstan.server.frontend.rest.call.Call;
 import io.capstan.server.frontend.rest.call.Errors;
 import io.capstan.server.frontend.rest.call.Scalars;
 import io.capstan.util.JsonWriter;
@@ -22,23 +23,23 @@ final class BatchParser {
 
   private final List<String> arrays;
   private final String shape;
-  private final String defaultKeyspace;
+  private final Call call;
   private int checkedRows;
 
-  private BatchParser(String kind, List<String> arrays, String defaultKeyspace) {
+  private BatchParser(String kind, List<String> arrays, Call call) {
     this.arrays = arrays;
     this.shape = kind + " is a JSON object with one array, named " + String.join(" or ", arrays);
-    this.defaultKeyspace = defaultKeyspace;
+    this.call = call;
   }
 
   /** Returns a batch write or a batch get, or throws INVALID_ARGUMENT or LIMIT_EXCEEDED. */
-  static Operation batch(ByteString body) {
-    return new BatchParser("a batch", List.of("writes", "gets"), "").parse(body);
+  static Operation batch(Call call) {
+    return new BatchParser("a batch", List.of("writes", "gets"), call).parse(call.request.body());
   }
 
   /** Returns a transaction whose steps all name their keyspace. Throws like {@link #batch}. */
-  static Operation transaction(ByteString body, String defaultKeyspace) {
-    return new BatchParser("a transaction", List.of("steps"), defaultKeyspace).parse(body);
+  static Operation transaction(Call call) {
+    return new BatchParser("a transaction", List.of("steps"), call).parse(call.request.body());
   }
 
   private Operation parse(ByteString body) {
@@ -74,7 +75,7 @@ final class BatchParser {
   }
 
   private Transact.Step step(BatchItem item) {
-    Transact.Step step = item.toStep(defaultKeyspace);
+    Transact.Step step = item.toStep(call);
     checkedRows += step.getCheckRange().getRowsCount();
     Limits.checkTransactionRows(checkedRows);
     return step;

@@ -32,7 +32,7 @@ import java.util.stream.IntStream;
 /** Atomic writes and multi-gets in one keyspace. */
 public record BatchRoute(Call call, BulkWork work) {
   public CompletionStage<WebResponse> serve() {
-    return work.compute(call, () -> BatchParser.batch(call.request.body()))
+    return work.compute(call, () -> BatchParser.batch(call))
         .thenCompose(
             batch ->
                 batch.hasBatchWrite()

@@ -24,9 +24,8 @@ import java.util.stream.IntStream;
 /** Conditional batches across shards and keyspaces. The gateway authorizes each step. */
 public record TransactRoute(Call call, BulkWork work) {
   public CompletionStage<WebResponse> serve() {
-    return work.compute(
-            call, () -> BatchParser.transaction(call.request.body(), call.keyspace().getName()))
-        .thenCompose(this::execute);
+    var unused = call.keyspace(); // The path's keyspace must exist, even if no step uses it.
+    return work.compute(call, () -> BatchParser.transaction(call)).thenCompose(this::execute);
   }
 
   private CompletionStage<WebResponse> execute(Operation transaction) {
