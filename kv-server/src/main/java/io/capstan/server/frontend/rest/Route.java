@@ -70,7 +70,7 @@ enum Route {
   private List<String> listParameters() {
     return switch (this) {
       case OPENAPI, KEYSPACES, GET_KEYSPACE -> List.of();
-      case SESSION -> List.of("max_length");
+      case SESSION -> List.of("max_length", "in_doubt");
       case DROP_KEYSPACE -> List.of("confirm", "timeout");
       case SCAN ->
           ofRead(

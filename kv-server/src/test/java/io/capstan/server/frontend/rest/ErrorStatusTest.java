@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import com.google.protobuf.ByteString;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.runtime.Ticker;
@@ -24,6 +25,7 @@ import io.capstan.server.frontend.console.playground.Playgrounds;
 import io.capstan.server.frontend.rest.ApiClient.Reply;
 import io.capstan.server.frontend.rest.call.Backend;
 import io.capstan.server.frontend.rest.call.Errors;
+import io.capstan.server.frontend.rest.call.Scalars;
 import io.capstan.server.metadata.ClusterState;
 import io.capstan.server.observability.metrics.Metrics;
 import io.capstan.server.security.Access;
@@ -40,6 +42,7 @@ import java.time.Duration;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.EnumSet;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -191,6 +194,22 @@ class ErrorStatusTest implements LocalOperations {
     api.get("strong/keys?level=eventual").expect(200);
   }
 
+  @Test
+  void tokenListsAndIncarnationsWaitForTheUpgrade() {
+    ClusterState state = new ClusterState(OneNode.formed("n1").toBuilder().setFormat(10).build());
+    ApiClient api = start("--http-api=true", () -> state);
+    String token = Scalars.token(ByteString.copyFrom(state.newSession().toBytes()));
+    String incarnation = HexFormat.of().toHexDigits(state.incarnation()) + "-00000001";
+
+    assertEquals(
+        "", api.get("strong", "Capstan-Session", token).expect(200).header("Capstan-Incarnation"));
+    api.get("strong", "Capstan-Session", token + "," + token).expect(409, "upgrade --finish");
+    api.get("strong", "Capstan-Incarnation", incarnation).expect(409, "upgrade --finish");
+    api.transact("strong", "{'op':'get','key':'k','incarnation':'" + incarnation + "'}")
+        .expect(409, "upgrade --finish");
+    api.post("/v1/session").expect(409, "upgrade --finish");
+  }
+
   @Override
   public void check(Caller caller, OperationRequest request) {}
 
@@ -206,10 +225,13 @@ class ErrorStatusTest implements LocalOperations {
   }
 
   private ApiClient start(String flag) {
+    return start(flag, new OneNode()::state);
+  }
+
+  private ApiClient start(String flag, Supplier<ClusterState> cluster) {
     ServerConfig config =
         ServerConfig.ofFlags(
             List.of("--node-id=n1", "--cluster-id=demo", "--initial-nodes=n1=h:1", flag));
-    Supplier<ClusterState> cluster = new OneNode()::state;
     Ticker ticker = Ticker.system();
     Backend backend =
         new Backend(

@@ -82,6 +82,7 @@ class SessionHeaderTest {
   @Test
   void aJavaSessionWithATransactionInDoubtKeepsReadingAtLevelStrong() {
     String inDoubt = text(merged("", "").withUnknownFloors());
+    assertEquals(inDoubt, text(merged("?in_doubt", "")));
     for (String list : List.of(inDoubt, inDoubt + "," + text(eventual))) {
       Reply reply = api.get("strong/keys/k", SESSION, list).expect(200);
       String receipt = reply.header("Capstan-Receipt");

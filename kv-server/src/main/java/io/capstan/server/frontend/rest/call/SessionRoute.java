@@ -18,13 +18,16 @@ public final class SessionRoute {
   public static CompletionStage<WebResponse> serve(Call call, BulkWork work) {
     long length =
         call.query.integer("max_length", LENGTH_MIN, Integer.MAX_VALUE, Integer.MAX_VALUE);
+    boolean inDoubt = call.query.flag("in_doubt");
     return work.compute(
         call,
         () -> {
           SessionToken merged =
               SessionTokens.merge(
                   call.backend.state(), SessionTokens.decode(call.request.body().toStringUtf8()));
-          SessionToken fitted = TokenCompaction.fit(merged, (int) (length / 4 * 3));
+          SessionToken fitted =
+              TokenCompaction.fit(
+                  inDoubt ? merged.withUnknownFloors() : merged, (int) (length / 4 * 3));
           String text = Scalars.token(ByteString.copyFrom(fitted.toBytes()));
           return Json.response(200, json -> json.field("token", text));
         });
