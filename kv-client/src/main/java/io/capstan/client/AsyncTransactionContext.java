@@ -83,6 +83,15 @@ public final class AsyncTransactionContext {
     Futures.ignoreFailure(attempt.increment(keyspace, key, delta, bounds, ttl));
   }
 
+  public void require(
+      String keyspace,
+      int incarnation,
+      byte[] key,
+      byte[] version,
+      Supplier<RuntimeException> failure) {
+    attempt.attempt().require(keyspace, incarnation, key, version, failure);
+  }
+
   private <T> CompletableFuture<T> read(Supplier<CompletableFuture<T>> request) {
     CompletableFuture<T> response;
     try {

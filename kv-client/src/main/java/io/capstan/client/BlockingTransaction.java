@@ -116,6 +116,17 @@ final class BlockingTransaction implements TransactionContext {
     write(() -> operations.increment(keyspace, key, delta, bounds, ttl));
   }
 
+  @Override
+  public synchronized void require(
+      String keyspace,
+      int incarnation,
+      byte[] key,
+      byte[] version,
+      Supplier<RuntimeException> failure) {
+    requireUsable();
+    attempt.require(keyspace, incarnation, key, version, failure);
+  }
+
   private synchronized void write(Supplier<CompletableFuture<?>> write) {
     requireUsable();
     try {

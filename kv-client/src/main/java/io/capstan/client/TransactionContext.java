@@ -4,6 +4,7 @@ import io.capstan.error.CapstanException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -18,8 +19,9 @@ import org.jspecify.annotations.Nullable;
  * LIMIT_EXCEEDED beyond the limits on keys, bytes and duration. After a failed write, the
  * transaction cannot commit. The argument of a body is confined to the body's thread.
  *
- * <p>In an application's own implementation, {@link #entry}, {@link #scan}, {@link #increment} and
- * {@link #putKeepingExpiry} throw {@link UnsupportedOperationException} unless it overrides them.
+ * <p>In an application's own implementation, {@link #entry}, {@link #scan}, {@link #increment},
+ * {@link #require} and {@link #putKeepingExpiry} throw {@link UnsupportedOperationException} unless
+ * it overrides them.
  */
 public interface TransactionContext {
   /** Returns a row's value, or empty if there is no row. */
@@ -99,6 +101,21 @@ public interface TransactionContext {
    */
   default void increment(String keyspace, byte[] key, long delta, Bounds bounds, Duration ttl) {
     throw unsupported("increment");
+  }
+
+  /**
+   * Makes the commit conditional on a row's version, without reading the row. If the row has
+   * another version, or its keyspace another incarnation, the transaction is not retried, and fails
+   * with the exception from {@code failure}. The transaction must not also read or write the row.
+   * An {@link OpenTransaction} does not support this method.
+   */
+  default void require(
+      String keyspace,
+      int incarnation,
+      byte[] key,
+      byte[] version,
+      Supplier<RuntimeException> failure) {
+    throw unsupported("require");
   }
 
   private UnsupportedOperationException unsupported(String method) {

@@ -100,6 +100,10 @@ public final class AsyncTransactionContext {
                 rows.name(), adapter.incrementedKey(rows, key), delta, bounds.raw(), ttl));
   }
 
+  public void require(Hold hold) {
+    adapter.require(hold, raw::require);
+  }
+
   private <T> CompletableFuture<T> read(Supplier<CompletableFuture<T>> read) {
     try {
       return read.get()

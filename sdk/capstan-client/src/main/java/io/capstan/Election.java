@@ -1,6 +1,7 @@
 package io.capstan;
 
 import com.google.protobuf.ByteString;
+import io.capstan.internal.sdk.recipe.LockRows;
 import io.capstan.internal.sdk.recipe.Waiters;
 import io.capstan.ring.KeyRanges;
 import io.capstan.runtime.Ticker;
@@ -11,8 +12,9 @@ import java.time.temporal.ChronoUnit;
 import java.util.Optional;
 
 /**
- * A leader election among processes. Candidates become leader in the order they joined. Each
- * publishes a value, such as its address, that other processes can read while it leads. Immutable.
+ * A leader election among processes. In a keyspace with history, candidates become leader in the
+ * order they joined. Each publishes a value, such as its address, that other processes can read
+ * while it leads. Immutable.
  *
  * @param <V> the type of the values that candidates publish
  */
@@ -50,7 +52,8 @@ public final class Election<V> {
 
   /** Returns the current leader, or empty if there is none. */
   public Optional<Leader<V>> leader() {
-    return first().row().map(this::leader);
+    return RowLock.choose(
+        recipe, lock -> lock.holder().map(this::leader), () -> first().row().map(this::leader));
   }
 
   /**
@@ -61,6 +64,13 @@ public final class Election<V> {
    */
   public Optional<Leader<V>> awaitLeaderAfter(long token, Duration wait) {
     long endNanos = Recipe.endOf(wait);
+    return RowLock.choose(
+        recipe,
+        lock -> lock.awaitHolderAfter(token, endNanos).map(this::leader),
+        () -> awaitFirstAfter(token, endNanos));
+  }
+
+  private Optional<Leader<V>> awaitFirstAfter(long token, long endNanos) {
     while (true) {
       Waiters.First first = first();
       Optional<RowRevision> later = first.row().filter(row -> row.getCreated() > token);
@@ -76,6 +86,11 @@ public final class Election<V> {
 
   private Waiters.First first() {
     return recipe.await("leader", recipe.waiters()::first);
+  }
+
+  private Leader<V> leader(LockRows.Holder holder) {
+    return new Leader<>(
+        keyspace.decodedValue(recipe.name(), holder.value().toByteArray()), holder.token());
   }
 
   private Leader<V> leader(RowRevision row) {

@@ -6,12 +6,15 @@ import java.time.temporal.ChronoUnit;
 import java.util.Optional;
 
 /**
- * A fair distributed lock with fencing tokens. It is not reentrant: a thread that acquires it twice
- * deadlocks. Immutable.
+ * A distributed lock with fencing tokens. It is not reentrant: a thread that acquires it twice
+ * deadlocks. Only in a keyspace with history is it granted in the order of the requests. Immutable.
  *
  * <pre>{@code
  * try (Hold hold = keyspace.lock("billing", Duration.ofSeconds(10)).acquire()) {
- *   storage.write(invoice, hold.token());
+ *   client.transact(tx -> {
+ *     tx.require(hold);
+ *     tx.put(invoices, id, invoice);
+ *   });
  * }
  * }</pre>
  */

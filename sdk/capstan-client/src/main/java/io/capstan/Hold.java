@@ -1,11 +1,14 @@
 package io.capstan;
 
+import static java.util.Objects.requireNonNull;
+
 import com.google.protobuf.ByteString;
 import io.capstan.client.recipes.WaitQueue;
-import io.capstan.internal.sdk.callback.WaitingThread;
+import io.capstan.internal.sdk.recipe.RowHold;
 import io.capstan.internal.sdk.recipe.Waiters;
 import io.capstan.internal.sdk.request.RawFailures;
 import io.capstan.runtime.Futures;
+import io.capstan.runtime.Threads;
 import io.capstan.runtime.Ticker;
 import io.capstan.runtime.Timers;
 import java.time.Duration;
@@ -13,28 +16,52 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeoutException;
+import org.jspecify.annotations.Nullable;
 
 /**
- * Ownership of a lock, or leadership of an election, that lasts as long as its {@link Lease}.
- * Thread-safe.
+ * Ownership of a lock, or leadership of an election, which this process renews until it is closed
+ * or lost. Thread-safe.
  *
- * <p>The lease can expire while this process is paused or partitioned, so another process may take
- * over before this one notices. Send {@link #token} with every write to the protected resource, and
- * make the resource reject tokens lower than the highest it has seen.
+ * <p>The TTL can pass while this process is paused or partitioned, so another process may take over
+ * before this one notices. Protect writes to Capstan with {@link TransactionContext#require}. Send
+ * {@link #token} with every write to any other resource, and make the resource reject tokens lower
+ * than the highest it has seen.
  */
 public final class Hold implements AutoCloseable {
-  private final Lease lease;
+  private final Recipe recipe;
   private final long token;
 
-  private Hold(Lease lease, long token) {
-    this.lease = lease;
+  // A hold has a lease in a keyspace with history, and rows in any other.
+  private final @Nullable Lease lease;
+  private final @Nullable RowHold rows;
+
+  private Hold(Recipe recipe, Lease lease, long token) {
+    this.recipe = recipe;
     this.token = token;
+    this.lease = lease;
+    this.rows = null;
+  }
+
+  Hold(Recipe recipe, RowHold rows) {
+    this.recipe = recipe;
+    this.token = rows.token();
+    this.lease = null;
+    this.rows = rows;
+  }
+
+  /** Blocks until the lock is acquired. Returns empty on timeout. */
+  static Optional<Hold> await(Recipe recipe, ByteString value, Duration ttl, Duration wait) {
+    Lease.checkTtl(ttl);
+    long endNanos = Recipe.endOf(wait);
+    return RowLock.choose(
+        recipe,
+        lock -> lock.acquire(value, ttl, endNanos),
+        () -> queue(recipe, value, ttl, endNanos));
   }
 
   /** Joins the wait queue and blocks until this waiter is first. Returns empty on timeout. */
-  static Optional<Hold> await(Recipe recipe, ByteString value, Duration ttl, Duration wait) {
-    WaitingThread.checkMayBlock();
-    long endNanos = Recipe.endOf(wait);
+  private static Optional<Hold> queue(
+      Recipe recipe, ByteString value, Duration ttl, long endNanos) {
     Lease lease = Lease.keptAlive(recipe.caller(), recipe.name(), recipe.shard(), ttl);
     Optional<Hold> hold = Optional.empty();
     try (Waiters.View view = recipe.waiters().view(lease.shard())) {
@@ -45,7 +72,9 @@ public final class Hold implements AutoCloseable {
                   .caller()
                   .blocking()
                   .read(
-                      recipe.kind(), recipe.name(), sender -> turn(queue, lease, value, endNanos)));
+                      recipe.kind(),
+                      recipe.name(),
+                      sender -> turn(recipe, queue, lease, value, endNanos)));
       return hold;
     } finally {
       if (hold.isEmpty()) {
@@ -55,7 +84,7 @@ public final class Hold implements AutoCloseable {
   }
 
   private static CompletionStage<Optional<Hold>> turn(
-      WaitQueue queue, Lease lease, ByteString value, long endNanos) {
+      Recipe recipe, WaitQueue queue, Lease lease, ByteString value, long endNanos) {
     CompletableFuture<Boolean> checked = new CompletableFuture<>();
     CompletableFuture<WaitQueue.Members> turn =
         queue.awaitTurn(lease.id(), value, () -> checked.complete(true));
@@ -69,7 +98,8 @@ public final class Hold implements AutoCloseable {
                         .failAfter(Duration.ofNanos(endNanos - Ticker.system().nanos()), turn))));
     return RawFailures.repeatable(turn)
         .thenApply(
-            members -> Optional.of(new Hold(lease, members.first().orElseThrow().getCreated())))
+            members ->
+                Optional.of(new Hold(recipe, lease, members.first().orElseThrow().getCreated())))
         .exceptionallyCompose(
             failure ->
                 Futures.unwrap(failure) instanceof TimeoutException
@@ -91,22 +121,56 @@ public final class Hold implements AutoCloseable {
     return token;
   }
 
-  /** Returns false once the lease may have ended. Stop using the protected resource then. */
+  /** Returns false once the lock may have been lost. Stop using the protected resource then. */
   public boolean isHeld() {
-    return lease.isAlive();
+    return rows == null ? requireNonNull(lease).isAlive() : rows.isHeld();
   }
 
   /** Returns a stage that completes when {@link #isHeld} becomes false. Its callbacks may block. */
   public CompletionStage<Void> ended() {
-    return lease.ended();
+    return rows == null
+        ? requireNonNull(lease).ended()
+        : rows.ended().thenRunAsync(() -> {}, recipe.caller().threads()::executeNow);
   }
 
   /**
    * Releases the lock or leadership. If the cluster is unreachable, the release takes effect when
-   * the lease expires.
+   * the TTL has passed, at the latest.
    */
   @Override
   public void close() {
-    lease.close();
+    if (rows == null) {
+      requireNonNull(lease).close();
+      return;
+    }
+    CompletableFuture<?> released = rows.release();
+    if (Threads.mayBlock()) {
+      released.join();
+    }
+  }
+
+  Caller caller() {
+    return recipe.caller();
+  }
+
+  /** Returns the rows that a transaction can require. */
+  RowHold rows() {
+    if (rows == null) {
+      throw io.capstan.error.CapstanException.of(
+          io.capstan.error.Failure.OPERATION_UNSUPPORTED,
+          "cannot require %s, which has history; keep it in a STRONG keyspace without history"
+              .formatted(recipe.describe()));
+    }
+    return rows;
+  }
+
+  /** Returns the failure of a transaction that required this hold after it was lost. */
+  LockLostException lost() {
+    var cause =
+        io.capstan.error.CapstanException.of(
+            io.capstan.error.Failure.LEASE_UNKNOWN,
+            "%s with token %d was released or taken over, so nothing was written; acquire it again"
+                .formatted(recipe.describe(), token));
+    return new LockLostException(Transactions.VERB + ": " + cause.error().getMessage(), cause);
   }
 }

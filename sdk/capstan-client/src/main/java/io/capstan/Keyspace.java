@@ -146,7 +146,8 @@ public final class Keyspace<K, V> {
   }
 
   /**
-   * Returns the named distributed lock. Requires a keyspace with history.
+   * Returns the named distributed lock. Requires a STRONG keyspace. Only if that has no history can
+   * a transaction {@linkplain TransactionContext#require require} the lock.
    *
    * @param ttl how long a crashed or partitioned holder keeps the lock
    * @throws IllegalArgumentException if {@code name} is empty or contains a closing brace
@@ -157,7 +158,7 @@ public final class Keyspace<K, V> {
 
   /**
    * Returns the named leader election, whose candidates publish values of this keyspace's type.
-   * Requires a keyspace with history.
+   * Requires a STRONG keyspace.
    *
    * @param ttl how long a crashed or partitioned leader remains the leader
    * @throws IllegalArgumentException if {@code name} is empty or contains a closing brace

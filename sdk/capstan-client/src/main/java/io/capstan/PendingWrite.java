@@ -61,6 +61,12 @@ public final class PendingWrite {
                 .toCompletableFuture());
   }
 
+  /** Returns a replacement for this unused handle, which passes its outcome through a function. */
+  PendingWrite reviewedBy(Function<WriteOutcome, CompletableFuture<WriteOutcome>> review) {
+    return new PendingWrite(
+        request, callbacks, write, forget, limit -> attempt.apply(limit).thenCompose(review));
+  }
+
   /** Returns one caller's handle for an unanswered write that other calls may share. */
   static PendingWrite combined(
       String request, CombinedWrite.Unresolved share, Callbacks callbacks) {
@@ -107,7 +113,8 @@ public final class PendingWrite {
    * @throws OutcomeUnknownException if the outcome is still unknown. The exception has no {@link
    *     CapstanException#pendingWrite} if retrying can no longer reveal the outcome, for example
    *     because the client is closed
-   * @throws RefusedException if the write was not applied and never will be
+   * @throws RefusedException if the write was not applied and never will be. It is a {@link
+   *     LockLostException} if a lock that the transaction required is lost
    * @throws IllegalStateException if the write was {@linkplain #forget forgotten} while its outcome
    *     was unknown
    */

@@ -3,6 +3,7 @@ package io.capstan;
 import com.google.protobuf.ByteString;
 import io.capstan.client.ShardHistory;
 import io.capstan.internal.sdk.recipe.CatchUp;
+import io.capstan.internal.sdk.recipe.LockPollers;
 import io.capstan.internal.sdk.recipe.QueueClaims;
 import io.capstan.internal.sdk.recipe.Waiters;
 import io.capstan.internal.sdk.request.KeyText;
@@ -45,6 +46,15 @@ record Recipe(Caller caller, String name, String kind) {
 
   Waiters waiters() {
     return caller.sharing().recipes().waiters(caller.keyspace().name(), rows());
+  }
+
+  LockPollers pollers() {
+    return caller.sharing().recipes().pollers(caller.keyspace().name(), rows());
+  }
+
+  String describe() {
+    return "%s '%s' of keyspace '%s'"
+        .formatted(kind, KeyText.printed(name), caller.keyspace().name());
   }
 
   QueueClaims claims(Duration deadline) {

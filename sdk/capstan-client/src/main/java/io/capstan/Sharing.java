@@ -16,6 +16,7 @@ record Sharing(
     UpdateTurns turns,
     Loads loads,
     RecipeStates recipes,
+    io.capstan.client.Transactions transactions,
     io.capstan.client.Session session) {
   Sharing(CapstanClient client) {
     this(
@@ -23,11 +24,12 @@ record Sharing(
         new UpdateTurns(),
         new Loads(),
         new RecipeStates(),
+        client.transactions(),
         client.session());
   }
 
   Sharing in(Session other) {
-    return new Sharing(queues, turns, loads, recipes, other.raw());
+    return new Sharing(queues, turns, loads, recipes, transactions, other.raw());
   }
 
   /** Raises the floors of this view's session to those of the session that sent a request. */

@@ -2,6 +2,8 @@ package io.capstan;
 
 import com.google.protobuf.ByteString;
 import io.capstan.client.Value;
+import io.capstan.internal.sdk.recipe.LockRows;
+import io.capstan.internal.sdk.recipe.RowHold;
 import io.capstan.internal.sdk.request.KeyText;
 import io.capstan.runtime.Futures;
 import java.util.LinkedHashMap;
@@ -9,8 +11,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -20,9 +24,20 @@ import org.jspecify.annotations.Nullable;
 final class TransactionAdapter {
   private record EncodedKey(String keyspace, ByteString bytes) {}
 
+  /** The method {@code require} of either low-level context. */
+  interface Requirer {
+    void require(
+        String keyspace,
+        int incarnation,
+        byte[] key,
+        byte[] version,
+        Supplier<RuntimeException> failure);
+  }
+
   private final Transactions runner;
   private final Map<EncodedKey, Object> incremented = new ConcurrentHashMap<>();
   private final Set<String> written = ConcurrentHashMap.newKeySet();
+  private final Set<Hold> required = ConcurrentHashMap.newKeySet();
   private volatile @Nullable Throwable failedWrite;
 
   TransactionAdapter(Transactions runner) {
@@ -39,9 +54,58 @@ final class TransactionAdapter {
 
   /** Runs a write. Its failure, which a codec may cause, prevents the commit. */
   <K, V> void write(Keyspace<K, V> keyspace, Consumer<AsyncKeyspace<K, V>> write) {
+    essential(() -> write.accept(admit(keyspace)));
+    written.add(keyspace.name());
+  }
+
+  /** Adds a hold's check to the commit. A failure to do so prevents the commit. */
+  void require(Hold hold, Requirer raw) {
+    essential(
+        () -> {
+          runner.admit(hold);
+          RowHold held = hold.rows();
+          if (held.isReleased()) {
+            throw hold.lost();
+          }
+          LockRows rows = held.rows();
+          raw.require(
+              rows.keyspace(), rows.incarnation(), rows.holderKey(), held.version(), hold::lost);
+          required.add(hold);
+        });
+  }
+
+  /**
+   * Returns a settled outcome, or fails if the commit was not applied and a required hold is lost.
+   * The outcome names any one failed step, so this asks the cluster about each hold.
+   */
+  private CompletableFuture<WriteOutcome> unlessLost(WriteOutcome settled) {
+    if (settled.isApplied()) {
+      return CompletableFuture.completedFuture(settled);
+    }
+    return CompletableFuture.allOf(
+            required.stream()
+                .map(TransactionAdapter::failIfLost)
+                .toArray(CompletableFuture<?>[]::new))
+        .thenApply(current -> settled);
+  }
+
+  private static CompletableFuture<?> failIfLost(Hold hold) {
+    return hold.rows()
+        .isCurrent()
+        .exceptionally(unreachable -> true) // the next transaction finds out
+        .thenAccept(
+            current -> {
+              if (!current) {
+                throw hold.lost();
+              }
+            })
+        .toCompletableFuture();
+  }
+
+  /** Runs a call without which the transaction must not commit. */
+  private void essential(Runnable call) {
     try {
-      write.accept(admit(keyspace));
-      written.add(keyspace.name());
+      call.run();
     } catch (io.capstan.error.CapstanException e) {
       CapstanException failure = translate(e);
       failedWrite = failure;
@@ -82,7 +146,8 @@ final class TransactionAdapter {
 
   CapstanException translate(io.capstan.error.CapstanException failure) {
     if (!(failure instanceof io.capstan.client.OutOfBoundsException bound)) {
-      return Failures.of(failure, Transactions.VERB, runner.pendingWrite(failure));
+      return Failures.of(
+          failure, Transactions.VERB, runner.pendingWrite(failure, this::unlessLost));
     }
     Object key =
         incremented.getOrDefault(

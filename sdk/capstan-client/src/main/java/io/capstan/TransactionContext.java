@@ -145,6 +145,19 @@ public final class TransactionContext {
                 rows.name(), adapter.incrementedKey(rows, key), delta, bounds.raw(), ttl));
   }
 
+  /**
+   * Lets the transaction commit only if the lock or leadership has been neither released nor taken
+   * over, whatever the pauses and clocks. Otherwise the transaction fails with {@link
+   * LockLostException}, and is not retried. The commit makes the check, even without writes.
+   *
+   * @throws LockLostException if the hold is closed
+   * @throws RefusedException if the lock is in a keyspace with history
+   * @throws IllegalArgumentException if another client acquired the hold
+   */
+  public void require(Hold hold) {
+    adapter.require(hold, raw::require);
+  }
+
   Set<String> writtenKeyspaces() {
     return adapter.writtenKeyspaces();
   }

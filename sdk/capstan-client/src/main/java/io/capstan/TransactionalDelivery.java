@@ -58,6 +58,8 @@ final class TransactionalDelivery<K, V> implements ConsumerDelivery {
       } else {
         progress.invalidate();
       }
+    } catch (LockLostException e) {
+      throw e; // no change is at fault, and a smaller batch would fail too
     } catch (Throwable e) {
       boolean refused = e instanceof RefusedException;
       if (attempted > 0) {

@@ -69,6 +69,7 @@ public final class Transactions {
    * @throws UnavailableException if conflicts or an outage last until the deadline; nothing is
    *     written
    * @throws OutOfBoundsException if the reads were consistent, but an increment violates its bounds
+   * @throws LockLostException if a required lock was released or taken over; nothing is written
    * @throws RefusedException if a limit is exceeded or a keyspace is unsupported; nothing is
    *     written
    * @throws OutcomeUnknownException if the transaction may have committed; settle its {@link
@@ -201,13 +202,28 @@ public final class Transactions {
         .orElse(raw);
   }
 
-  /** Returns the handle of a commit whose outcome is unknown, or null for any other failure. */
-  @Nullable PendingWrite pendingWrite(io.capstan.error.CapstanException failure) {
+  /**
+   * Returns the handle of a commit whose outcome is unknown, or null for any other failure.
+   *
+   * @param review returns the outcome to report for the one that was settled
+   */
+  @Nullable PendingWrite pendingWrite(
+      io.capstan.error.CapstanException failure,
+      Function<WriteOutcome, CompletableFuture<WriteOutcome>> review) {
     UnknownWrite write = Failures.unknownWrite(failure);
     // A retry uses the keyspace in the original request.
     return write == null
         ? null
-        : PendingWrite.unanswered(VERB, write, client.keyspaceAsync(""), callbacks);
+        : PendingWrite.unanswered(VERB, write, client.keyspaceAsync(""), callbacks)
+            .reviewedBy(review);
+  }
+
+  /** Checks that this runner's client acquired the hold, which is thus in the same cluster. */
+  void admit(Hold hold) {
+    if (!hold.caller().guard().equals(guard)) {
+      throw new IllegalArgumentException(
+          "the hold comes from another client; acquire it with the client that runs the transaction");
+    }
   }
 
   /** Returns a keyspace's codecs, after checking that it has this runner's client and session. */

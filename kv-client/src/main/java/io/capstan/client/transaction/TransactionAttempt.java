@@ -2,6 +2,7 @@ package io.capstan.client.transaction;
 
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
+import com.google.protobuf.ByteString;
 import io.capstan.client.transaction.TransactionReads.Read;
 import io.capstan.error.CapstanException;
 import io.capstan.protocol.Feature;
@@ -27,6 +28,7 @@ public final class TransactionAttempt {
   private final TransactionCalls calls;
   private final TransactionReads reads;
   private final TransactionBuffer buffer;
+  private final Requirements requirements = new Requirements();
 
   /** The writes whose keyspace or feature was not yet known to be available. */
   private final List<CompletableFuture<?>> admissions = new ArrayList<>();
@@ -139,6 +141,24 @@ public final class TransactionAttempt {
     }
   }
 
+  /** Makes the commit fail with {@code failure} unless a row has the version. Sends nothing. */
+  public synchronized void require(
+      String keyspace,
+      int incarnation,
+      byte[] key,
+      byte[] version,
+      Supplier<RuntimeException> failure) {
+    requireOpen();
+    try {
+      requirements.add(
+          TransactionKey.of(keyspace, key),
+          new Requirements.Required(incarnation, ByteString.copyFrom(version), failure));
+    } catch (RuntimeException e) {
+      preventCommit(e);
+      throw e;
+    }
+  }
+
   public synchronized void preventCommit(Throwable cause) {
     failedCall = cause;
   }
@@ -156,9 +176,28 @@ public final class TransactionAttempt {
   /** Commits an attempt that has ended and is complete. Returns empty unless it conflicted. */
   public CompletableFuture<Optional<TransactionConflict>> commit(
       @Nullable TransactionKey contended) {
-    if (!hasWrites()) {
-      return validate();
+    if (requirements.isEmpty()) {
+      return hasWrites() ? commitWrites(contended) : validate();
     }
+    requirements.requireUnused(lockSet());
+    return requirements
+        .admit(calls)
+        .thenCompose(admitted -> hasWrites() ? commitWrites(contended) : validateAndCheck())
+        .thenApply(requirements::enforce);
+  }
+
+  /** Checks the requirements last. A version that is current then was current during the reads. */
+  private CompletableFuture<Optional<TransactionConflict>> validateAndCheck() {
+    return validate()
+        .thenCompose(
+            conflict ->
+                conflict.isPresent()
+                    ? completedFuture(conflict)
+                    : calls.execute(requirements.addedTo(List.of()), null));
+  }
+
+  private CompletableFuture<Optional<TransactionConflict>> commitWrites(
+      @Nullable TransactionKey contended) {
     return CompletableFuture.allOf(locked(() -> admissions.toArray(CompletableFuture<?>[]::new)))
         .thenCompose(admitted -> fetch(locked(buffer::missingForCommit)))
         .thenCompose(fetched -> sendCommit(contended));
@@ -168,7 +207,7 @@ public final class TransactionAttempt {
       @Nullable TransactionKey contended) {
     List<Transact.Step> steps;
     try {
-      steps = locked(buffer::commitSteps);
+      steps = requirements.addedTo(locked(buffer::commitSteps));
     } catch (CapstanException failedIncrement) {
       return validate()
           .thenApply(conflict -> Optional.of(conflict.orElseThrow(() -> failedIncrement)));

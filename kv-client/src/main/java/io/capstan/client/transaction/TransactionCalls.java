@@ -320,7 +320,7 @@ public final class TransactionCalls {
     return new Request(operation, header, view -> view.targetOf(keyspace, key), nanos, session);
   }
 
-  private int incarnation(String admitted) {
+  int incarnation(String admitted) {
     return Objects.requireNonNull(incarnations.get(admitted));
   }
 }

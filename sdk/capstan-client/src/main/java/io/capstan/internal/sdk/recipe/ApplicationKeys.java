@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 import io.capstan.client.KeyFilter;
 import io.capstan.v1.Change;
 import java.util.List;
+import java.util.Set;
 import java.util.function.Function;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -11,12 +12,15 @@ import java.util.regex.Pattern;
 /**
  * The keys that scans and watches deliver: all but those of a recipe's rows. An application may
  * itself use a key such as {@code {loan}rate}, so such a key is omitted only if the codec cannot
- * decode it. The key of a rate limiter's buckets is reserved.
+ * decode it. The keys of a rate limiter's buckets, and of a lock or election without history, are
+ * reserved.
  */
 public record ApplicationKeys(Function<byte[], ?> decoder) implements KeyFilter {
   private static final Pattern RECIPE =
       Pattern.compile(
           "\\{[^}]++}(rate/buckets|rate|queue|(?:lock|election|queue)/.*)", Pattern.DOTALL);
+  private static final Set<String> RESERVED =
+      Set.of("rate/buckets", "lock/holder", "lock/alive", "election/holder", "election/alive");
 
   @Override
   public boolean matches(ByteString key) {
@@ -24,7 +28,7 @@ public record ApplicationKeys(Function<byte[], ?> decoder) implements KeyFilter 
       return true;
     }
     Matcher recipe = RECIPE.matcher(key.toStringUtf8());
-    return !recipe.matches() || (!recipe.group(1).equals("rate/buckets") && canDecode(key));
+    return !recipe.matches() || (!RESERVED.contains(recipe.group(1)) && canDecode(key));
   }
 
   private boolean canDecode(ByteString key) {

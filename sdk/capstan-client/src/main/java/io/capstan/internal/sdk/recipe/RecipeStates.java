@@ -19,6 +19,7 @@ public final class RecipeStates {
   // Guarded by this. The least recently used state comes first.
   private final Map<Object, QueueClaims> queues = new LinkedHashMap<>(16, 0.75f, true);
   private final Map<Object, Waiters> locks = new LinkedHashMap<>(16, 0.75f, true);
+  private final Map<Object, LockPollers> pollers = new LinkedHashMap<>(16, 0.75f, true);
 
   /** Returns the state for workers that can share requests: those of one session and deadline. */
   public QueueClaims claims(String keyspace, KeyRange rows, Duration deadline, Session session) {
@@ -27,6 +28,10 @@ public final class RecipeStates {
 
   public Waiters waiters(String keyspace, KeyRange rows) {
     return get(locks, List.of(keyspace, rows), () -> new Waiters(rows));
+  }
+
+  public LockPollers pollers(String keyspace, KeyRange rows) {
+    return get(pollers, List.of(keyspace, rows), LockPollers::new);
   }
 
   private synchronized <T> T get(Map<Object, T> states, Object key, Supplier<T> create) {
