@@ -146,6 +146,11 @@ public record Harness(
   private List<Lane> lanes(Plan plan, Target target, Workload workload, Faults faults) {
     plan.steps().forEach(step -> faults.require(step.fault(), step.on()));
     List<Lane> lanes = lanes(plan, target, workload);
+    if (plan.lanes().isEmpty() && lanes.stream().anyMatch(Lane::drivesLibrary)) {
+      throw new IllegalArgumentException(
+          "the workload %s needs --lanes, such as python,python-asyncio,typescript,java"
+              .formatted(workload.name()));
+    }
     if (lanes.isEmpty()) {
       throw new IllegalArgumentException(
           "the workload %s cannot be run on any lane of %s"

@@ -87,7 +87,7 @@ final class Load {
 
   private void run(int client) {
     long seed = plan.seed() * 1_000_003 + client * 31L + lane.name().hashCode();
-    Workload.Requests requests = workload.requests(client, nodes, Randoms.seeded(seed));
+    Workload.Requests requests = workload.on(lane).requests(client, nodes, Randoms.seeded(seed));
     Pace pace = new Pace(recorder::nanos, plan, Randoms.seeded(~seed));
     while (driver.isRunning()) {
       runProcess(requests, pace);

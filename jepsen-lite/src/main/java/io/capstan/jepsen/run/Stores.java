@@ -169,7 +169,9 @@ public record Stores(ServerJvm jvm, Map<String, String> settings, Duration timeo
           "%d nodes exceed the limit of %d: every node must hold a replica of all data"
               .formatted(plan.nodes(), REPLICAS_MAX));
     }
-    if (plan.target().equals(EtcdTarget.NAME)) {
+    if (plan.target().equals(CapstanTarget.NAME)) {
+      CapstanTarget.requireLibraries(plan.lanes());
+    } else {
       EtcdTarget.requireNetwork(plan.backend());
       EtcdTarget.unavailableReason()
           .ifPresent(

@@ -101,7 +101,7 @@ final class WarmUp {
   }
 
   private void runClient(Lane lane, int client, List<String> nodes) {
-    Workload.Requests requests = workload.requests(client, nodes, Randoms.seeded(client));
+    Workload.Requests requests = workload.on(lane).requests(client, nodes, Randoms.seeded(client));
     try (StoreClient store = target.client(lane)) {
       while (driver.isRunning()) {
         Request next = requests.next();

@@ -45,7 +45,7 @@ record Composed(Components components, Shape shape) implements Workload {
 
   @Override
   public boolean suits(Lane lane) {
-    return components.fits().test(lane);
+    return !lane.drivesLibrary() && components.fits().test(lane);
   }
 
   @Override

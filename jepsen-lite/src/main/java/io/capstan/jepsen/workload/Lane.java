@@ -207,6 +207,11 @@ public record Lane(
     return name.equals(STRONG) && levels.containsAll(LEVELS);
   }
 
+  /** Returns true if the clients run in a subprocess, which knows only the libraries' workloads. */
+  public boolean drivesLibrary() {
+    return name.matches("(python|typescript|java)(-.*)?");
+  }
+
   boolean supportsCounters() {
     return conditional || merges;
   }

@@ -41,7 +41,7 @@ final class RangeJudge {
         Map.of(
             Guarantee.CONSTANT_TOTAL,
                 coverage.qualify(totals.verdict(Guarantee.CONSTANT_TOTAL).orElseThrow()),
-            Guarantee.NO_LOST_WRITES, checkBalances(operations)),
+            Guarantee.NO_LOST_WRITES, checkBalances(operations, RangeRequests.READ_BALANCES)),
         List.of(),
         Optional.empty(),
         totals.anomalies());
@@ -96,14 +96,14 @@ final class RangeJudge {
   }
 
   /** Finds transfers that were lost or applied twice as a whole, which preserves the total. */
-  private static Verdict checkBalances(List<Operation> operations) {
+  static Verdict checkBalances(List<Operation> operations, String readVerb) {
     Map<String, List<Operation>> transfers =
         byKey(
             operations,
             one -> BankChecker.isTransfer(one.invoke()) && one.end().type() != Event.Type.FAIL);
     Tally balances = new Tally("balances");
     for (Operation read : operations) {
-      if (is(RangeRequests.READ_BALANCES, read) && read.acknowledged()) {
+      if (is(readVerb, read) && read.acknowledged()) {
         Map<String, Interval> changes =
             changes(read, transfers.getOrDefault(read.invoke().key(), List.of()));
         BankChecker.balances(read)

@@ -20,8 +20,8 @@ import org.jspecify.annotations.Nullable;
  *   <li>{@code read-all} key: reads those rows in one batch. Returns their common value, or null if
  *       they are absent. If they differ, returns all values as {@code [a b]}, which matches no
  *       write.
- *   <li>The operations of {@link Coordination}, {@link TransactionRequests} and {@link
- *       RangeRequests}.
+ *   <li>The operations of {@link Coordination}, {@link TransactionRequests}, {@link RangeRequests}
+ *       and {@link LibraryRequests}.
  * </ul>
  *
  * <p>A collection or counter that was never modified may be read as null, or as {@code []} or

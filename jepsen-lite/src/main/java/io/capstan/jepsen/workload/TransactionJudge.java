@@ -102,7 +102,7 @@ final class TransactionJudge {
     }
     long commits =
         acknowledged(history)
-            .filter(end -> end.receipt().equals(TransactionRequests.CROSS_SHARD))
+            .filter(end -> end.receipt().startsWith(TransactionRequests.CROSS_SHARD))
             .count();
     return commits < CROSS_SHARD_MIN
         ? new Verdict(

@@ -36,7 +36,7 @@ public final class TransactionRequests implements Workload.Requests {
   static final List<String> ROWS = List.of("a0", "a1", "a2", "b0", "b1", "b2");
   static final List<String> ROWS_OF_ONE_KEYSPACE = List.of("a0", "a1", "a2", "a3", "a4", "a5");
   static final Shape SHAPE = new Shape(1, 500, 0.4);
-  private static final String BANK = "bank-";
+  static final String BANK = "bank-";
 
   private final Client client;
   private final boolean bank;

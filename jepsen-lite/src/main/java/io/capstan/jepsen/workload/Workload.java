@@ -15,6 +15,11 @@ public interface Workload {
   /** Returns true if the lane supports the workload's operations, such as conditional writes. */
   boolean suits(Lane lane);
 
+  /** Returns the part of this workload that runs on a lane, which is usually all of it. */
+  default Workload on(Lane lane) {
+    return this;
+  }
+
   /**
    * Returns one client's requests, which are deterministic for given arguments. The stream outlives
    * logical processes: after an indeterminate outcome, the client continues it under a new process

@@ -133,7 +133,8 @@ public final class Workloads {
   }
 
   private static Stream<Workload> transactional() {
-    return Stream.concat(TransactionWorkload.ALL.stream(), RangeWorkload.ALL.stream());
+    return Stream.of(TransactionWorkload.ALL, RangeWorkload.ALL, LibraryWorkload.ALL)
+        .flatMap(List::stream);
   }
 
   private static List<Workload> others(Shape shape) {

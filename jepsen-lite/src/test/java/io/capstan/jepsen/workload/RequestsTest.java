@@ -134,7 +134,7 @@ class RequestsTest {
         "workload \"registre\" is not one of register, cas, set, counter, append, session,"
             + " session-keys, delete, batch, mixed, session-set, session-counter, cas-counter,"
             + " watch, lock, lock-unfenced, lease, coordination, bank, list-append, transactions,"
-            + " bank-scan, orders, list-scan, ranges",
+            + " bank-scan, orders, list-scan, ranges, guarded, libraries",
         refusal.getMessage());
   }
 

@@ -97,6 +97,13 @@ final class CapstanLanes {
           variant("seed-strong", "strong", "through a seed"),
           variant("seed-eventual-session", "eventual-session", "through a seed"));
 
+  /** The lanes that drive a client library as a subprocess. */
+  private static final List<Row> OF_LIBRARIES =
+      Stream.of(Library.values())
+          .flatMap(Library::lanes)
+          .map(name -> variant(name, "strong", "client library"))
+          .toList();
+
   /**
    * The client configuration of a lane.
    *
@@ -127,7 +134,8 @@ final class CapstanLanes {
   }
 
   static boolean usesHttpApi(String lane) {
-    return OF_HTTP_API.stream().anyMatch(row -> row.lane().name().equals(lane));
+    return OF_HTTP_API.stream().anyMatch(row -> row.lane().name().equals(lane))
+        || Library.of(lane).filter(library -> library != Library.JAVA).isPresent();
   }
 
   static boolean usesOneSeed(String lane) {
@@ -139,7 +147,8 @@ final class CapstanLanes {
   }
 
   private static Stream<Row> rows() {
-    return Stream.of(ROWS, REGIONAL, OF_HTTP_API, THROUGH_A_SEED).flatMap(List::stream);
+    return Stream.of(ROWS, REGIONAL, OF_HTTP_API, THROUGH_A_SEED, OF_LIBRARIES)
+        .flatMap(List::stream);
   }
 
   private static Row named(String name, Stream<Row> rows) {

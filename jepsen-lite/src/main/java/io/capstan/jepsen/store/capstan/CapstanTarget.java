@@ -111,6 +111,7 @@ public final class CapstanTarget implements Target {
   private final HttpClient http = HttpClient.newHttpClient();
   private final Map<String, ChannelFactory> channelsBeside = new ConcurrentHashMap<>();
   private final Set<Integer> shardStarts = ConcurrentHashMap.newKeySet();
+  private final Map<String, Driver> drivers = new ConcurrentHashMap<>();
   private final ClusterProbe probe;
   private final TransactionProbe transactions;
 
@@ -261,11 +262,28 @@ public final class CapstanTarget implements Target {
     return lanes.stream().anyMatch(CapstanLanes::usesHttpApi);
   }
 
-  /** Returns true if the lane's clients use other nodes when their own is faulty. */
+  /**
+   * Checks that the client libraries which these lanes drive are installed.
+   *
+   * @throws IllegalArgumentException if one is missing
+   */
+  public static void requireLibraries(List<String> lanes) {
+    lanes.stream()
+        .flatMap(lane -> Library.of(lane).stream())
+        .distinct()
+        .forEach(Library::requireInstalled);
+  }
+
+  /** Returns true if the lane's clients are held to using other nodes when their own is faulty. */
   public static boolean failsOver(Lane lane) {
     return !CapstanLanes.usesEtcdApi(lane.name())
+        && !lane.drivesLibrary()
         && !CapstanLanes.usesHttpApi(lane.name())
         && !CapstanLanes.usesOneSeed(lane.name());
+  }
+
+  private String clientAddress(String node) {
+    return network.hostOf(node) + ":" + cluster.node(node).plan().ports().client();
   }
 
   private String adminAddress(String node) {
@@ -289,6 +307,10 @@ public final class CapstanTarget implements Target {
     if (CapstanLanes.usesEtcdApi(lane.name())) {
       return etcdApi().client(lane, timeout, Ticker.system());
     }
+    Optional<Library> library = Library.of(lane.name());
+    if (library.isPresent()) {
+      return libraryClient(library.get(), lane.name());
+    }
     CapstanLanes.Row row = CapstanLanes.of(lane);
     ensureKeyspace(row.keyspace());
     if (CapstanLanes.usesHttpApi(lane.name())) {
@@ -302,6 +324,16 @@ public final class CapstanTarget implements Target {
         shared ? sharedClients.computeIfAbsent(lane.name(), this::newPool) : newPool(lane.name());
     return new CapstanStoreClient(
         row, timeout, Ticker.system(), clients, /* ownsClients= */ !shared, transactions);
+  }
+
+  private StoreClient libraryClient(Library library, String lane) {
+    return new LibraryStoreClient(
+            drivers.computeIfAbsent(lane, added -> Driver.start(library)),
+            lane,
+            nodes().stream().map(Node::id).toList(),
+            library == Library.JAVA ? this::clientAddress : this::adminAddress,
+            transactions)
+        .open(library, timeout);
   }
 
   private ClientPool newPool(String lane) {
@@ -337,8 +369,7 @@ public final class CapstanTarget implements Target {
 
   /** Creates a client that reaches all nodes through one. */
   private CapstanClient confinedClient(String node, CapstanClient.Builder builder) {
-    String seed = network.hostOf(node) + ":" + cluster.node(node).plan().ports().client();
-    return builder.seeds(seed).seedsOnly().deadline(timeout).build();
+    return builder.seeds(clientAddress(node)).seedsOnly().deadline(timeout).build();
   }
 
   /** Creates a client that prefers the node and reaches the others through that node's links. */
@@ -489,6 +520,7 @@ public final class CapstanTarget implements Target {
     if (etcdApi != null) {
       etcdApi.close();
     }
+    drivers.values().forEach(Driver::close);
     adminClient.close();
     sharedClients.values().forEach(ClientPool::close);
     channelsBeside.values().forEach(ChannelFactory::close);

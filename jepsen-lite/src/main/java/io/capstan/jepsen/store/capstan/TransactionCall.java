@@ -278,7 +278,7 @@ record TransactionCall(
     return probe.spansShards(keys(written)) ? TransactionRequests.CROSS_SHARD : "";
   }
 
-  private static String keyspace(String row) {
+  static String keyspace(String row) {
     return row.startsWith("a") ? "strong" : TransactionProbe.SECOND_KEYSPACE;
   }
 
