@@ -43,7 +43,7 @@ public enum KeyspaceOption {
           .labels("history %s", "history of %s")
           .help(
               "Retains past changes for a duration, for N revisions, or forever. This"
-                  + " enables watches, leases, locks and queues, but rules out TTLs, shard splits,"
+                  + " enables watches, leases and queues, but rules out TTLs, shard splits,"
                   + " and transactions with begin or client.transact. If you need only watches,"
                   + " use --feed. STRONG keyspaces only; permanent.")),
   SIBLINGS(

@@ -142,9 +142,8 @@ public final class KeyspaceSpec {
   }
 
   /**
-   * Retains changes for a duration, which enables watches, leases, locks and queues. Such a
-   * keyspace supports neither {@link Capstan#transact} nor TTLs, and is {@link #pinned}. STRONG
-   * only.
+   * Retains changes for a duration, which enables watches, leases and queues. Such a keyspace
+   * supports neither {@link Capstan#transact} nor TTLs, and is {@link #pinned}. STRONG only.
    */
   public KeyspaceSpec history(Duration retention) {
     return withHistory(

@@ -39,8 +39,23 @@ record RowLock(Recipe recipe, LockRows rows) {
   /** Returns the lock, or empty if the keyspace has history. */
   private static Optional<RowLock> of(Recipe recipe) {
     return awaitUnreported(
-        recipe,
-        () -> recipe.caller().keyspace().described().thenApply(described -> of(recipe, described)));
+        recipe, () -> describe(recipe).thenApply(described -> of(recipe, described)));
+  }
+
+  /** Confirms a cached description that rules locks out, with a read that refreshes an old one. */
+  private static CompletionStage<Optional<io.capstan.v1.Keyspace>> describe(Recipe recipe) {
+    var keyspace = recipe.caller().keyspace();
+    return keyspace
+        .described()
+        .thenCompose(
+            cached ->
+                cached.isEmpty() || cached.get().getMode() != Mode.MODE_EVENTUAL
+                    ? CompletableFuture.completedStage(cached)
+                    : keyspace
+                        .boundTo(cached.get().getIncarnation())
+                        .get(recipe.key().toByteArray())
+                        .handle((row, failure) -> true)
+                        .thenCompose(asked -> keyspace.described()));
   }
 
   private static Optional<RowLock> of(Recipe recipe, Optional<io.capstan.v1.Keyspace> described) {

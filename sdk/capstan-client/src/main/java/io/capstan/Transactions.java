@@ -116,6 +116,8 @@ public final class Transactions {
           });
     } catch (io.capstan.error.CapstanException e) {
       throw Objects.requireNonNull(latest.get()).translate(e);
+    } catch (LockLostException e) {
+      throw e.withCallerStack(); // a network thread may have created it
     }
   }
 

@@ -1,6 +1,7 @@
 package io.capstan;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.capstan.client.CapstanClient;
 import io.capstan.runtime.Threads;
@@ -120,6 +121,24 @@ class TransactClusterTest {
               return tx.scan(accounts, "reader").stream().map(Entry::value).toList();
             });
     assertEquals(Collections.nCopies(40, 1L), seen);
+  }
+
+  @Test
+  void holdsSurviveASplitAndLaterTokensAreHigher() {
+    List<FencedLock> locks =
+        IntStream.range(0, 30)
+            .mapToObj(i -> accounts.lock("split" + i, Duration.ofHours(1)))
+            .toList();
+    List<Hold> holds = locks.stream().map(FencedLock::acquire).toList();
+    split(2);
+
+    client.transact(tx -> holds.forEach(tx::require));
+    for (int i = 0; i < locks.size(); i++) {
+      holds.get(i).close();
+      try (Hold next = locks.get(i).tryAcquire(Duration.ZERO).orElseThrow()) {
+        assertTrue(next.token() > holds.get(i).token());
+      }
+    }
   }
 
   private static void fill(String prefix, long value) {

@@ -40,7 +40,7 @@ public final class HistoryWrites {
     if (needed && !keyspace.hasHistory()) {
       throw CapstanException.of(
           Failure.OPERATION_UNSUPPORTED,
-          "keyspace '%s' keeps no history, which leases, locks, queues, revision-based transactions and watches without a change feed need; use a separate keyspace for them, because history rules out client.transact, TTLs and splits: kv keyspace create NAME --history 10m%s"
+          "keyspace '%s' keeps no history, which leases, queues, revision-based transactions and watches without a change feed need; use a separate keyspace for them, because history rules out client.transact, TTLs and splits: kv keyspace create NAME --history 10m%s"
               .formatted(
                   keyspace.getName(), operation.hasHistoryWrite() ? "" : feedAdvice(keyspace)));
     }
