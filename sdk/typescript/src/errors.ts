@@ -1,0 +1,71 @@
+import type { CallOptions } from "./options.js";
+
+/** A failed call. Invalid arguments throw `TypeError` or `RangeError` instead. */
+export class CapstanError extends Error {
+  override name = "CapstanError";
+  /** A code from the manual's error reference, or `CONDITION_FAILED`, `LOCK_LOST` or `CODEC`. */
+  readonly code: string;
+
+  constructor(code: string, message: string, options?: ErrorOptions) {
+    super(message, options);
+    this.code = code;
+  }
+}
+
+/** A call that had no effect, and never will. */
+export class RefusedError extends CapstanError {
+  override name = "RefusedError";
+  /** The position of the batch's write whose condition failed. */
+  index: number | undefined;
+}
+
+/** A transaction that wrote nothing, because a lock that it requires was released or taken over. */
+export class LockLostError extends CapstanError {
+  override name = "LockLostError";
+
+  constructor(message: string) {
+    super("LOCK_LOST", message);
+  }
+}
+
+/** A write that may have been applied, or may still be. Settle it instead of calling again. */
+export class OutcomeUnknownError<T = unknown> extends CapstanError {
+  override name = "OutcomeUnknownError";
+  readonly #settle: (options?: CallOptions) => Promise<T>;
+
+  /** @internal */
+  constructor(code: string, message: string, cause: unknown, settle: (options?: CallOptions) => Promise<T>) {
+    super(code, message, { cause });
+    this.#settle = settle;
+  }
+
+  /**
+   * Resends the write under its original identity, so that it is applied at most once, and returns
+   * what the call would have returned. A final result is remembered. Settle within 55 minutes in a
+   * STRONG keyspace, and within 35 seconds in an EVENTUAL one.
+   *
+   * @throws OutcomeUnknownError if the outcome is still unknown
+   * @throws RefusedError or LockLostError if the write was not applied and never will be
+   */
+  settle(options?: CallOptions): Promise<T> {
+    return this.#settle(options);
+  }
+}
+
+/** @internal */
+export function hasCode(error: unknown, ...codes: string[]): error is CapstanError {
+  return error instanceof CapstanError && codes.includes(error.code);
+}
+
+/** @internal Returns true if the cluster could not serve a call, but may do so later. */
+export function isOutage(error: unknown): boolean {
+  return hasCode(error, "UNAVAILABLE", "OVERLOADED", "DEADLINE_EXCEEDED");
+}
+
+/** @internal */
+export function messageOf(error: unknown): string {
+  return error instanceof Error ? error.message : String(error);
+}
+
+/** @internal */
+export function ignore(): void {}
