@@ -268,6 +268,10 @@
                   <shadedPattern>io.capstan.internal.version</shadedPattern>
                 </relocation>
                 <relocation>
+                  <pattern>io.capstan.consumer</pattern>
+                  <shadedPattern>io.capstan.internal.consumer</shadedPattern>
+                </relocation>
+                <relocation>
                   <pattern>io.capstan.watch</pattern>
                   <shadedPattern>io.capstan.internal.watch</shadedPattern>
                 </relocation>

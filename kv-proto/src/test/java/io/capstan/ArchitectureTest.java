@@ -24,6 +24,7 @@ class ArchitectureTest extends ModuleRules {
     "io.capstan.ring",
     "io.capstan.version",
     "io.capstan.watch",
+    "io.capstan.consumer",
     "io.capstan.protocol",
     "io.capstan.session",
     "io.capstan.error",

@@ -174,8 +174,8 @@ public enum Feature {
       "A call that takes a snapshot and times out can leave it held until its lifetime ends, or until `kv admin snapshot release`."),
   HTTP_CLIENT_LIBRARIES(
       11,
-      "merging session tokens or naming an incarnation over HTTP",
-      "HTTP requests with several session tokens or an incarnation are refused, and so is `POST /v1/session`. The Python and TypeScript libraries send a session's calls one at a time, and can apply a retried write again if its keyspace was replaced.");
+      "merging session tokens, naming an incarnation or running a consumer over HTTP",
+      "HTTP requests with several session tokens or an incarnation are refused, and so are `POST /v1/session` and named consumers over HTTP. The Python and TypeScript libraries send a session's calls one at a time, and can apply a retried write again if its keyspace was replaced.");
 
   /** The latest metadata format, in which new clusters start. */
   public static final byte LATEST_FORMAT = 11;

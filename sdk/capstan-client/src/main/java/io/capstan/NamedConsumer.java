@@ -2,11 +2,11 @@ package io.capstan;
 
 import com.google.protobuf.ByteString;
 import io.capstan.client.consumer.ConsumerFeed;
-import io.capstan.client.consumer.ConsumerState;
 import io.capstan.client.consumer.ConsumerStore;
 import io.capstan.client.consumer.DeadLetter;
 import io.capstan.client.consumer.StartPosition;
 import io.capstan.client.retry.UnknownWrite;
+import io.capstan.consumer.ConsumerState;
 import io.capstan.internal.sdk.callback.WaitingThread;
 import io.capstan.internal.sdk.consumer.AtLeastOnceDelivery;
 import io.capstan.internal.sdk.consumer.ConsumerDelivery;

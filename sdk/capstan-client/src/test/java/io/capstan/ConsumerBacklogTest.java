@@ -8,10 +8,10 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.protobuf.ByteString;
-import io.capstan.client.consumer.ConsumerId;
 import io.capstan.client.consumer.ConsumerStore;
 import io.capstan.client.consumer.Rebinding;
 import io.capstan.client.routing.ClusterView;
+import io.capstan.consumer.ConsumerId;
 import io.capstan.ring.KeyRanges;
 import io.capstan.ring.ShardLayout;
 import io.capstan.server.testing.Await;

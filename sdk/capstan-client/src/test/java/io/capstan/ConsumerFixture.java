@@ -3,9 +3,9 @@ package io.capstan;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.capstan.client.CapstanClient;
-import io.capstan.client.consumer.ConsumerId;
-import io.capstan.client.consumer.ConsumerState;
 import io.capstan.client.consumer.ConsumerStore;
+import io.capstan.consumer.ConsumerId;
+import io.capstan.consumer.ConsumerState;
 import io.capstan.observe.MicrometerListener;
 import io.capstan.server.testing.Await;
 import io.micrometer.core.instrument.MeterRegistry;

@@ -5,9 +5,9 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
-import io.capstan.client.consumer.ConsumerId;
-import io.capstan.client.consumer.ConsumerState;
 import io.capstan.client.consumer.ConsumerStore;
+import io.capstan.consumer.ConsumerId;
+import io.capstan.consumer.ConsumerState;
 import io.capstan.ring.SliceRanges;
 import io.capstan.server.testing.Await;
 import io.capstan.server.testing.TestNode;

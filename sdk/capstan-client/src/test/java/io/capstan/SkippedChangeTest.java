@@ -5,7 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.capstan.client.consumer.FailedChange;
+import io.capstan.consumer.FailedChange;
 import io.capstan.server.testing.Await;
 import io.capstan.server.testing.TestNode;
 import java.time.Duration;

@@ -4,12 +4,12 @@ import static io.capstan.backup.Calls.await;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.capstan.client.CapstanClient;
-import io.capstan.client.consumer.Backlog;
 import io.capstan.client.consumer.ConsumerFeed;
-import io.capstan.client.consumer.ConsumerId;
-import io.capstan.client.consumer.ConsumerState;
 import io.capstan.client.consumer.ConsumerStore;
 import io.capstan.client.consumer.StartPosition;
+import io.capstan.consumer.Backlog;
+import io.capstan.consumer.ConsumerId;
+import io.capstan.consumer.ConsumerState;
 import io.capstan.ring.SliceRanges;
 import io.capstan.ring.Token;
 import io.capstan.v1.Change;

@@ -6,14 +6,14 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.capstan.client.CapstanClient;
 import io.capstan.client.Feed;
-import io.capstan.client.consumer.Assignment;
-import io.capstan.client.consumer.ConsumerId;
 import io.capstan.client.consumer.ConsumerStore;
-import io.capstan.client.consumer.FailedChange;
 import io.capstan.client.consumer.StartPosition;
 import io.capstan.client.shell.Kv;
 import io.capstan.client.shell.Output;
 import io.capstan.client.shell.Terminal;
+import io.capstan.consumer.Assignment;
+import io.capstan.consumer.ConsumerId;
+import io.capstan.consumer.FailedChange;
 import io.capstan.ring.KeyRanges;
 import io.capstan.v1.Change;
 import io.capstan.v1.ReadChanges;

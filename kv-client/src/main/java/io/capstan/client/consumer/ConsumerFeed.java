@@ -3,15 +3,17 @@ package io.capstan.client.consumer;
 import io.capstan.client.AsyncKeyspace;
 import io.capstan.client.CapstanClient;
 import io.capstan.client.Feed;
+import io.capstan.consumer.Backlog;
+import io.capstan.consumer.ConsumerCursors;
+import io.capstan.consumer.ConsumerGaps;
+import io.capstan.consumer.ConsumerId;
+import io.capstan.consumer.ConsumerState;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
-import io.capstan.protocol.FeedOptions;
-import io.capstan.ring.FeedPositions;
 import io.capstan.v1.Change;
 import io.capstan.v1.ChangesResult;
 import io.capstan.v1.ConsumerRecord;
 import io.capstan.v1.FeedBookmark;
-import io.capstan.v1.FeedCursor;
 import io.capstan.v1.FeedRead;
 import io.capstan.v1.KeyRange;
 import io.capstan.v1.ReadChanges;
@@ -19,7 +21,6 @@ import io.capstan.watch.FeedBookmarks;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.List;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
@@ -28,12 +29,6 @@ import java.util.concurrent.Flow;
 /** The change feed to which a consumer's bookmarks belong. Immutable; calls block. */
 public final class ConsumerFeed {
   private static final int WAIT_MILLIS = 1_000;
-
-  /** Allows for the difference between the cluster's clock and a shard's time. */
-  private static final long SKEW_MILLIS = 1_000;
-
-  private static final String REPLACED =
-      "the keyspace was restored, recovered or dropped, or its change feed was turned off";
 
   private final CapstanClient client;
   private final ConsumerId id;
@@ -46,7 +41,7 @@ public final class ConsumerFeed {
   public ConsumerFeed(
       CapstanClient client, ConsumerStore store, ConsumerId id, ConsumerRecord record) {
     if (await(client.cluster()).incarnation() != record.getClusterIncarnation()) {
-      throw gap(id, REPLACED);
+      throw ConsumerGaps.replaced(id);
     }
     AsyncKeyspace keyspace = client.keyspaceAsync(id.keyspace());
     this.client = client;
@@ -70,15 +65,12 @@ public final class ConsumerFeed {
             .getIncarnation();
     Feed feed = keyspace.feed().boundTo(incarnation);
     FeedBookmark first = await(start == StartPosition.OLDEST ? feed.oldest(keys) : feed.now(keys));
-    return ConsumerRecord.newBuilder()
-        .setFormat(ConsumerState.FORMAT)
-        .setKeys(keys)
-        .setClusterIncarnation(cluster)
-        .setKeyspaceIncarnation(incarnation)
-        .setStartedMillis(await(keyspace.clusterClock()).millis())
-        .setSlices(ConsumerState.slices(first))
-        .setUnassigned(start == StartPosition.SCAN ? FeedBookmarks.withScan(first) : first)
-        .build();
+    return ConsumerState.newRecord(
+        keys,
+        cluster,
+        incarnation,
+        await(keyspace.clusterClock()).millis(),
+        start == StartPosition.SCAN ? FeedBookmarks.withScan(first) : first);
   }
 
   /** Returns the cluster's clock, with which to compare commit times. */
@@ -86,30 +78,12 @@ public final class ConsumerFeed {
     return clock;
   }
 
-  /**
-   * Replaces the positions that release 4 stores for the oldest change, which hide trimming because
-   * they stand for whatever is oldest when it is read. The new positions precede all changes since
-   * the consumer's reset, so a read fails if any of those was trimmed.
-   */
+  /** Returns a bookmark without {@linkplain ConsumerCursors#floatsAtOldest floating cursors}. */
   public FeedBookmark anchored(FeedBookmark bookmark) {
-    List<FeedCursor> floating =
-        bookmark.getCursorsList().stream()
-            .filter(cursor -> cursor.getPosition() == 0 && !cursor.hasScanFrom())
-            .toList();
-    if (floating.isEmpty()) {
-      return bookmark;
-    }
-    long reset = FeedPositions.at(record.getStartedMillis() - SKEW_MILLIS);
-    FeedBookmark oldest = explained(feed.oldest(record.getKeys()));
-    FeedBookmark anchored = bookmark;
-    for (FeedCursor cursor : floating) {
-      FeedBookmark.Builder part =
-          FeedBookmarks.within(oldest, FeedBookmarks.slices(cursor)).toBuilder();
-      part.getCursorsBuilderList()
-          .forEach(each -> each.setPosition(Math.min(each.getPosition(), reset)));
-      anchored = FeedBookmarks.update(anchored, part.setId(bookmark.getId()).build());
-    }
-    return anchored;
+    return ConsumerCursors.floatsAtOldest(bookmark)
+        ? ConsumerCursors.anchoredAtOldest(
+            bookmark, record, explained(feed.oldest(record.getKeys())))
+        : bookmark;
   }
 
   /** Returns the next page of a bookmark that {@linkplain Backlog#isIn is in the backlog}. */
@@ -146,7 +120,7 @@ public final class ConsumerFeed {
       }
       left =
           found || page.getFeed().getCaughtUp()
-              ? ConsumerStore.outside(left, FeedBookmarks.span(next))
+              ? ConsumerCursors.outside(left, FeedBookmarks.span(next))
               : FeedBookmarks.update(left, next);
     }
     return oldest == Long.MAX_VALUE
@@ -163,43 +137,22 @@ public final class ConsumerFeed {
       return page;
     }
     List<Change> changes = new ArrayList<>();
-    FeedBookmark left = behind(FeedBookmarks.scannedTo(page.from(), null), page.next());
+    FeedBookmark left =
+        ConsumerCursors.behind(FeedBookmarks.scannedTo(page.from(), null), page.next());
     FeedBookmark end = FeedBookmarks.scannedTo(page.next(), null);
     while (left.getCursorsCount() > 0) {
       ChangesResult all = readKeys(left, 0);
-      all.getChangesList().stream()
-          .filter(
-              change ->
-                  !change.hasAfter()
-                      && !FeedBookmarks.wants(page.from(), change)
-                      && !FeedBookmarks.wants(end, change))
-          .forEach(changes::add);
-      left = behind(FeedBookmarks.update(left, all.getFeed().getNext()), end);
+      changes.addAll(ConsumerCursors.unscannedRemovals(all.getChangesList(), page.from(), end));
+      left = ConsumerCursors.behind(FeedBookmarks.update(left, all.getFeed().getNext()), end);
     }
-    changes.addAll(page.changes());
-    // The sort is stable, so scanned rows stay last.
-    changes.sort(Comparator.comparingLong(change -> change.getEvent().getPosition()));
     return new Feed.Page(
         page.from(),
-        page.result().toBuilder().clearChanges().addAllChanges(changes).build(),
+        page.result().toBuilder()
+            .clearChanges()
+            .addAllChanges(ConsumerCursors.merged(changes, page.changes()))
+            .build(),
         page.next(),
         page.sentNanos());
-  }
-
-  /** Returns the cursors that have not reached the positions of {@code end}. */
-  private static FeedBookmark behind(FeedBookmark bookmark, FeedBookmark end) {
-    return bookmark.toBuilder()
-        .clearCursors()
-        .addAllCursors(
-            bookmark.getCursorsList().stream()
-                .filter(
-                    cursor ->
-                        FeedBookmarks.within(end, FeedBookmarks.slices(cursor))
-                            .getCursorsList()
-                            .stream()
-                            .anyMatch(last -> cursor.getPosition() < last.getPosition()))
-                .toList())
-        .build();
   }
 
   private ChangesResult readKeys(FeedBookmark from, int limit) {
@@ -226,30 +179,8 @@ public final class ConsumerFeed {
    * Returns the failure of a read, with the cause and remedy if the consumer has missed changes.
    */
   public CapstanException explain(Throwable thrown) {
-    CapstanException failure = CapstanException.from(thrown);
-    return switch (failure.failure()) {
-      case KEYSPACE_GONE, KEYSPACE_UNKNOWN -> gap(id, REPLACED);
-      case REVISION_COMPACTED ->
-          gap(id, hasSameFeed() ? "it fell behind the retention of the change feed" : REPLACED);
-      case OPERATION_UNSUPPORTED -> hasSameFeed() ? failure : gap(id, REPLACED);
-      default -> failure;
-    };
-  }
-
-  private boolean hasSameFeed() {
-    return await(client.cluster())
-        .keyspace(id.keyspace())
-        .filter(FeedOptions::isOn)
-        .filter(keyspace -> keyspace.getIncarnation() == record.getKeyspaceIncarnation())
-        .filter(keyspace -> keyspace.getFeed().getId() == record.getUnassigned().getId())
-        .isPresent();
-  }
-
-  static CapstanException gap(ConsumerId id, String reason) {
-    return CapstanException.of(
-        Failure.REVISION_COMPACTED,
-        "the consumer may have missed changes, because %s; call reset(), or run: kv consumer reset %s -k %s --to now|oldest|scan"
-            .formatted(reason, id.name(), id.keyspace()));
+    return ConsumerGaps.explain(
+        id, record, thrown, () -> await(client.cluster()).keyspace(id.keyspace()));
   }
 
   static <T> T await(CompletionStage<T> request) {

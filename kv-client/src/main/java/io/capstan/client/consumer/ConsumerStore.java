@@ -9,9 +9,15 @@ import io.capstan.client.Row;
 import io.capstan.client.ScanRange;
 import io.capstan.client.TransactionContext;
 import io.capstan.client.Value;
+import io.capstan.consumer.Assignment;
+import io.capstan.consumer.Backlog;
+import io.capstan.consumer.ConsumerCursors;
+import io.capstan.consumer.ConsumerGaps;
+import io.capstan.consumer.ConsumerId;
+import io.capstan.consumer.ConsumerState;
+import io.capstan.consumer.EffectKeyspaces;
 import io.capstan.error.CapstanException;
 import io.capstan.ring.SliceRanges;
-import io.capstan.ring.Token;
 import io.capstan.v1.ConsumerRecord;
 import io.capstan.v1.FeedBookmark;
 import io.capstan.v1.KeyRange;
@@ -20,6 +26,7 @@ import io.capstan.watch.FeedBookmarks;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Iterator;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Function;
@@ -34,10 +41,7 @@ import org.jspecify.annotations.Nullable;
  * cannot commit a change twice. Heartbeats, and thus clocks, decide only when slices move.
  */
 public final class ConsumerStore {
-  public static final String DEFAULT_KEYSPACE = "capstan-consumers";
-
-  /** Keeps a rebalance within the key limit and deadline of a transaction. */
-  private static final int EVICTIONS_MAX = 32;
+  public static final String DEFAULT_KEYSPACE = ConsumerId.DEFAULT_STORE;
 
   private final CapstanClient client;
   private final Keyspace rows;
@@ -74,19 +78,20 @@ public final class ConsumerStore {
   /** Returns a consumer's state, or throws if some of its rows were lost or overwritten. */
   public Optional<ConsumerState> read(ConsumerId id) {
     ScanRange range = ScanRange.prefix(id.recordKey());
-    Optional<ConsumerState> state = ConsumerState.decode(id, rows.scan(range));
+    Optional<ConsumerState> state = decode(id, rows.scan(range));
     if (state.isPresent()
         && !state.get().isIntact()) { // the pages of a scan may have straddled a move
-      state =
-          ConsumerState.decode(
-              id, client.transactAndGet(tx -> tx.scan(keyspace(), range)).iterator());
+      state = decode(id, client.transactAndGet(tx -> tx.scan(keyspace(), range)).iterator());
     }
     if (state.isPresent() && !state.get().isIntact()) {
-      throw ConsumerFeed.gap(
-          id,
-          "some of its rows in keyspace '%s' were deleted or overwritten".formatted(keyspace()));
+      throw ConsumerGaps.lostRows(id, keyspace());
     }
     return state;
+  }
+
+  /** Decodes a consumer's rows, which are in key order. Returns empty if it has no record. */
+  public static Optional<ConsumerState> decode(ConsumerId id, Iterator<Row> rows) {
+    return ConsumerState.decode(id, rows, Row::key, Row::value);
   }
 
   /** Returns a consumer's record, even if its other rows are not intact. */
@@ -123,9 +128,7 @@ public final class ConsumerStore {
       TransactionContext tx, ConsumerId id, ConsumerRecord record) {
     List<Row> stored = tx.scan(keyspace(), ScanRange.prefix(id.recordKey()));
     try {
-      return ConsumerState.decode(id, stored.iterator())
-          .map(state -> state.advance(record))
-          .orElse(record);
+      return decode(id, stored.iterator()).map(state -> state.advance(record)).orElse(record);
     } catch (CapstanException unreadable) {
       return record; // a reset also repairs overwritten rows
     }
@@ -215,7 +218,7 @@ public final class ConsumerStore {
         tx -> {
           List<String> evicted =
               seen.expired().stream()
-                  .limit(EVICTIONS_MAX)
+                  .limit(ConsumerState.EVICTIONS_MAX)
                   .filter(
                       other ->
                           !other.equals(instance)
@@ -263,7 +266,10 @@ public final class ConsumerStore {
     write(
         tx,
         id.recordKey(),
-        record.toBuilder().setUnassigned(outside(free, target)).build().toByteArray());
+        record.toBuilder()
+            .setUnassigned(ConsumerCursors.outside(free, target))
+            .build()
+            .toByteArray());
     return Optional.of(new Assignment(record, share));
   }
 
@@ -274,12 +280,6 @@ public final class ConsumerStore {
             value ->
                 FeedBookmarks.update(others, ConsumerState.parse(id, FeedBookmark.parser(), value)))
         .orElse(others);
-  }
-
-  static FeedBookmark outside(FeedBookmark bookmark, SliceRange slices) {
-    return FeedBookmarks.update(
-        FeedBookmarks.within(bookmark, SliceRanges.between(0, slices.getFirst())),
-        FeedBookmarks.within(bookmark, SliceRanges.between(SliceRanges.end(slices), Token.SLICES)));
   }
 
   /** Puts or deletes a row, unless that would not change it. */

@@ -5,6 +5,8 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import com.google.protobuf.ByteString;
 import io.capstan.client.CapstanClient;
 import io.capstan.client.TransactionContext;
+import io.capstan.consumer.ConsumerId;
+import io.capstan.consumer.FailedChange;
 import io.capstan.v1.Change;
 import io.capstan.v1.FeedEvent;
 import java.time.Instant;

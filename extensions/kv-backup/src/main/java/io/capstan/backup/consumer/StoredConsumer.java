@@ -1,10 +1,10 @@
 package io.capstan.backup.consumer;
 
 import io.capstan.client.Row;
-import io.capstan.client.consumer.ConsumerId;
-import io.capstan.client.consumer.ConsumerState;
 import io.capstan.client.consumer.ConsumerStore;
-import io.capstan.client.consumer.EffectKeyspaces;
+import io.capstan.consumer.ConsumerId;
+import io.capstan.consumer.ConsumerState;
+import io.capstan.consumer.EffectKeyspaces;
 import io.capstan.error.CapstanException;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -69,7 +69,7 @@ record StoredConsumer(String store, ConsumerState state, Set<String> effects) {
     Set<String> effects = new TreeSet<>();
     rows.forEach(row -> EffectKeyspaces.nameIn(id, row.key()).ifPresent(effects::add));
     try {
-      return ConsumerState.decode(id, rows.iterator())
+      return ConsumerStore.decode(id, rows.iterator())
           .map(state -> new StoredConsumer(store, state, effects));
     } catch (CapstanException unreadable) {
       return Optional.empty();

@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.history.ChangeDispatcher;
+import io.capstan.history.PendingPage;
 import io.capstan.protocol.SnapshotRequests;
 import io.capstan.ring.KeyspaceIncarnations;
 import io.capstan.runtime.Futures;
@@ -229,6 +230,12 @@ public final class Gateway {
     } catch (RuntimeException refusal) {
       return CompletableFuture.failedFuture(refusal);
     }
+  }
+
+  /** Waits for a page of one shard, together with the node's watches. Cancel it to stop waiting. */
+  public PendingPage awaitChanges(
+      Caller caller, Keyspace keyspace, ReadChanges request, Duration timeout) {
+    return WatchSource.of(this, caller, keyspace, timeout).await(request);
   }
 
   /** Validates and authorizes an operation without executing it. */

@@ -9,6 +9,7 @@ import io.capstan.server.frontend.http.WebResponse;
 import io.capstan.server.frontend.rest.call.BulkWork;
 import io.capstan.server.frontend.rest.call.Call;
 import io.capstan.server.frontend.rest.call.SessionRoute;
+import io.capstan.server.frontend.rest.consumers.ConsumerRoutes;
 import io.capstan.server.frontend.rest.crdt.CollectionRoutes;
 import io.capstan.server.frontend.rest.crdt.CounterRoutes;
 import io.capstan.server.frontend.rest.keyspaces.KeyspaceRoutes;
@@ -26,6 +27,7 @@ final class Handlers implements AutoCloseable {
   private final BulkWork work;
   private final WatchRoute watches;
   private final KeyspaceRoutes keyspaces;
+  private final ConsumerRoutes consumers;
   private final CounterRoutes counters = new CounterRoutes();
   private final CollectionRoutes sets;
   private final CollectionRoutes maps;
@@ -34,6 +36,7 @@ final class Handlers implements AutoCloseable {
     this.work = new BulkWork(config);
     this.watches = new WatchRoute(config, work);
     this.keyspaces = new KeyspaceRoutes(administration);
+    this.consumers = new ConsumerRoutes(administration, work);
     EntryIds ids = new EntryIds();
     this.sets = new CollectionRoutes(PartKey.Kind.ELEMENT, ids, work);
     this.maps = new CollectionRoutes(PartKey.Kind.FIELD, ids, work);
@@ -67,6 +70,9 @@ final class Handlers implements AutoCloseable {
       case BATCH -> new BatchRoute(call, work).serve();
       case TRANSACT -> new TransactRoute(call, work).serve();
       case WATCH -> watches.serve(call);
+      case POLL_CONSUMER -> consumers.poll(call);
+      case FAIL_CONSUMER -> consumers.failure(call);
+      case LEAVE_CONSUMER -> consumers.leave(call);
       case GET_COUNTER -> counters.get(call);
       case ADD_TO_COUNTER -> counters.add(call);
       case DELETE_COUNTER -> counters.delete(call);

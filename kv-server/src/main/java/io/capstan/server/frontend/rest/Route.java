@@ -5,6 +5,7 @@ import io.capstan.server.frontend.rest.call.Incarnations;
 import io.capstan.server.frontend.rest.call.Query;
 import io.capstan.server.frontend.rest.call.SessionRoute;
 import io.capstan.server.frontend.rest.call.Target;
+import io.capstan.server.frontend.rest.consumers.ConsumerRoutes;
 import io.capstan.server.security.Need;
 import io.capstan.v1.Operation.KindCase;
 import io.capstan.v1.Role;
@@ -33,6 +34,9 @@ enum Route {
   BATCH("POST", Target.KEYSPACE + "/batch"),
   TRANSACT("POST", Target.KEYSPACE + "/transact"),
   WATCH("GET", Target.KEYSPACE + "/watch"),
+  POLL_CONSUMER("POST", Target.CONSUMER + "/poll"),
+  FAIL_CONSUMER("POST", Target.CONSUMER + "/failure"),
+  LEAVE_CONSUMER("POST", Target.CONSUMER + "/leave"),
   GET_COUNTER("GET", Target.KEYSPACE + "/counters/{key}"),
   ADD_TO_COUNTER("POST", Target.KEYSPACE + "/counters/{key}"),
   DELETE_COUNTER("DELETE", Target.KEYSPACE + "/counters/{key}"),
@@ -92,8 +96,8 @@ enum Route {
       case INCREMENT -> List.of("key", "by", "ttl", "timeout");
       case TOUCH -> List.of("key", "ttl", "forever", "timeout");
       case BATCH -> ofRead("tuples");
-      case TRANSACT -> List.of("tuples", "timeout");
-      case ENSURE_KEYSPACE -> List.of("timeout");
+      case TRANSACT, POLL_CONSUMER -> List.of("tuples", "timeout");
+      case ENSURE_KEYSPACE, FAIL_CONSUMER, LEAVE_CONSUMER -> List.of("timeout");
       case WATCH ->
           List.of(
               "key",
@@ -125,6 +129,7 @@ enum Route {
       case OPENAPI, KEYSPACES, GET_KEYSPACE, GET, HEAD -> List.of();
       case PUT, DELETE -> List.of("Content-Range", "If-Unmodified-Since");
       case WATCH -> List.of("Capstan-Forward");
+      case POLL_CONSUMER, FAIL_CONSUMER, LEAVE_CONSUMER -> conditionsAnd("Capstan-Forward");
       case SCAN, GET_COUNTER, GET_SET, GET_MAP -> List.of("If-Match", "If-Unmodified-Since");
       case PUT_FIELD -> conditionsAnd("Content-Range");
       // A retry would also delete what was added or created after the first attempt.
@@ -155,6 +160,7 @@ enum Route {
       case OPENAPI, SESSION, KEYSPACES, GET_KEYSPACE, ENSURE_KEYSPACE, DROP_KEYSPACE -> Need.KNOWN;
       case SCAN, GET, HEAD, BATCH, TRANSACT, WATCH, GET_COUNTER, GET_SET, GET_MAP ->
           Need.of(Role.ROLE_READ, keyspace);
+      case POLL_CONSUMER, FAIL_CONSUMER, LEAVE_CONSUMER -> Need.of(Role.ROLE_READ, keyspace);
       default -> Need.of(Role.ROLE_WRITE, keyspace);
     };
   }
@@ -171,8 +177,8 @@ enum Route {
       case DELETE_RANGE -> KindCase.DELETE_RANGE;
       case INCREMENT -> KindCase.INCREMENT;
       case TOUCH -> KindCase.TOUCH;
-      case TRANSACT -> KindCase.TRANSACT;
-      case WATCH -> KindCase.READ_CHANGES;
+      case TRANSACT, FAIL_CONSUMER, LEAVE_CONSUMER -> KindCase.TRANSACT;
+      case WATCH, POLL_CONSUMER -> KindCase.READ_CHANGES;
     };
   }
 
@@ -181,6 +187,7 @@ enum Route {
       case PUT, PUT_FIELD -> Limits.VALUE_BYTES_MAX;
       case BATCH, TRANSACT -> RestApi.BODY_BYTES_MAX;
       case SESSION -> SessionRoute.BODY_BYTES_MAX;
+      case POLL_CONSUMER, FAIL_CONSUMER, LEAVE_CONSUMER -> ConsumerRoutes.BODY_BYTES_MAX;
       case ENSURE_KEYSPACE -> SPECIFICATION_BYTES_MAX;
       default -> 0;
     };

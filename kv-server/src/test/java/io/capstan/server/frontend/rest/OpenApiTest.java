@@ -86,7 +86,9 @@ class OpenApiTest {
   }
 
   @ParameterizedTest
-  @EnumSource(mode = EnumSource.Mode.EXCLUDE, names = "WATCH")
+  @EnumSource(
+      mode = EnumSource.Mode.EXCLUDE,
+      names = {"WATCH", "POLL_CONSUMER", "FAIL_CONSUMER"})
   void anOperationSucceedsAsDocumented(Route route) {
     api.put("strong/keys/k", "1").expect(200);
     api.send(line(route), body(route)).expect(200);
@@ -149,12 +151,16 @@ class OpenApiTest {
       case BATCH -> "{\"writes\":[{\"op\":\"delete\",\"key\":\"k\"}]}";
       case TRANSACT -> "{\"steps\":[{\"op\":\"delete\",\"key\":\"k\"}]}";
       case ENSURE_KEYSPACE -> "{\"mode\":\"strong\"}";
+      case LEAVE_CONSUMER -> "{\"instance\":\"" + "0".repeat(32) + "\"}";
       default -> "";
     };
   }
 
   private static String path(String template) {
     String keyspace = template.matches(".*/(counters|sets|maps)/.*") ? "carts" : "strong";
-    return template.replace("{keyspace}", keyspace).replace("{key}", "k");
+    return template
+        .replace("{keyspace}", keyspace)
+        .replace("{key}", "k")
+        .replace("{consumer}", "c");
   }
 }

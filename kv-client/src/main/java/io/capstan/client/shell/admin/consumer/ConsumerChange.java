@@ -1,11 +1,11 @@
 package io.capstan.client.shell.admin.consumer;
 
-import io.capstan.client.consumer.ConsumerId;
 import io.capstan.client.consumer.ConsumerStore;
 import io.capstan.client.shell.CommandFailed;
 import io.capstan.client.shell.Exit;
 import io.capstan.client.shell.Terminal;
 import io.capstan.client.shell.data.KeyspaceFlag;
+import io.capstan.consumer.ConsumerId;
 import io.capstan.util.JsonWriter;
 import java.util.function.BiPredicate;
 import picocli.CommandLine.Mixin;

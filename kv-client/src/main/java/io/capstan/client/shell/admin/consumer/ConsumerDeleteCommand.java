@@ -6,7 +6,7 @@ import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 
-/** The {@code kv consumer delete} command. */
+/** The {@code kv consumer delete} command. Instances stop when they miss the record. */
 @Command(
     name = "delete",
     description = "Deletes a consumer and its bookmark. Running instances stop.",

@@ -1,9 +1,9 @@
 package io.capstan.client.shell.admin.consumer;
 
-import io.capstan.client.consumer.ConsumerId;
 import io.capstan.client.consumer.ConsumerStore;
 import io.capstan.client.consumer.StartPosition;
 import io.capstan.client.shell.Terminal;
+import io.capstan.consumer.ConsumerId;
 import io.capstan.v1.ConsumerRecord;
 import java.util.Optional;
 import java.util.concurrent.Callable;

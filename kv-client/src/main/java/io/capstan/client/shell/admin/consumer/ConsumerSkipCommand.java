@@ -1,13 +1,13 @@
 package io.capstan.client.shell.admin.consumer;
 
-import io.capstan.client.consumer.ConsumerId;
-import io.capstan.client.consumer.ConsumerState;
 import io.capstan.client.consumer.ConsumerStore;
-import io.capstan.client.consumer.FailedChange;
 import io.capstan.client.shell.CommandFailed;
 import io.capstan.client.shell.Exit;
 import io.capstan.client.shell.Terminal;
 import io.capstan.client.shell.output.Bytes;
+import io.capstan.consumer.ConsumerId;
+import io.capstan.consumer.ConsumerState;
+import io.capstan.consumer.FailedChange;
 import io.capstan.util.JsonWriter;
 import java.util.List;
 import java.util.Optional;

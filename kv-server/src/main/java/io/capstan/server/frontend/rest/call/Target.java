@@ -12,9 +12,11 @@ import java.util.regex.Pattern;
  * bytes.
  *
  * @param template the path with placeholders, as in the OpenAPI document
+ * @param key the key, or the name of a consumer
  */
 public record Target(String template, String keyspace, ByteString key) {
   public static final String KEYSPACE = "/v1/keyspaces/{keyspace}";
+  public static final String CONSUMER = KEYSPACE + "/consumers/{consumer}";
 
   private static final Pattern IN_KEYSPACE =
       Pattern.compile("/v1/keyspaces/([^/]+)(?:(/[^/]+)(?:/(.*))?)?", Pattern.DOTALL);
@@ -28,6 +30,11 @@ public record Target(String template, String keyspace, ByteString key) {
     Limits.checkKeyspaceName(keyspace);
     String template = KEYSPACE + Objects.requireNonNullElse(parts.group(2), "");
     String key = parts.group(3);
+    if (key != null && template.equals(KEYSPACE + "/consumers") && key.contains("/")) {
+      int end = key.indexOf('/');
+      return new Target(
+          CONSUMER + key.substring(end), keyspace, PercentEncoding.decode(key.substring(0, end)));
+    }
     return key == null
         ? new Target(template, keyspace, ByteString.EMPTY)
         : new Target(template + "/{key}", keyspace, PercentEncoding.decode(key));

@@ -9,6 +9,7 @@ import io.capstan.server.frontend.rest.call.Errors;
 import io.capstan.server.frontend.rest.call.Incarnations;
 import io.capstan.server.frontend.rest.call.Scalars;
 import io.capstan.server.frontend.rest.call.TupleParser;
+import io.capstan.server.frontend.rest.consumers.Advance;
 import io.capstan.v1.BatchWrite;
 import io.capstan.v1.BoundedIncrement;
 import io.capstan.v1.Check;
@@ -62,7 +63,8 @@ public final class BatchItem {
           "limit",
           "reverse",
           "keys_only",
-          "rows");
+          "rows",
+          "position");
 
   private static final List<String> ROW_FIELDS =
       List.of("key", "key_base64", "key_tuple", "version");
@@ -129,7 +131,12 @@ public final class BatchItem {
     return write;
   }
 
-  Transact.Step toStep(Call call) {
+  Transact.Step toStep(Call call, Advance advance) {
+    if (unread.remove("op", "advance")) {
+      String position = take("position").orElseThrow(() -> Errors.invalid("position is missing"));
+      Errors.require(unread.isEmpty(), "op advance does not take " + unread.keySet());
+      return advance.step(call.backend.state(), position);
+    }
     String keyspace = take("keyspace").orElse(call.keyspaceName());
     Limits.checkKeyspaceName(keyspace);
     int incarnation =
@@ -144,7 +151,8 @@ public final class BatchItem {
           case "scan" -> Transact.Step.newBuilder().setScan(RangeSteps.scan(this));
           case "check_range" -> Transact.Step.newBuilder().setCheckRange(RangeSteps.check(this));
           case "increment" -> hasBounds() ? boundedIncrement() : step(increment(key()));
-          default -> step(write(op, "put, delete, increment, scan, check_range, check or get"));
+          default ->
+              step(write(op, "put, delete, increment, scan, check_range, check, get or advance"));
         };
     requireAllRead("op " + op);
     return step.setKeyspace(keyspace).setKeyspaceIncarnation(incarnation).build();

@@ -8,6 +8,7 @@ import io.capstan.limits.Limits;
 import io.capstan.server.frontend.rest.call.Call;
 import io.capstan.server.frontend.rest.call.Errors;
 import io.capstan.server.frontend.rest.call.Scalars;
+import io.capstan.server.frontend.rest.consumers.Advance;
 import io.capstan.util.JsonWriter;
 import io.capstan.v1.Operation;
 import io.capstan.v1.Transact;
@@ -24,22 +25,26 @@ final class BatchParser {
   private final List<String> arrays;
   private final String shape;
   private final Call call;
+  private final Advance advance;
   private int checkedRows;
 
-  private BatchParser(String kind, List<String> arrays, Call call) {
+  private BatchParser(String kind, List<String> arrays, Call call, Advance advance) {
     this.arrays = arrays;
     this.shape = kind + " is a JSON object with one array, named " + String.join(" or ", arrays);
     this.call = call;
+    this.advance = advance;
   }
 
   /** Returns a batch write or a batch get, or throws INVALID_ARGUMENT or LIMIT_EXCEEDED. */
   static Operation batch(Call call) {
-    return new BatchParser("a batch", List.of("writes", "gets"), call).parse(call.request.body());
+    return new BatchParser("a batch", List.of("writes", "gets"), call, new Advance())
+        .parse(call.request.body());
   }
 
   /** Returns a transaction whose steps all name their keyspace. Throws like {@link #batch}. */
-  static Operation transaction(Call call) {
-    return new BatchParser("a transaction", List.of("steps"), call).parse(call.request.body());
+  static Operation transaction(Call call, Advance advance) {
+    return new BatchParser("a transaction", List.of("steps"), call, advance)
+        .parse(call.request.body());
   }
 
   private Operation parse(ByteString body) {
@@ -75,7 +80,7 @@ final class BatchParser {
   }
 
   private Transact.Step step(BatchItem item) {
-    Transact.Step step = item.toStep(call);
+    Transact.Step step = item.toStep(call, advance);
     checkedRows += step.getCheckRange().getRowsCount();
     Limits.checkTransactionRows(checkedRows);
     return step;

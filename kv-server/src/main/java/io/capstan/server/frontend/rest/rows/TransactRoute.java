@@ -8,6 +8,7 @@ import io.capstan.server.frontend.rest.call.BulkWork;
 import io.capstan.server.frontend.rest.call.Call;
 import io.capstan.server.frontend.rest.call.Errors;
 import io.capstan.server.frontend.rest.call.Json;
+import io.capstan.server.frontend.rest.consumers.Advance;
 import io.capstan.util.JsonWriter;
 import io.capstan.v1.CompareAndSetResult;
 import io.capstan.v1.DeleteResult;
@@ -22,10 +23,15 @@ import java.util.concurrent.CompletionStage;
 import java.util.stream.IntStream;
 
 /** Conditional batches across shards and keyspaces. The gateway authorizes each step. */
-public record TransactRoute(Call call, BulkWork work) {
+public record TransactRoute(Call call, BulkWork work, Advance advance) {
+  public TransactRoute(Call call, BulkWork work) {
+    this(call, work, new Advance());
+  }
+
   public CompletionStage<WebResponse> serve() {
     var unused = call.keyspace(); // The path's keyspace must exist, even if no step uses it.
-    return work.compute(call, () -> BatchParser.transaction(call)).thenCompose(this::execute);
+    return work.compute(call, () -> BatchParser.transaction(call, advance))
+        .thenCompose(this::execute);
   }
 
   private CompletionStage<WebResponse> execute(Operation transaction) {
@@ -39,7 +45,8 @@ public record TransactRoute(Call call, BulkWork work) {
               call.execute(transaction)
                   .thenApply(outcome -> body -> response(steps, outcome, body)));
     }
-    return call.write(transaction).thenApply(outcome -> response(steps, outcome, new BodyBuffer()));
+    return call.write(advance.withEffectRows(transaction))
+        .thenApply(outcome -> response(steps, outcome, new BodyBuffer()));
   }
 
   private WebResponse response(List<Transact.Step> steps, Outcome outcome, BodyBuffer body) {
@@ -55,6 +62,9 @@ public record TransactRoute(Call call, BulkWork work) {
   }
 
   private JsonWriter.Fields fields(Transact.Step step, TransactResult.StepResult result) {
+    if (advance.isStep(step)) {
+      return json -> {};
+    }
     ByteString version = result.getVersion();
     return switch (step.getKindCase()) {
       case PUT -> WriteResultJson.of(PutResult.newBuilder().setVersion(version).build());

@@ -15,7 +15,7 @@ import java.time.Instant;
 import java.util.List;
 
 /** The encoding of Server-Sent Events. JSON escapes line breaks, so the data is always one line. */
-final class Events {
+public final class Events {
   private static final ByteString END = ByteString.copyFromUtf8("\n");
 
   private Events() {}
@@ -55,7 +55,8 @@ final class Events {
         .concat(END);
   }
 
-  private static void write(JsonWriter json, KeyForm form, Change change) {
+  /** Writes the fields of a change. */
+  public static void write(JsonWriter json, KeyForm form, Change change) {
     form.write(json.field("op", change.hasAfter() ? "put" : "delete"), change.getKey());
     if (change.hasAfter()) {
       json.bytes("value", change.getAfter().getValue());

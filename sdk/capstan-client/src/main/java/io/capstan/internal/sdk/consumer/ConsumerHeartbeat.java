@@ -1,6 +1,6 @@
 package io.capstan.internal.sdk.consumer;
 
-import io.capstan.client.consumer.ConsumerState;
+import io.capstan.consumer.ConsumerState;
 import io.capstan.runtime.Threads;
 import io.capstan.runtime.Ticker;
 import java.time.Duration;

@@ -1,9 +1,9 @@
 package io.capstan.internal.sdk.consumer;
 
-import io.capstan.client.consumer.Assignment;
 import io.capstan.client.consumer.DeadLetter;
-import io.capstan.client.consumer.FailedChange;
 import io.capstan.client.retry.UnknownWrite;
+import io.capstan.consumer.Assignment;
+import io.capstan.consumer.FailedChange;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.internal.sdk.callback.Callbacks;

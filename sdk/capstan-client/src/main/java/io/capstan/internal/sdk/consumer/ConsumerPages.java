@@ -1,15 +1,12 @@
 package io.capstan.internal.sdk.consumer;
 
-import com.google.protobuf.ByteString;
 import io.capstan.client.Feed;
-import io.capstan.client.consumer.Backlog;
 import io.capstan.client.consumer.ConsumerFeed;
+import io.capstan.consumer.Backlog;
+import io.capstan.consumer.ConsumerCursors;
 import io.capstan.runtime.Futures;
 import io.capstan.v1.FeedBookmark;
-import io.capstan.v1.FeedCursor;
-import io.capstan.watch.FeedBookmarks;
 import java.util.BitSet;
-import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Flow;
 import java.util.concurrent.atomic.AtomicReference;
@@ -17,9 +14,6 @@ import org.jspecify.annotations.Nullable;
 
 /** A subscription to the slices of one instance, which reads one page ahead of a polling thread. */
 final class ConsumerPages implements Flow.Subscriber<Feed.Page> {
-  /** The smallest key. */
-  private static final ByteString FIRST_KEY = ByteString.copyFrom(new byte[1]);
-
   private final ConsumerFeed feed;
   private final Runnable wake;
   private final CompletableFuture<Flow.Subscription> subscription = new CompletableFuture<>();
@@ -77,21 +71,10 @@ final class ConsumerPages implements Flow.Subscriber<Feed.Page> {
     return unread.isEmpty() || Backlog.isIn(start);
   }
 
-  /** Returns true at the start of a scan, whose position depends on when it is read. */
-  static boolean isFloating(FeedCursor cursor) {
-    return cursor.hasScanFrom() && cursor.getScanFrom().isEmpty();
-  }
-
   /** Replaces the floating cursors before a page with the positions that the shard chose. */
   private static Feed.Page anchored(Feed.Page page) {
-    FeedBookmark.Builder from = page.from().toBuilder();
-    for (FeedCursor.Builder cursor : from.getCursorsBuilderList()) {
-      if (isFloating(cursor.build())) {
-        FeedCursor next = FeedBookmarks.cursorOf(page.next(), cursor.getFirstSlice());
-        cursor.setScanFrom(FIRST_KEY).setPosition(Objects.requireNonNull(next).getPosition());
-      }
-    }
-    return new Feed.Page(from.build(), page.result(), page.next(), page.sentNanos());
+    FeedBookmark from = ConsumerCursors.anchoredScan(page.from(), page.next());
+    return new Feed.Page(from, page.result(), page.next(), page.sentNanos());
   }
 
   void close() {

@@ -1,10 +1,11 @@
 package io.capstan.internal.sdk.consumer;
 
 import io.capstan.client.Feed;
-import io.capstan.client.consumer.Assignment;
 import io.capstan.client.consumer.ConsumerFeed;
 import io.capstan.client.consumer.DeadLetter;
-import io.capstan.client.consumer.FailedChange;
+import io.capstan.consumer.Assignment;
+import io.capstan.consumer.ConsumerCursors;
+import io.capstan.consumer.FailedChange;
 import io.capstan.internal.sdk.recipe.ApplicationKeys;
 import io.capstan.internal.sdk.request.KeyText;
 import io.capstan.runtime.Ticker;
@@ -120,8 +121,7 @@ public final class ConsumerProgress {
    * Returns true if a successor that starts at the stored bookmark could skip the pending changes.
    */
   boolean needsAnchor() {
-    return FeedBookmarks.within(stored.share(), page().slices()).getCursorsList().stream()
-        .anyMatch(ConsumerPages::isFloating);
+    return ConsumerCursors.floatsAtScan(FeedBookmarks.within(stored.share(), page().slices()));
   }
 
   public int pending() {

@@ -2,10 +2,10 @@ package io.capstan.internal.sdk.consumer;
 
 import io.capstan.client.CapstanClient;
 import io.capstan.client.consumer.ConsumerFeed;
-import io.capstan.client.consumer.ConsumerId;
 import io.capstan.client.consumer.ConsumerStore;
 import io.capstan.client.consumer.FailureStore;
 import io.capstan.client.consumer.StartPosition;
+import io.capstan.consumer.ConsumerId;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.ring.KeyRanges;

@@ -1,10 +1,9 @@
-package io.capstan.client.consumer;
+package io.capstan.consumer;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.Parser;
-import io.capstan.client.Row;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.ring.SliceRanges;
@@ -12,6 +11,7 @@ import io.capstan.ring.Token;
 import io.capstan.v1.ConsumerRecord;
 import io.capstan.v1.FeedBookmark;
 import io.capstan.v1.FeedCursor;
+import io.capstan.v1.KeyRange;
 import io.capstan.v1.SliceRange;
 import io.capstan.watch.FeedBookmarks;
 import java.util.ArrayList;
@@ -20,6 +20,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.function.Function;
 import java.util.regex.Matcher;
 
 /**
@@ -38,29 +39,47 @@ public record ConsumerState(
     List<FailedChange> recorded,
     Map<String, String> errors) {
   static final int FORMAT = 1;
-  static final int FORMAT_WITH_BACKLOG = 2;
+  public static final int FORMAT_WITH_BACKLOG = 2;
+
+  /** Keeps a rebalance within the key limit and deadline of a transaction. */
+  public static final int EVICTIONS_MAX = 32;
+
+  /** Returns the record of a consumer that starts at a bookmark, and has no instances. */
+  public static ConsumerRecord newRecord(
+      KeyRange keys, long cluster, int keyspace, long startedMillis, FeedBookmark start) {
+    return ConsumerRecord.newBuilder()
+        .setFormat(FORMAT)
+        .setKeys(keys)
+        .setClusterIncarnation(cluster)
+        .setKeyspaceIncarnation(keyspace)
+        .setStartedMillis(startedMillis)
+        .setSlices(slices(start))
+        .setUnassigned(start)
+        .build();
+  }
 
   /** Decodes a consumer's rows, which are in key order. Returns empty if it has no record. */
-  public static Optional<ConsumerState> decode(ConsumerId id, Iterator<Row> rows) {
+  public static <R> Optional<ConsumerState> decode(
+      ConsumerId id, Iterator<R> rows, Function<R, byte[]> keyOf, Function<R, byte[]> valueOf) {
     ConsumerRecord record = null;
     Map<String, FeedBookmark> shares = new TreeMap<>();
     List<String> alive = new ArrayList<>();
     List<FailedChange> recorded = new ArrayList<>();
     Map<String, String> errors = new TreeMap<>();
     while (rows.hasNext()) {
-      Row row = rows.next();
-      Matcher key = ConsumerId.KEY.matcher(new String(row.key(), UTF_8));
+      R row = rows.next();
+      Matcher key = ConsumerId.KEY.matcher(new String(keyOf.apply(row), UTF_8));
       if (!key.matches()) {
         continue;
       }
       if (key.group(3) == null) {
-        record = decodeRecord(id, row.value());
+        record = decodeRecord(id, valueOf.apply(row));
       } else if (key.group(3).equals("share")) {
-        shares.put(key.group(4), parse(id, FeedBookmark.parser(), row.value()));
+        shares.put(key.group(4), parse(id, FeedBookmark.parser(), valueOf.apply(row)));
       } else if (key.group(3).equals("failure")) {
-        FailedChange.decode(row.value()).ifPresent(recorded::add);
+        FailedChange.decode(valueOf.apply(row)).ifPresent(recorded::add);
       } else if (key.group(3).equals("error")) {
-        errors.put(key.group(4), new String(row.value(), UTF_8));
+        errors.put(key.group(4), new String(valueOf.apply(row), UTF_8));
       } else {
         alive.add(key.group(4));
       }
@@ -69,7 +88,7 @@ public record ConsumerState(
         .map(found -> new ConsumerState(id, found, shares, alive, recorded, errors));
   }
 
-  static ConsumerRecord decodeRecord(ConsumerId id, byte[] value) {
+  public static ConsumerRecord decodeRecord(ConsumerId id, byte[] value) {
     ConsumerRecord record = parse(id, ConsumerRecord.parser(), value);
     if (record.getFormat() != (record.hasBacklog() ? FORMAT_WITH_BACKLOG : FORMAT)) {
       throw unreadable(id);
@@ -77,7 +96,7 @@ public record ConsumerState(
     return record;
   }
 
-  static <T> T parse(ConsumerId id, Parser<T> parser, byte[] value) {
+  public static <T> T parse(ConsumerId id, Parser<T> parser, byte[] value) {
     try {
       return parser.parseFrom(value);
     } catch (InvalidProtocolBufferException e) {
@@ -108,7 +127,7 @@ public record ConsumerState(
   }
 
   /** Returns the instance that owns a slice, if any. */
-  Optional<String> owner(int slice) {
+  public Optional<String> owner(int slice) {
     return shares.entrySet().stream()
         .filter(share -> FeedBookmarks.cursorOf(share.getValue(), slice) != null)
         .map(Map.Entry::getKey)
@@ -116,7 +135,7 @@ public record ConsumerState(
   }
 
   /** Raises the positions of a new record to at least this state's, if they have the same feed. */
-  ConsumerRecord advance(ConsumerRecord next) {
+  public ConsumerRecord advance(ConsumerRecord next) {
     FeedBookmark start = next.getUnassigned();
     FeedBookmark reached = bookmark();
     if (next.getClusterIncarnation() != record.getClusterIncarnation()
@@ -139,7 +158,7 @@ public record ConsumerState(
     return stored == record.getSlices() && stored == slices(bookmark());
   }
 
-  static int slices(FeedBookmark bookmark) {
+  private static int slices(FeedBookmark bookmark) {
     return bookmark.getCursorsList().stream().mapToInt(FeedCursor::getSlices).sum();
   }
 

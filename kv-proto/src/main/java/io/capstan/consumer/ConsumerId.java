@@ -1,4 +1,4 @@
-package io.capstan.client.consumer;
+package io.capstan.consumer;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
@@ -8,6 +8,8 @@ import java.util.regex.Pattern;
 
 /** The identity of a named consumer, and the keys of its rows, which share a hash tag. */
 public record ConsumerId(String keyspace, String name) {
+  public static final String DEFAULT_STORE = "capstan-consumers";
+
   private static final Pattern NAME = Pattern.compile("[A-Za-z0-9][A-Za-z0-9._-]{0,99}");
 
   /** Matches a key. The groups are the keyspace, name, kind of row, and instance or slice. */
@@ -43,19 +45,19 @@ public record ConsumerId(String keyspace, String name) {
     return key("share/" + instance);
   }
 
-  byte[] heartbeatKey(String instance) {
+  public byte[] heartbeatKey(String instance) {
     return key("alive/" + instance);
   }
 
-  byte[] failurePrefix() {
+  public byte[] failurePrefix() {
     return key("failure/");
   }
 
-  byte[] failureKey(int slice) {
+  public byte[] failureKey(int slice) {
     return key("failure/" + slice);
   }
 
-  byte[] errorKey(String instance) {
+  public byte[] errorKey(String instance) {
     return key("error/" + instance);
   }
 

@@ -1,4 +1,4 @@
-package io.capstan.client.consumer;
+package io.capstan.consumer;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
@@ -12,7 +12,7 @@ public final class EffectKeyspaces {
   private EffectKeyspaces() {}
 
   /** Returns the key of the row for a keyspace, or with an empty name the prefix of all. */
-  static byte[] key(ConsumerId id, String keyspace) {
+  public static byte[] key(ConsumerId id, String keyspace) {
     return (new String(id.recordKey(), UTF_8) + "writes/" + keyspace).getBytes(UTF_8);
   }
 

@@ -1,4 +1,4 @@
-package io.capstan.client.consumer;
+package io.capstan.consumer;
 
 import io.capstan.v1.ConsumerRecord;
 import io.capstan.v1.FeedBookmark;

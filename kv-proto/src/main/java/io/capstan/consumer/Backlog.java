@@ -1,4 +1,4 @@
-package io.capstan.client.consumer;
+package io.capstan.consumer;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
@@ -19,11 +19,11 @@ import java.util.function.Function;
 /**
  * The changes that a consumer had yet to handle when its source was restored, in the format of
  * {@link ConsumerBacklog} (protocols/consumers.md R33). Their positions are negative, so they
- * precede all of the new feed's, and no node accepts one. Immutable; calls block.
+ * precede all of the new feed's, and no node accepts one. Immutable.
  */
 public final class Backlog {
   /** The position of the first change. */
-  static final long FIRST = Long.MIN_VALUE;
+  public static final long FIRST = Long.MIN_VALUE;
 
   private static final int ORDINAL_BITS = 16;
 
@@ -52,25 +52,34 @@ public final class Backlog {
     return !cursor.hasScanFrom() || !cursor.getScanFrom().isEmpty();
   }
 
-  static ConsumerRecord withoutBacklog(ConsumerRecord record) {
+  public static ConsumerRecord withoutBacklog(ConsumerRecord record) {
     return record.toBuilder().setFormat(ConsumerState.FORMAT).clearBacklog().build();
   }
 
-  static long position(long page, int ordinal) {
+  public static long position(long page, int ordinal) {
     return FIRST + (page << ORDINAL_BITS) + ordinal;
   }
 
   /** Returns the start of the keys of all backlogs of a consumer. */
-  static byte[] prefix(ConsumerId id) {
+  public static byte[] prefix(ConsumerId id) {
     return text(id).getBytes(UTF_8);
   }
 
-  static byte[] prefix(ConsumerId id, long backlog) {
+  public static byte[] prefix(ConsumerId id, long backlog) {
     return (text(id) + Long.toHexString(backlog) + "/").getBytes(UTF_8);
   }
 
-  static byte[] key(ConsumerId id, long backlog, long page, int chunk) {
-    return (new String(prefix(id, backlog), UTF_8) + page + "/" + chunk).getBytes(UTF_8);
+  public static byte[] key(ConsumerId id, long backlog, long page, int chunk) {
+    return (text(id, backlog, page) + chunk).getBytes(UTF_8);
+  }
+
+  /** Returns the start of the keys of the rows that {@link #read} needs for a bookmark. */
+  public static byte[] pagePrefix(ConsumerId id, long backlog, FeedBookmark bookmark) {
+    return text(id, backlog, page(firstAdjacent(bookmark))).getBytes(UTF_8);
+  }
+
+  private static String text(ConsumerId id, long backlog, long page) {
+    return new String(prefix(id, backlog), UTF_8) + page + "/";
   }
 
   private static String text(ConsumerId id) {
@@ -80,9 +89,7 @@ public final class Backlog {
   /** Returns the next page for the first adjacent slices of a bookmark that are in the backlog. */
   public ChangesResult read(FeedBookmark bookmark) {
     FeedBookmark from = firstAdjacent(bookmark);
-    long first =
-        from.getCursorsList().stream().mapToLong(FeedCursor::getPosition).min().orElseThrow();
-    long page = (first - FIRST) >> ORDINAL_BITS;
+    long page = page(from);
     ChangesResult.Builder result = ChangesResult.newBuilder();
     changes(page).stream()
         .filter(change -> FeedBookmarks.wants(from, change))
@@ -94,6 +101,12 @@ public final class Backlog {
                 ? FeedBookmarks.advance(from, position(page + 1, 0))
                 : skip(from));
     return result.build();
+  }
+
+  private static long page(FeedBookmark from) {
+    long first =
+        from.getCursorsList().stream().mapToLong(FeedCursor::getPosition).min().orElseThrow();
+    return (first - FIRST) >> ORDINAL_BITS;
   }
 
   private static FeedBookmark firstAdjacent(FeedBookmark bookmark) {
@@ -120,7 +133,7 @@ public final class Backlog {
   }
 
   /** Returns a cursor's slices and scan, at the positions of another bookmark. */
-  static FeedBookmark moved(FeedCursor cursor, FeedBookmark positions) {
+  public static FeedBookmark moved(FeedCursor cursor, FeedBookmark positions) {
     FeedBookmark.Builder moved =
         FeedBookmarks.within(positions, FeedBookmarks.slices(cursor)).toBuilder();
     if (cursor.hasScanFrom()) {
@@ -142,6 +155,6 @@ public final class Backlog {
   private byte[] chunk(long page, int chunk) {
     return rows.apply(key(id, backlog.getId(), page, chunk))
         .orElseThrow(
-            () -> ConsumerFeed.gap(id, "the changes that a restore stored for it were deleted"));
+            () -> ConsumerGaps.gap(id, "the changes that a restore stored for it were deleted"));
   }
 }

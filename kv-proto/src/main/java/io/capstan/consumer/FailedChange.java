@@ -1,4 +1,4 @@
-package io.capstan.client.consumer;
+package io.capstan.consumer;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
@@ -31,7 +31,7 @@ public record FailedChange(ConsumerFailure stored) {
   }
 
   /** Returns empty for an overwritten row, which the slice's next failure replaces. */
-  static Optional<FailedChange> decode(byte[] value) {
+  public static Optional<FailedChange> decode(byte[] value) {
     try {
       return Optional.of(new FailedChange(ConsumerFailure.parseFrom(value)));
     } catch (InvalidProtocolBufferException overwritten) {
@@ -66,16 +66,16 @@ public record FailedChange(ConsumerFailure stored) {
     return stored.getAttempts();
   }
 
-  FailedChange withAttempts(int attempts) {
+  public FailedChange withAttempts(int attempts) {
     return new FailedChange(stored.toBuilder().setAttempts(attempts).build());
   }
 
-  int slice() {
+  public int slice() {
     return event().getSlice();
   }
 
   /** Returns true unless the consumer was reset, or bound to another feed, since the failure. */
-  boolean belongsTo(ConsumerRecord record) {
+  public boolean belongsTo(ConsumerRecord record) {
     return stored.getClusterIncarnation() == record.getClusterIncarnation()
         && stored.getKeyspaceIncarnation() == record.getKeyspaceIncarnation()
         && stored.getFeedId() == record.getUnassigned().getId()
@@ -86,7 +86,7 @@ public record FailedChange(ConsumerFailure stored) {
    * Returns true if the bookmark has the change's slice, and the change is still its next one. A
    * scan that has moved on to a later snapshot may have found new rows before this one.
    */
-  boolean isNext(ConsumerRecord record, FeedBookmark bookmark) {
+  public boolean isNext(ConsumerRecord record, FeedBookmark bookmark) {
     FeedCursor cursor = FeedBookmarks.cursorOf(bookmark, slice());
     if (cursor == null || !belongsTo(record)) {
       return false;
@@ -98,7 +98,7 @@ public record FailedChange(ConsumerFailure stored) {
   }
 
   /** Moves the cursor of the change's slice past it. Requires {@link #isNext}. */
-  FeedBookmark skippedIn(FeedBookmark bookmark) {
+  public FeedBookmark skippedIn(FeedBookmark bookmark) {
     FeedBookmark own = FeedBookmarks.within(bookmark, SliceRanges.between(slice(), slice() + 1));
     return FeedBookmarks.update(bookmark, FeedBookmarks.after(own, stored.getChange()));
   }
