@@ -1,0 +1,73 @@
+"""The Python client of Capstan. `capstan.aio` has the same interface for asyncio.
+
+with capstan.connect("http://127.0.0.1:7600") as db:
+    db.keyspace("strong").put("greeting", "hello")
+"""
+
+from __future__ import annotations
+
+import importlib
+from typing import TYPE_CHECKING
+
+from ._blocking.client import Client, Consumer, Session, Transaction, connect
+from ._blocking.handles import Counter, Election, Hold, Lock, Map, Set, Watch
+from ._blocking.keyspace import Keyspace
+from ._codecs import BYTES, JSON, TEXT, Codec, json_of
+from ._errors import (
+    CapstanError,
+    CodecError,
+    ConditionFailedError,
+    LockLostError,
+    OutcomeUnknownError,
+    RefusedError,
+)
+from ._tuples import Instant, tuple_keys
+from ._values import Bounded, Change, Delete, Increment, Level, Put, Quorum, Row, Written
+
+__all__ = [
+    "BYTES",
+    "JSON",
+    "TEXT",
+    "Bounded",
+    "CapstanError",
+    "Change",
+    "Client",
+    "Codec",
+    "CodecError",
+    "ConditionFailedError",
+    "Consumer",
+    "Counter",
+    "Delete",
+    "Election",
+    "Hold",
+    "Increment",
+    "Instant",
+    "Keyspace",
+    "Level",
+    "Lock",
+    "LockLostError",
+    "Map",
+    "OutcomeUnknownError",
+    "Put",
+    "Quorum",
+    "RefusedError",
+    "Row",
+    "Session",
+    "Set",
+    "Transaction",
+    "Watch",
+    "Written",
+    "connect",
+    "json_of",
+    "tuple_keys",
+]
+
+if TYPE_CHECKING:
+    from . import aio as aio
+else:
+
+    def __getattr__(name: str) -> object:
+        # Importing aiohttp takes long, so a blocking program never does.
+        if name == "aio":
+            return importlib.import_module(".aio", __name__)
+        raise AttributeError(f"module 'capstan' has no attribute {name!r}")

@@ -1,0 +1,289 @@
+"""The operations of a keyspace."""
+
+from __future__ import annotations
+
+import dataclasses
+import re
+import typing
+from collections.abc import AsyncIterator, Awaitable, Callable, Iterable
+from time import monotonic
+from typing import Any, Generic
+
+from ._call import Scope, level_query, result_of
+from ._codecs import Format
+from ._crdts import Counter, Map, Set
+from ._errors import ConditionFailedError, RefusedError
+from ._io import Response, backoff
+from ._locks import Election, Lock
+from ._ranges import Pages, Range, RangeDeletion
+from ._values import (
+    Delete,
+    Duration,
+    Increment,
+    Json,
+    K,
+    Level,
+    Put,
+    Quorum,
+    Row,
+    Start,
+    V,
+    Written,
+    b64,
+    duration_text,
+    field_bytes,
+    instant,
+    int64,
+    seconds,
+    to_json,
+)
+from ._watch import Watch
+
+
+class View(Generic[K, V]):
+    """A keyspace of either form. Transactions and consumers take it for its name and codecs."""
+
+    def __init__(self, scope: Scope, form: Format[K, V]) -> None:
+        self._scope = scope
+        self._format = form
+
+    @property
+    def name(self) -> str:
+        return self._scope.name
+
+    def __repr__(self) -> str:
+        return f"<Keyspace {self.name!r}>"
+
+
+class Keyspace(View[K, V]):
+    """The asyncio form of `capstan.Keyspace`, which documents the methods."""
+
+    def with_options(
+        self,
+        *,
+        level: Level | None = None,
+        quorum: Quorum | None = None,
+        timeout: Duration | None = None,
+        on_receipt: Callable[[dict[str, Any]], object] | None = None,
+    ) -> Keyspace[K, V]:
+        level_query(level)
+        if quorum is not None and quorum not in typing.get_args(Quorum):
+            raise ValueError(f"quorum must be one of {typing.get_args(Quorum)}, not {quorum!r}")
+        limit = None if timeout is None else seconds("timeout", timeout)
+        options: Json = {"level": level, "quorum": quorum, "timeout": limit, "on_receipt": on_receipt}
+        given = {name: option for name, option in options.items() if option is not None}
+        return Keyspace(dataclasses.replace(self._scope, **given), self._format)
+
+    async def get(self, key: K, *, level: Level | None = None) -> V | None:
+        raw = self._format.keys.encode(key)
+        response = await self._scope.read(f"/keys/-?key_base64={b64(raw)}&", _same, level, (raw,)).run()
+        return self._format.value(raw, response.body) if response.status == 200 else None
+
+    async def get_row(self, key: K, *, level: Level | None = None) -> Row[K, V] | None:
+        return await self._row(key, level, None)
+
+    async def _row(self, key: K, level: Level | None, deadline: float | None) -> Row[K, V] | None:
+        raw = self._format.keys.encode(key)
+        read = self._scope.read(f"/keys/-?key_base64={b64(raw)}&", _same, level, (raw,))
+        status, headers, body = await read.run(deadline)
+        if status != 200:
+            return None
+        version = headers["ETag"].removeprefix("W/").strip('"')
+        return Row(key, self._format.value(raw, body), version, instant(headers.get("Capstan-Expires-At")))
+
+    async def get_many(self, keys: Iterable[K], *, level: Level | None = None) -> list[V | None]:
+        raws = encode_keys(self._format, keys)
+        if not raws:
+            return []
+        distinct = list(dict.fromkeys(raws))
+        body = to_json({"gets": [{"key_base64": b64(raw)} for raw in distinct]})
+        rows = (await self._scope.read("/batch?", result_of, level, distinct, body).run())["rows"]
+        values = {raw: field_bytes(row, "value") for raw, row in zip(distinct, rows, strict=True)}
+        return [None if (value := values[raw]) is None else self._format.value(raw, value) for raw in raws]
+
+    async def put(
+        self,
+        key: K,
+        value: V,
+        *,
+        ttl: Duration | None = None,
+        keep_expiry: bool = False,
+        if_version: str | None = None,
+        if_exists: bool | None = None,
+    ) -> Written:
+        route = self._route("keys", key, ttl) + "keep_expiry&" * keep_expiry + self._scope.quorum_query()
+        call = self._scope.write("PUT", route, _written, self._format.values.encode(value))
+        call.headers = _condition_headers(if_version, if_exists)
+        return await call.run()
+
+    async def delete(self, key: K, *, if_version: str | None = None, if_exists: bool | None = None) -> None:
+        call = self._scope.write("DELETE", self._route("keys", key) + self._scope.quorum_query(), _nothing)
+        call.headers = _condition_headers(if_version, if_exists)
+        await call.run()
+
+    async def increment(self, key: K, by: int = 1, *, ttl: Duration | None = None) -> int:
+        route = f"{self._route('increment', key, ttl)}by={int64('by', by)}&"
+        return await self._scope.write("POST", route, lambda done: int(result_of(done)["value"])).run()
+
+    async def touch(self, key: K, ttl: Duration | None) -> bool:
+        route = self._route("touch", key, ttl) + "forever&" * (ttl is None)
+        return await self._scope.write("POST", route, lambda done: done.status == 200).run()
+
+    def _route(self, operation: str, key: K, ttl: Duration | None = None) -> str:
+        route = f"/{operation}/-?key_base64={b64(self._format.keys.encode(key))}&"
+        return route if ttl is None else f"{route}ttl={duration_text('ttl', ttl)}&"
+
+    async def update(
+        self,
+        key: K,
+        change: Callable[[V | None], V | Awaitable[V | None] | None],
+        *,
+        ttl: Duration | None = None,
+    ) -> V | None:
+        deadline, io = self._scope.deadline(), self._scope.cluster.io
+        conflicts = 0
+        while True:
+            started = monotonic()
+            row = await self._row(key, "strong", deadline)
+            value: V | None = await io.resolve(change(None if row is None else row.value))
+            try:
+                return await self._replace(key, row, value, ttl, deadline)
+            except ConditionFailedError:
+                took = monotonic() - started
+                pause = backoff(conflicts, took, 0.25)
+                if monotonic() + pause + 2 * took >= deadline:
+                    message = f"the row changed during all {conflicts + 1} attempts, so nothing was written"
+                    raise RefusedError("TRANSACTION_CONFLICT", message + "; try again") from None
+            conflicts += 1
+            await io.sleep(pause)
+
+    async def _replace(
+        self, key: K, row: Row[K, V] | None, value: V | None, ttl: Duration | None, deadline: float
+    ) -> V | None:
+        def finish(response: Response) -> V | None:
+            result_of(response)
+            return value
+
+        if value is not None:
+            keep = ttl is None and row is not None and row.expires_at is not None
+            route = self._route("keys", key, ttl) + "keep_expiry&" * keep
+            call = self._scope.write("PUT", route, finish, self._format.values.encode(value))
+        elif row is not None:
+            call = self._scope.write("DELETE", self._route("keys", key), finish)
+        else:
+            return None
+        call.headers = _condition_headers(None, False) if row is None else _condition_headers(row.version, None)
+        return await call.run(deadline)
+
+    async def batch(self, writes: Iterable[Put[K, V] | Delete[K] | Increment[K]]) -> list[Written | int | None]:
+        listed = list(writes)
+        if not listed:
+            return []
+
+        def finish(response: Response) -> list[Written | int | None]:
+            return [_batch_result(*each) for each in zip(listed, result_of(response)["results"], strict=True)]
+
+        body = to_json({"writes": [self._batch_fields(write) for write in listed]})
+        call = self._scope.write("POST", "/batch?", finish, body)
+        call.rows = [(self.name, self._format.keys.encode(write.key)) for write in listed]
+        return await call.run()
+
+    def _batch_fields(self, write: Put[K, V] | Delete[K] | Increment[K]) -> Json:
+        fields: Json
+        if isinstance(write, Put):
+            value = b64(self._format.values.encode(write.value))
+            fields = {"op": "put", "value_base64": value, "keep_expiry": write.keep_expiry}
+        elif isinstance(write, Delete):
+            fields = {"op": "delete"}
+        elif isinstance(write, Increment):
+            fields = {"op": "increment", "by": int64("by", write.by)}
+        else:
+            raise TypeError(f"a batch consists of Put, Delete and Increment, not {type(write).__name__}")
+        fields["key_base64"] = b64(self._format.keys.encode(write.key))
+        if not isinstance(write, Delete) and write.ttl is not None:
+            fields["ttl"] = duration_text("ttl", write.ttl)
+        if not isinstance(write, Increment):
+            fields |= {"if_version": write.if_version, "if_exists": write.if_exists}
+        return {name: field for name, field in fields.items() if field is not None}
+
+    async def scan(
+        self,
+        *,
+        prefix: K | None = None,
+        start: K | None = None,
+        end: K | None = None,
+        limit: int | None = None,
+        reverse: bool = False,
+        level: Level | None = None,
+        snapshot: Duration | None = None,
+    ) -> AsyncIterator[Row[K, V]]:
+        bounds = Range.of(self._format.keys, prefix, start, end)
+        pages = Pages(self._scope, self._format, bounds, limit, reverse, level, snapshot)
+        while (rows := await pages.next()) is not None:
+            for row in rows:
+                yield self._format.row(row)
+
+    async def delete_range(self, *, prefix: K | None = None, start: K | None = None, end: K | None = None) -> int:
+        bounds = Range.of(self._format.keys, prefix, start, end)
+        return await RangeDeletion(self._scope, bounds).run(self._scope.timeout)
+
+    def watch(
+        self,
+        *,
+        key: K | None = None,
+        prefix: K | None = None,
+        start: Start = "now",
+        after: str | None = None,
+        on_scanned: Callable[[], object] | None = None,
+    ) -> Watch[K, V]:
+        return Watch(self._scope, self._format, key, prefix, start, after, on_scanned)
+
+    def lock(self, name: str, *, ttl: Duration = 10) -> Lock:
+        return Lock(self._scope, name, ttl)
+
+    def election(self, name: str, *, ttl: Duration = 10) -> Election[V]:
+        return Election(self._scope, self._format, name, ttl)
+
+    def counter(self, key: K) -> Counter:
+        return Counter(self._scope, self._route("counters", key))
+
+    def set(self, key: K) -> Set[V]:
+        return Set(self._scope, self._format, self._route("sets", key))
+
+    def map(self, key: K) -> Map[V]:
+        return Map(self._scope, self._format, self._route("maps", key))
+
+
+def encode_keys(form: Format[K, V], keys: Iterable[K]) -> list[bytes]:
+    if isinstance(keys, str | bytes):
+        raise TypeError("expected a list of keys, not a single key")
+    return [form.keys.encode(key) for key in keys]
+
+
+def _condition_headers(if_version: str | None, if_exists: bool | None) -> dict[str, str] | None:
+    if if_version is None:
+        return None if if_exists is None else {"If-Match" if if_exists else "If-None-Match": "*"}
+    if if_exists is not None:
+        raise ValueError("a write takes either if_version or if_exists")
+    if not re.fullmatch("[0-9a-f]+", if_version):
+        raise ValueError(f"if_version must be the version of a stored row, not {if_version!r}")
+    return {"If-Match": f'"{if_version}"'}
+
+
+def _same(response: Response) -> Response:
+    return response
+
+
+def _nothing(response: Response) -> None:
+    result_of(response)
+
+
+def _written(response: Response) -> Written:
+    result = result_of(response)
+    return Written(result.get("version", ""), result["superseded"])
+
+
+def _batch_result(write: object, result: Json) -> Written | int | None:
+    if isinstance(write, Put):
+        return Written(result["version"], result["superseded"])
+    return int(result["value"]) if isinstance(write, Increment) else None

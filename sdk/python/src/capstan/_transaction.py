@@ -1,0 +1,197 @@
+"""The interface of a transaction's body, and the loop that runs the body until it commits."""
+
+from __future__ import annotations
+
+import contextlib
+from collections.abc import Awaitable, Callable, Iterable, Iterator
+from time import monotonic
+from typing import Any
+
+from ._attempt import Attempt, Conflict, RowId, lock_lost
+from ._cluster import Cluster
+from ._errors import CapstanError, LockLostError, OutcomeUnknownError, RefusedError
+from ._io import backoff
+from ._keyspace import View, encode_keys
+from ._locks import Hold
+from ._ranges import Range, row_limit
+from ._tokens import Tokens
+from ._values import INT_MAX, INT_MIN, Duration, Json, K, Row, V, field_bytes, int64, millis
+from ._writes import Add, Replace, Write
+
+_GONE = ("KEYSPACE_GONE", "KEYSPACE_UNKNOWN")
+
+
+class Buffering:
+    """The methods of a transaction that only buffer, and so are the same in both forms."""
+
+    def __init__(self, attempt: Attempt) -> None:
+        self._attempt = attempt
+
+    def put(
+        self,
+        keyspace: View[K, V],
+        key: K,
+        value: V,
+        *,
+        ttl: Duration | None = None,
+        keep_expiry: bool = False,
+    ) -> None:
+        """Writes a row at the commit. With `keep_expiry`, `ttl` applies only if the row is new."""
+        with self._required():
+            self._write(keyspace, key, Replace(keyspace._format.values.encode(value), _ttl(ttl), keep_expiry))
+
+    def delete(self, keyspace: View[K, V], key: K) -> None:
+        """Deletes a row at the commit, if it exists."""
+        with self._required():
+            self._write(keyspace, key, Replace(None))
+
+    def increment(
+        self,
+        keyspace: View[K, V],
+        key: K,
+        by: int = 1,
+        *,
+        min: int = INT_MIN,
+        max: int = INT_MAX,
+        ttl: Duration | None = None,
+    ) -> None:
+        """Adds to a decimal number, without conflicts unless the transaction also reads the row.
+
+        An absent row counts as 0, and gets the `ttl`. If the sum is not within `min` and `max`, the
+        transaction raises RefusedError with the code OUT_OF_BOUNDS.
+        """
+        with self._required():
+            if int64("min", min) > int64("max", max):
+                raise ValueError(f"min is {min}, which exceeds max, {max}")
+            self._write(keyspace, key, Add(int64("by", by), min, max, _ttl(ttl)))
+
+    def _require(self, hold: Hold) -> None:
+        with self._required():
+            if not isinstance(hold, Hold):
+                raise TypeError(f"expected the hold that acquire() returned, not {type(hold).__name__}")
+            holds = self._attempt.holds
+            for other in holds:
+                if other is not hold and other._rows.label == hold._rows.label:
+                    raise lock_lost(other if other.token < hold.token else hold)
+            if hold not in holds:
+                holds.append(hold)
+
+    def _write(self, keyspace: View[K, V], key: K, write: Write) -> None:
+        row = RowId(keyspace.name, keyspace._format.keys.encode(key))
+        self._attempt.writes.setdefault(row, []).append(write)
+
+    @contextlib.contextmanager
+    def _required(self) -> Iterator[None]:
+        """Prevents a commit of only some writes, if the body catches the exception of another."""
+        self._attempt.require_open()
+        try:
+            yield
+        except BaseException as e:
+            self._attempt.failed_call = e
+            raise
+
+
+class Transaction(Buffering):
+    """The asyncio form of `capstan.Transaction`. Await the reads; the other methods only buffer."""
+
+    async def get(self, keyspace: View[K, V], key: K) -> V | None:
+        return (await self.get_many(keyspace, [key]))[0]
+
+    async def get_many(self, keyspace: View[K, V], keys: Iterable[K]) -> list[V | None]:
+        form = keyspace._format
+        ids = [RowId(keyspace.name, key) for key in encode_keys(form, keys)]
+        return [
+            None if row is None else form.value(each.key, field_bytes(row, "value") or b"")
+            for each, row in zip(ids, await self._attempt.rows(ids), strict=True)
+        ]
+
+    async def scan(
+        self,
+        keyspace: View[K, V],
+        *,
+        prefix: K | None = None,
+        start: K | None = None,
+        end: K | None = None,
+        limit: int | None = None,
+        reverse: bool = False,
+    ) -> list[Row[K, V]]:
+        form = keyspace._format
+        bounds = Range.of(form.keys, prefix, start, end)
+        rows = await self._attempt.scan(keyspace.name, bounds, row_limit(limit), reverse, form.is_visible)
+        return [form.row(row) for row in rows]
+
+    def require(self, hold: Hold) -> None:
+        self._require(hold)
+
+
+Body = Callable[[Transaction], Awaitable[Any]]
+
+
+def _ttl(ttl: Duration | None) -> int | None:
+    return None if ttl is None else millis("ttl", ttl)
+
+
+async def transact(cluster: Cluster, tokens: Tokens, body: Body, timeout: float, last: Json | None = None) -> Any:
+    """Runs the body until it commits with the step `last`. It never runs again after an unknown outcome."""
+    deadline = monotonic() + timeout
+    previous: Attempt | None = None
+    conflicts = 0
+    while True:
+        started = monotonic()
+        attempt = Attempt(cluster, tokens, deadline)
+        try:
+            if previous is not None:
+                await _prefetch(attempt, previous)
+            return await attempt.commit(await _run_body(attempt, body), last)
+        except RefusedError as e:
+            if e.code in _GONE:
+                if not await _refresh(cluster, attempt, deadline) or e.code == "KEYSPACE_UNKNOWN":
+                    raise
+                previous = None
+            elif isinstance(e, Conflict) and e.step is not last:
+                previous = attempt
+            else:
+                raise
+            took = monotonic() - started
+            # A reader retries from one snapshot, so it needs no pause.
+            pause = backoff(conflicts, took, 0.25) if attempt.writes or conflicts else 0
+            if monotonic() + pause + 2 * took >= deadline:
+                raise RefusedError(e.code, f"{e.message} (attempts: {conflicts + 1})") from None
+        conflicts += 1
+        await cluster.io.sleep(pause)
+
+
+async def _prefetch(attempt: Attempt, previous: Attempt) -> None:
+    """Reads at one instant what the previous attempt read, which the body will probably read again."""
+    try:
+        await attempt.fetch(previous.used)
+    except RefusedError as e:
+        if e.code != "LIMIT_EXCEEDED":
+            raise
+
+
+async def _run_body(attempt: Attempt, body: Body) -> Any:
+    try:
+        try:
+            result = await body(Transaction(attempt))
+        finally:
+            attempt.ended = True
+        if attempt.failed_call is not None:
+            message = "the transaction wrote nothing, because its body ignored the failure of one of its calls"
+            raise RuntimeError(message) from attempt.failed_call
+        return result
+    except Exception as e:
+        # The exception may stem from reads that never held together, which is a conflict.
+        outage = isinstance(e, CapstanError) and e.code in ("UNAVAILABLE", "CLIENT_CLOSED", *_GONE)
+        if not outage and not isinstance(e, OutcomeUnknownError | LockLostError):
+            await attempt.validate()
+        raise
+
+
+async def _refresh(cluster: Cluster, attempt: Attempt, deadline: float) -> bool:
+    """Returns true if a keyspace of the attempt was replaced. Raises if that of a required lock was."""
+    for hold in attempt.holds:
+        if await cluster.was_replaced(hold._rows.scope.name, hold._keyspace, deadline):
+            raise lock_lost(hold)
+    replaced = [await cluster.was_replaced(*seen, deadline) for seen in list(attempt.keyspaces.items())]
+    return any(replaced)

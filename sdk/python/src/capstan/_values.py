@@ -1,0 +1,143 @@
+"""The arguments and results of calls, and their forms in the HTTP API."""
+
+from __future__ import annotations
+
+import base64
+import json
+import math
+from dataclasses import KW_ONLY, dataclass
+from datetime import datetime, timedelta
+from typing import Any, Generic, Literal, TypeVar
+
+K = TypeVar("K")
+V = TypeVar("V")
+T = TypeVar("T")
+
+Json = dict[str, Any]
+Duration = float | timedelta
+"""A number of seconds, or a timedelta."""
+
+INT_MIN = -(2**63)
+INT_MAX = 2**63 - 1
+
+
+@dataclass(frozen=True)
+class Bounded:
+    """The read level that allows data to be stale by at most `max_staleness` seconds."""
+
+    max_staleness: Duration
+
+
+Level = Literal["strong", "session", "eventual"] | Bounded
+Quorum = Literal["one", "majority", "all", "local-majority", "each-majority"]
+Start = Literal["now", "oldest", "scan"]
+
+
+@dataclass(frozen=True)
+class Row(Generic[K, V]):
+    """A stored row. A row that a transaction has written but not committed has an empty version."""
+
+    key: K
+    value: V
+    version: str
+    expires_at: datetime | None = None
+
+
+@dataclass(slots=True)
+class Written:
+    """The result of a put. In an EVENTUAL keyspace, `superseded` means that a later write has won."""
+
+    version: str
+    superseded: bool
+
+
+@dataclass(frozen=True)
+class Change(Generic[K, V]):
+    """A put or delete that a watch or consumer reports. `cause` and `time` need a change feed."""
+
+    op: Literal["put", "delete"]
+    key: K
+    value: V | None
+    version: str | None
+    cause: str | None
+    time: datetime | None
+    expires_at: datetime | None
+
+
+@dataclass(frozen=True)
+class Put(Generic[K, V]):
+    """A put in a batch, with the options of `Keyspace.put`."""
+
+    key: K
+    value: V
+    _: KW_ONLY
+    ttl: Duration | None = None
+    keep_expiry: bool = False
+    if_version: str | None = None
+    if_exists: bool | None = None
+
+
+@dataclass(frozen=True)
+class Delete(Generic[K]):
+    """A delete in a batch, with the options of `Keyspace.delete`."""
+
+    key: K
+    _: KW_ONLY
+    if_version: str | None = None
+    if_exists: bool | None = None
+
+
+@dataclass(frozen=True)
+class Increment(Generic[K]):
+    """An increment in a batch, with the options of `Keyspace.increment`."""
+
+    key: K
+    by: int = 1
+    _: KW_ONLY
+    ttl: Duration | None = None
+
+
+def seconds(name: str, duration: Duration) -> float:
+    value = duration.total_seconds() if isinstance(duration, timedelta) else duration
+    if isinstance(value, bool) or not isinstance(value, int | float):
+        raise TypeError(f"{name} must be a number of seconds or a timedelta, not {duration!r}")
+    if not 0 < value < math.inf:
+        raise ValueError(f"{name} must be positive and finite, not {duration!r}")
+    return value
+
+
+def millis(name: str, duration: Duration) -> int:
+    return max(1, round(seconds(name, duration) * 1000))
+
+
+def duration_text(name: str, duration: Duration) -> str:
+    return f"{millis(name, duration)}ms"
+
+
+def int64(name: str, number: int) -> int:
+    if isinstance(number, bool) or not isinstance(number, int):
+        raise TypeError(f"{name} must be an int, not {number!r}")
+    if not INT_MIN <= number <= INT_MAX:
+        raise ValueError(f"{name} must fit into 64 bits, but is {number}")
+    return int(number)
+
+
+def b64(data: bytes) -> str:
+    """Returns Base64 that needs no escaping in a URL."""
+    return base64.urlsafe_b64encode(data).rstrip(b"=").decode()
+
+
+def field_bytes(fields: Json, name: str) -> bytes | None:
+    """Returns a field that the node sends as text, or as Base64 if it is not UTF-8."""
+    if name in fields:
+        return str(fields[name]).encode()
+    encoded = fields.get(name + "_base64")
+    return None if encoded is None else base64.urlsafe_b64decode(encoded + "==")
+
+
+def instant(text: str | None) -> datetime | None:
+    return None if text is None else datetime.fromisoformat(text.replace("Z", "+00:00"))
+
+
+def to_json(body: Json) -> bytes:
+    return json.dumps(body, separators=(",", ":")).encode()

@@ -1,0 +1,44 @@
+"""The asyncio form of the client. Errors, codecs and results are those of `capstan`."""
+
+from __future__ import annotations
+
+import ssl
+from collections.abc import Sequence
+
+from ._aiohttp import AsyncIo
+from ._client import Client, Session, new_client
+from ._consumer import Consumer
+from ._crdts import Counter, Map, Set
+from ._keyspace import Keyspace
+from ._locks import Election, Hold, Lock
+from ._transaction import Transaction
+from ._values import Duration
+from ._watch import Watch
+
+__all__ = [
+    "Client",
+    "Consumer",
+    "Counter",
+    "Election",
+    "Hold",
+    "Keyspace",
+    "Lock",
+    "Map",
+    "Session",
+    "Set",
+    "Transaction",
+    "Watch",
+    "connect",
+]
+
+
+def connect(
+    urls: str | Sequence[str],
+    *,
+    timeout: Duration = 5.0,
+    token: str | None = None,
+    region: str | None = None,
+    tls: ssl.SSLContext | None = None,
+) -> Client:
+    """Returns a client like `capstan.connect`, whose calls are awaited. A canceled write may be applied."""
+    return new_client(AsyncIo, urls, timeout, token, region, tls)
