@@ -16,9 +16,9 @@
         <include>deploy/docker/build</include>
         <include>deploy/kubernetes/roll</include>
         <include>deploy/monitoring/check</include>
-        <include>examples/node/*</include>
-        <include>examples/python/*</include>
+        <include>examples/grpc/*</include>
         <include>examples/shop/run</include>
+        <include>sdk/*/check</include>
       </includes>
       <fileMode>0755</fileMode>
       <directoryMode>0755</directoryMode>
