@@ -15,7 +15,7 @@ from typing import Any
 import hypothesis
 import requests
 import schemathesis
-from samples import KEY, KEYSPACES, RESETS, SAMPLES, Sample
+from samples import KEY, KEYSPACES, POLL, POSITIONED, RESETS, SAMPLES, Sample
 from schemathesis import APIOperation, Case, GenerationMode
 from schemathesis.checks import not_a_server_error
 from schemathesis.core import NOT_SET
@@ -56,7 +56,7 @@ def mix(valid: Any, generated: Any, random: Random) -> Any:
 
 
 def parts_of(sample: Sample, operation: APIOperation) -> dict[str, Any]:
-    path = {"keyspace": sample.keyspace, "key": KEY, "consumer": "mailer"}
+    path = {"keyspace": sample.keyspace, "key": KEY, "consumer": sample.consumer}
     return {
         "path_parameters": {k: v for k, v in path.items() if f"{{{k}}}" in operation.path},
         "query": sample.query,
@@ -133,9 +133,20 @@ class Run:
             collect()
         return cases
 
-    def test(self, operation: APIOperation, samples: list[Sample]) -> None:
+    def reset_rows(self) -> None:
         for method, path, body in RESETS:
             self.request(method, f"/v1/keyspaces/{path}", data=body)
+
+    def position(self, consumer: str) -> str:
+        path = f"/v1/keyspaces/feed/consumers/{consumer}/poll"
+        for _ in range(TIMEOUT_SECONDS):
+            polled = self.request("POST", path, json={**POLL, "wait": "1s"}).json()
+            if "position" in polled:
+                return str(polled["position"])
+        sys.exit(f"the consumer {consumer} received no change")
+
+    def test(self, operation: APIOperation, samples: list[Sample]) -> None:
+        self.reset_rows()
         for sample in samples:
             if not self.send(operation.Case(**parts_of(sample, operation))):
                 self.problems[f"{operation.label}: a sample was refused"] = str(sample)
@@ -156,6 +167,9 @@ class Run:
     def test_all(self) -> None:
         for name, specification in KEYSPACES.items():
             self.request("PUT", f"/v1/keyspaces/{name}", json=specification)
+        self.reset_rows()
+        for consumer, body in POSITIONED.items():
+            body["position"] = self.position(consumer)
         document = self.request("GET", "/v1/openapi.json").json()
         describe_events(document)
         # A watch never ends, so only its first event is read.

@@ -32,6 +32,7 @@ class Sample:
     query: dict[str, Any] = field(default_factory=dict)
     headers: dict[str, str] = field(default_factory=dict)
     body: Any = None
+    consumer: str = "mailer"
 
 
 def everywhere(body: bytes | None = None, **query: str) -> list[Sample]:
@@ -49,6 +50,12 @@ def transaction(*steps: dict[str, Any]) -> Sample:
 PUT = {"op": "put", "key": "a", "value": "1", "ttl": "1h"}
 INCREMENT = {"op": "increment", "key": "n", "by": 1}
 DELETE = {"op": "delete", "key": "b"}
+INSTANCE = "0" * 32
+POLL = {"instance": INSTANCE, "instance_timeout": "1h", "from": "scan", "limit": 1, "wait": "1ms"}
+
+# These get their field position from a poll of the consumer of that name, before the tests begin.
+POSITIONED: dict[str, dict[str, Any]] = {"advancing": {"op": "advance"}, "failing": {"error": "x"}}
+
 READS = [*everywhere(), Sample(query={"level": "bounded", "max_staleness": "5s"})]
 
 # The operations are tested in this order, so reads also meet the rows of generated writes.
@@ -71,9 +78,13 @@ SAMPLES: dict[str, list[Sample]] = {
         transaction({**INCREMENT, "min": 0}, {"op": "check", "key": "c", "if_exists": False}),
         transaction({"op": "get", "key": KEY}, {"op": "scan", "limit": 1}),
         transaction({"op": "check_range", "prefix": "none/", "rows": []}, PUT),
+        transaction(POSITIONED["advancing"], PUT),
     ],
     "scan": [*everywhere(tuples="true"), Sample(query={"limit": 1, "snapshot": "1s"})],
     "watch": [Sample("feed", {"from": "scan"}), Sample("history"), Sample("eventual")],
+    "pollConsumer": [Sample("feed", body=POLL), Sample("feed", body={**POLL, "limit": 0})],
+    "reportConsumerFailure": [Sample("feed", body=POSITIONED["failing"], consumer="failing")],
+    "leaveConsumer": [Sample("feed", body={"instance": INSTANCE})],
     "delete": everywhere(),
     "deleteRange": everywhere(prefix=KEY),
     "addToCounter": crdt(),
