@@ -37,11 +37,15 @@ export function base64(binary: Binary): string {
   return btoa(binary).replace(/[+/=]/g, (c) => (c === "+" ? "-" : c === "/" ? "_" : ""));
 }
 
+export function fromBase64(text: string): Binary {
+  return atob(text.replaceAll("-", "+").replaceAll("_", "/"));
+}
+
 /** Returns the field `name` or `name_base64` of a response. */
 export function field(json: object, name: string): Data | undefined {
   const fields = json as Record<string, string | undefined>;
   const encoded = fields[`${name}_base64`];
-  return encoded === undefined ? fields[name] : fromBinary(atob(encoded));
+  return encoded === undefined ? fields[name] : fromBinary(fromBase64(encoded));
 }
 
 export function keyOf(json: object): Binary {
@@ -50,9 +54,7 @@ export function keyOf(json: object): Binary {
 
 /** Returns a request's value field. JSON would expand a control character to six bytes. */
 export function valueField(value: Data): { value: string } | { value_base64: string } {
-  return typeof value === "string" && !/[\p{Cc}]/u.test(value)
-    ? { value }
-    : { value_base64: btoa(toBinary(value)) };
+  return typeof value === "string" && !/[\p{Cc}]/u.test(value) ? { value } : { value_base64: btoa(toBinary(value)) };
 }
 
 /** Quotes a key for an error message. */

@@ -13,7 +13,6 @@ import {
   parameter,
   type ReadOptions,
   type RequestOptions,
-  segment,
 } from "./options.js";
 import { type Deadline, Turns } from "./time.js";
 import { Tokens } from "./tokens.js";
@@ -62,7 +61,6 @@ export class Caller {
   readonly #tokens: Tokens;
   readonly #doubts = new Doubts();
   readonly #turns = new Turns();
-  #lastKeyspace = "";
 
   constructor(
     readonly cluster: Cluster,
@@ -72,12 +70,12 @@ export class Caller {
     this.#tokens = new Tokens(cluster, text);
   }
 
-  async text(deadline: Deadline): Promise<string> {
-    return (await this.#tokens.merged(encodeURIComponent(this.#lastKeyspace), deadline))[0] ?? "";
+  text(maxLength: number | undefined, deadline: Deadline): Promise<string> {
+    return this.#tokens.export(maxLength, this.#doubts.transactions > 0, deadline);
   }
 
   /** Returns the reply to a read, whose only possible failures are `ROW_ABSENT` and `CONDITION_FAILED`. */
-  async read(read: Read, options: ReadOptions, deadline: Deadline): Promise<Reply> {
+  async read(read: Read, options: ReadOptions, deadline: Deadline): Promise<Reply & { description: Description }> {
     const { cluster } = this;
     for (let round = 0; ; round++) {
       const description =
@@ -94,7 +92,9 @@ export class Caller {
       const independent = read.transaction || (description.strong && level === "strong");
       const reply = await this.#send(prepare(read, query, description, !independent, false), options, deadline);
       const { failure } = reply;
-      if (!failure || failure.code === "ROW_ABSENT" || failure.code === "CONDITION_FAILED") return reply;
+      if (!failure || failure.code === "ROW_ABSENT" || failure.code === "CONDITION_FAILED") {
+        return { headers: reply.headers, body: reply.body, failure, description };
+      }
       if (!this.#recovers(failure, read, description, round)) throw refusal(failure, deadline);
     }
   }
@@ -123,13 +123,11 @@ export class Caller {
     }
   }
 
-  /** Handles the replacement of a keyspace or the cluster, and returns true if the call may start again. */
+  /** Handles the replacement of a keyspace, and returns true if the call may start again. */
   #recovers(failure: Failure, operation: Operation, description: Description, round: number): boolean {
-    const foreign = failure.code === "TOKEN_FOREIGN" && this.isDefault;
-    if (foreign) this.#tokens.clear();
-    else if (failure.code !== "KEYSPACE_GONE") return false;
+    if (failure.code !== "KEYSPACE_GONE") return false;
     this.cluster.forget(description);
-    return round < 3 && (foreign || !operation.bound);
+    return round < 3 && !operation.bound;
   }
 
   /** Returns the error that can settle a write. Until then, the write's rows are in doubt. */
@@ -176,16 +174,15 @@ export class Caller {
     if (this.cluster.merges) return this.#exchange(sent, options, deadline);
     // Release 4 takes only one token, so calls must not overlap, and each continues from the last.
     return this.#turns.run("", deadline, async () => {
-      sent.tokens = await this.#tokens.merged(segment("keyspace", sent.description.name), deadline);
+      sent.tokens = await this.#tokens.merged(deadline);
       return this.#exchange(sent, options, deadline);
     });
   }
 
   async #exchange(sent: Sent, options: RequestOptions, deadline: Deadline): Promise<Result> {
     const { request, description } = sent;
-    this.#lastKeyspace = description.name;
     sent.tokens ??= sent.dependsOnSession
-      ? (this.#tokens.all() ?? (await this.#tokens.merged(segment("keyspace", description.name), deadline)))
+      ? (this.#tokens.all() ?? (await this.#tokens.merged(deadline)))
       : this.#tokens.some();
     if (sent.tokens.length > 0) request.headers["capstan-session"] = sent.tokens.join(",");
     if (sent.keyed) request.headers["idempotency-key"] ??= idempotencyKey();

@@ -7,7 +7,7 @@ import { OutcomeUnknownError, RefusedError } from "./errors.js";
 import type { Fetch, HttpRequest } from "./http.js";
 import { Keyspace } from "./keyspace.js";
 import { Nodes, refusal } from "./nodes.js";
-import { CALL, type CallOptions, checkOptions, type Level, positive, type Quorum, segment } from "./options.js";
+import { CALL, type CallOptions, checkOptions, keyspacePath, type Level, positive, type Quorum } from "./options.js";
 import { Rows } from "./rows.js";
 import { TIMER_MAX } from "./time.js";
 import type { Transaction } from "./transaction.js";
@@ -99,7 +99,7 @@ export class Client {
       value,
     ]);
     const body = JSON.stringify(Object.fromEntries(fields));
-    const request: HttpRequest = { method: "PUT", path: segment("keyspace", name), body };
+    const request: HttpRequest = { method: "PUT", path: keyspacePath(name), body };
     const deadline = cluster.deadline(options);
     const { failure, unknown, ...reply } = await cluster.nodes.send(request, deadline);
     if (!failure) return void cluster.learn(name, reply);
@@ -142,9 +142,14 @@ export class Client {
     return new Client(new Caller(this.#caller.cluster, false, text ?? undefined));
   }
 
-  /** Exports this session, for a cookie or a header. After concurrent calls, that takes a request. */
-  async text(options: CallOptions = {}): Promise<string> {
-    checkOptions(options, CALL);
-    return this.#caller.text(this.#caller.cluster.deadline(options));
+  /**
+   * Exports this session, for a cookie or a header. That can take a request.
+   *
+   * @param options.maxLength shortens the text to at most this length, which must be at least 100. The
+   *     guarantees remain, but some reads then need a leader or more replicas
+   */
+  async text(options: CallOptions & { maxLength?: number } = {}): Promise<string> {
+    checkOptions(options, [...CALL, "maxLength"]);
+    return this.#caller.text(options.maxLength, this.#caller.cluster.deadline(options));
   }
 }

@@ -1,6 +1,6 @@
 import type { HttpRequest, Reply } from "./http.js";
 import { type Nodes, refusal } from "./nodes.js";
-import { type CallOptions, segment } from "./options.js";
+import { type CallOptions, keyspacePath } from "./options.js";
 import { Deadline, Turns } from "./time.js";
 
 /** What the client must know about a keyspace before it uses it. */
@@ -56,7 +56,7 @@ export class Cluster {
   }
 
   #load(name: string, deadline: Deadline): Promise<Description> {
-    const loading = this.call({ method: "GET", path: segment("keyspace", name), untimed: true }, deadline)
+    const loading = this.call({ method: "GET", path: keyspacePath(name), untimed: true }, deadline)
       .then((reply) => this.learn(name, reply))
       .finally(() => this.#loading.delete(name));
     this.#loading.set(name, loading);
@@ -67,7 +67,13 @@ export class Cluster {
     const body = reply.body as { mode?: string; siblings: boolean; default_level?: string };
     const incarnation = reply.headers?.get("capstan-incarnation") ?? undefined;
     const strong = body.mode === "strong";
-    const description = { name, strong, siblings: body.siblings, defaultLevel: body.default_level ?? "session", incarnation };
+    const description = {
+      name,
+      strong,
+      siblings: body.siblings,
+      defaultLevel: body.default_level ?? "session",
+      incarnation,
+    };
     this.merges ||= incarnation !== undefined;
     this.#known.set(name, description);
     return description;

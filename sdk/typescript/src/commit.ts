@@ -1,10 +1,10 @@
-import { type Binary, base64, keyOf } from "./bytes.js";
+import { type Binary, base64, fromBase64 } from "./bytes.js";
 import type { Caller } from "./caller.js";
 import type { Description } from "./cluster.js";
 import type { RowName } from "./doubts.js";
 import { hasCode, OutcomeUnknownError, RefusedError } from "./errors.js";
+import type { Hold } from "./hold.js";
 import type { Failure } from "./http.js";
-import type { Hold } from "./lock.js";
 import { refusal } from "./nodes.js";
 import { conditionOf, conflict, Reads } from "./reads.js";
 import { readSteps, type Step, transaction, within } from "./steps.js";
@@ -112,7 +112,9 @@ class Attempt {
   }
 
   #writeSteps(): Promise<Step[]> {
-    const rows = [...this.#tx.writes].flatMap(([keyspace, keys]) => [...keys].map((row) => [keyspace, ...row] as const));
+    const rows = [...this.#tx.writes].flatMap(([keyspace, keys]) =>
+      [...keys].map((row) => [keyspace, ...row] as const),
+    );
     return Promise.all(rows.map((row) => this.#writeStep(...row)));
   }
 
@@ -127,12 +129,12 @@ class Attempt {
     return { ...step, ...within(await this.#reads.describe(keyspace)), key_base64: base64(key) };
   }
 
-  /** Returns the required holds, one per lock. Of two acquisitions of one lock, the older is lost. */
+  /** Returns the required holds, one per lock. Throws if one is released or has a successor here. */
   #holds(): Hold[] {
     const holds = [...this.#tx.holds];
     for (const hold of holds) {
       const same = ({ lock }: Hold) => lock.keyspace === hold.lock.keyspace && lock.holder === hold.lock.holder;
-      if (holds.some((other) => same(other) && other.token > hold.token)) throw hold.lost(LOST);
+      if (hold.releasing || holds.some((other) => same(other) && other.token > hold.token)) throw hold.lost(LOST);
     }
     return holds;
   }
@@ -166,7 +168,11 @@ class Attempt {
       throw holds[failure.index ?? -1]?.lost(LOST) ?? this.#conflict();
     };
     try {
-      return await this.caller.write({ ...transaction(bound, steps), rows, done: () => result, refused }, {}, this.deadline);
+      return await this.caller.write(
+        { ...transaction(bound, steps), rows, done: () => result, refused },
+        {},
+        this.deadline,
+      );
     } catch (error) {
       // The body may have chosen the increment because of a row that has since changed.
       if (hasCode(error, "OUT_OF_BOUNDS", "NOT_A_NUMBER", "NUMBER_OVERFLOW")) await this.#validate(true);
@@ -181,5 +187,5 @@ class Attempt {
 }
 
 function keyOfStep(step: Step): Binary {
-  return keyOf({ key_base64: (step.key_base64 as string).replaceAll("-", "+").replaceAll("_", "/") });
+  return fromBase64(step.key_base64 as string);
 }

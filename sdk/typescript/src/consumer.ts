@@ -1,7 +1,7 @@
 import { base64 } from "./bytes.js";
 import type { Caller } from "./caller.js";
-import { type Advance, BookmarkMoved, type Body, transact } from "./commit.js";
-import { ignore, isOutage, LockLostError, messageOf, OutcomeUnknownError } from "./errors.js";
+import { type Advance, type Body, BookmarkMoved, transact } from "./commit.js";
+import { hasCode, ignore, isOutage, LockLostError, messageOf, OutcomeUnknownError } from "./errors.js";
 import type { HttpRequest } from "./http.js";
 import { randomId } from "./ids.js";
 import { checkOptions, duration, type Prefix, positive, segment } from "./options.js";
@@ -30,25 +30,24 @@ export interface RunOptions {
 }
 
 interface Poll {
-  active: boolean;
   changes?: ChangeJson[];
   position?: string;
 }
 
 /**
- * A named reader of a change feed, whose bookmark the cluster stores. One instance is active, and the
- * others stand by. A change whose handler throws is retried until it succeeds or an operator skips it.
+ * A named reader of a change feed, whose bookmark the cluster stores. Running instances divide the
+ * keys. A change whose handler throws is retried until it succeeds or an operator skips it.
  *
  * Both methods run until their signal aborts, and reject only on an error that retrying cannot fix.
  */
 export class Consumer<K, V> {
-  readonly #create: (signal: AbortSignal | undefined) => Instance<K, V>;
+  readonly #create: (atLeastOnce: boolean, signal: AbortSignal | undefined) => Instance<K, V>;
 
   /** @internal */
   constructor(caller: Caller, name: string, rows: Rows<K, V>, options: ConsumerOptions<K>) {
     checkOptions(options, ["start", "prefix", "storedIn", "instanceTimeoutMs", "batchSize", "onError"]);
     const path = `${rows.path}/consumers/${segment("consumer", name)}`;
-    this.#create = (signal) => new Instance(caller, path, rows, options, signal);
+    this.#create = (atLeastOnce, signal) => new Instance(caller, path, rows, options, atLeastOnce, signal);
   }
 
   /**
@@ -57,7 +56,7 @@ export class Consumer<K, V> {
    */
   async transact(handler: (tx: Transaction, change: Change<K, V>) => unknown, options: RunOptions = {}): Promise<void> {
     checkOptions(options, ["signal"]);
-    const instance = this.#create(options.signal);
+    const instance = this.#create(false, options.signal);
     return instance.run((changes, position) =>
       instance.commit(position, async (tx) => {
         for (const change of changes) await handler(tx, change);
@@ -68,7 +67,7 @@ export class Consumer<K, V> {
   /** Calls the handler at least once per change, and then stores the bookmark. */
   async listen(handler: (change: Change<K, V>) => unknown, options: RunOptions = {}): Promise<void> {
     checkOptions(options, ["signal"]);
-    const instance = this.#create(options.signal);
+    const instance = this.#create(true, options.signal);
     return instance.run(async (changes, position) => {
       for (const change of changes) await handler(change);
       await instance.commit(position, ignore);
@@ -81,7 +80,7 @@ type Delivery<K, V> = (changes: Change<K, V>[], position: string) => Promise<voi
 /** One run of a consumer. */
 class Instance<K, V> {
   readonly #identity: object;
-  readonly #settings: object;
+  readonly #settings: Record<string, unknown>;
   readonly #timeoutMs: number;
   readonly #batchSize: number;
 
@@ -90,6 +89,7 @@ class Instance<K, V> {
     readonly path: string,
     readonly rows: Rows<K, V>,
     readonly options: ConsumerOptions<K>,
+    atLeastOnce: boolean,
     readonly signal: AbortSignal | undefined,
   ) {
     const { prefix } = rows.bounds({ prefix: options.prefix });
@@ -100,6 +100,7 @@ class Instance<K, V> {
       ...this.#identity,
       instance_timeout: `${this.#timeoutMs}ms`,
       from: options.start,
+      at_least_once: atLeastOnce,
       prefix_base64: prefix ? base64(prefix) : undefined,
     };
   }
@@ -142,7 +143,9 @@ class Instance<K, V> {
         if (changes.length > 1 && !isOutage(error)) continue;
         this.#report(error);
         if (changes.length === 1) {
-          await this.#post("failure", { position, error: messageOf(error).slice(0, 1000).toWellFormed() }).catch(ignore);
+          await this.#post("failure", { position, error: messageOf(error).slice(0, 1000).toWellFormed() }).catch(
+            ignore,
+          );
         }
         await sleep(jitter(100, failures++, Math.min(5000, this.#timeoutMs / 3)), this.signal);
       }
@@ -160,7 +163,10 @@ class Instance<K, V> {
         });
     }, this.#timeoutMs / 3);
     try {
-      await deliver(changes.flatMap((json) => decodeChange(this.rows, json) ?? []), position);
+      await deliver(
+        changes.flatMap((json) => decodeChange(this.rows, json) ?? []),
+        position,
+      );
     } finally {
       clearInterval(timer);
       await heartbeat; // A late heartbeat would join again after the instance has left.
@@ -173,10 +179,11 @@ class Instance<K, V> {
     for (let failures = 0; ; failures++) {
       try {
         const poll = (await this.#post("poll", request, waitMs, this.signal)) as Poll;
-        if (!poll.active) await sleep(jitter(200, 0, 200), this.signal);
+        this.#settings.create = false; // Otherwise, the next poll would undo kv consumer delete.
         return poll;
       } catch (error) {
-        if (!isOutage(error)) throw error;
+        // A consumer that has fallen behind the feed continues after kv consumer reset.
+        if (!isOutage(error) && !hasCode(error, "REVISION_COMPACTED")) throw error;
         this.#report(error);
         await sleep(jitter(100, failures, 2000), this.signal);
       }

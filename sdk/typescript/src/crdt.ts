@@ -2,7 +2,7 @@ import { type Binary, type Data, field, toBinary, toBytes, utf8 } from "./bytes.
 import type { Caller } from "./caller.js";
 import { encode, text } from "./codec.js";
 import { hasCode, ignore, RefusedError } from "./errors.js";
-import type { HttpRequest, Reply } from "./http.js";
+import type { HttpRequest } from "./http.js";
 import { idempotencyKey } from "./ids.js";
 import {
   checkOptions,
@@ -29,7 +29,7 @@ class Route<V> {
     return { method, path: `${this.rows.path}/${this.kind}/-`, query: keyQuery(this.key) + query };
   }
 
-  read(query: string, options: ReadOptions, deadline = this.caller.cluster.deadline(options)): Promise<Reply> {
+  read(query: string, options: ReadOptions, deadline = this.caller.cluster.deadline(options)) {
     checkOptions(options, READ);
     const request = this.request("GET", query);
     if (query && this.kind === "maps") request.expect = "bytes";
@@ -46,10 +46,9 @@ class Route<V> {
     const { cluster } = this.caller;
     const deadline = cluster.deadline(options);
     for (let round = 0; ; round++) {
-      const context = (await this.read(entry, options, deadline)).headers?.get("capstan-context") ?? "";
-      const bound = cluster.known(this.rows.name);
+      const { headers, description: bound } = await this.read(entry, options, deadline);
       const request = this.request(body === undefined ? "DELETE" : "PUT", entry + query + levelQuery(options));
-      request.headers = { "capstan-context": context };
+      request.headers = { "capstan-context": headers?.get("capstan-context") ?? "" };
       if (body?.length) request.body = body;
       try {
         const write = { keyspace: this.rows.name, request, bound, id: idempotencyKey(), rows: [], done: ignore };

@@ -8,12 +8,15 @@ export type RowName = readonly [keyspace: string, key?: Binary];
  * reads are certain to see all of it or none. Rows are counted by hash bucket, which bounds the memory.
  */
 export class Doubts {
+  /** The number of unsettled writes of several rows, which a read below STRONG could see in part. */
+  transactions = 0;
   readonly #writes = new Map<string, number>();
 
   /** Adds a write's rows, and returns the action that removes them, which may run once. */
   add(rows: readonly RowName[]): () => void {
     const buckets = rows.flatMap(([keyspace, key]) => [`any/${keyspace}`, bucket(keyspace, key)]);
     const count = (change: number) => {
+      if (rows.length > 1) this.transactions += change;
       for (const name of buckets) {
         const writes = (this.#writes.get(name) ?? 0) + change;
         if (writes === 0) this.#writes.delete(name);

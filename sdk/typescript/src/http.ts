@@ -6,7 +6,7 @@ export type Fetch = (url: string, init: RequestInit) => Promise<Response>;
 
 export interface HttpRequest {
   method: "GET" | "PUT" | "POST" | "DELETE";
-  /** The part of the path after `/v1/keyspaces/`. */
+  /** The part of the path after `/v1/`. */
   path: string;
   /** Parameters, each starting with `&`. */
   query?: string;

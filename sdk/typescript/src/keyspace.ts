@@ -3,7 +3,7 @@ import type { Caller, Write } from "./caller.js";
 import type { Description } from "./cluster.js";
 import { Counter, CrdtMap, CrdtSet } from "./crdt.js";
 import { RefusedError } from "./errors.js";
-import type { Failure, HttpRequest } from "./http.js";
+import type { Failure, HttpRequest, Reply } from "./http.js";
 import { Election, Lock, type LockOptions } from "./lock.js";
 import { refusal } from "./nodes.js";
 import {
@@ -87,7 +87,8 @@ export class Keyspace<K = string, V = string> {
   /** Like `get`, but also returns the row's version and expiry. */
   async getRow(key: K, options: ReadOptions = {}): Promise<Row<K, V> | undefined> {
     checkOptions(options, READ);
-    return this.#getRow(key, options, this.#deadline(options));
+    const encoded = this.rows.key(key);
+    return this.#row(key, encoded, await this.#get(encoded, options, this.#deadline(options)));
   }
 
   /** Returns the values of up to 512 keys, in order. At level STRONG, they are read at one instant. */
@@ -141,16 +142,12 @@ export class Keyspace<K = string, V = string> {
 
   /**
    * Replaces a row's value atomically with the result of `change`, and returns that. After a conflict,
-   * `change` runs again. The row keeps its expiry, unless `ttlMs` is given.
+   * `change` runs again. The row keeps its expiry, and `ttlMs` applies only to a new row.
    */
-  async update(
-    key: K,
-    change: (value: V | undefined) => V | Promise<V>,
-    options: TtlOptions = {},
-  ): Promise<V> {
+  async update(key: K, change: (value: V | undefined) => V | Promise<V>, options: TtlOptions = {}): Promise<V> {
     checkOptions(options, WITH_TTL);
     const encoded = this.rows.key(key);
-    const query = expiryQuery({ ttlMs: options.ttlMs, keepExpiry: options.ttlMs === undefined });
+    const query = expiryQuery({ ttlMs: options.ttlMs, keepExpiry: true });
     const deadline = this.#deadline(options);
     const { cluster } = this.caller;
     const message = `the row ${printed(encoded)} changed during the update, which wrote nothing; try again`;
@@ -158,10 +155,10 @@ export class Keyspace<K = string, V = string> {
       for (let round = 0; ; round++) {
         const conflict = { code: "TRANSACTION_CONFLICT", message };
         let repeat = false;
-        const row = await this.#getRow(key, { level: "strong" }, deadline);
-        const bound = await cluster.describe(this.name, deadline);
+        const read = await this.#get(encoded, { level: "strong" }, deadline);
+        const row = this.#row(key, encoded, read);
         const value = await change(row?.value);
-        const write = this.#write("PUT", "keys", encoded, query, () => value, bound);
+        const write = this.#write("PUT", "keys", encoded, query, () => value, read.description);
         write.request.headers = conditionHeaders(row ? { ifVersion: row.version } : { ifExists: false });
         write.request.body = this.rows.value(value);
         write.refused = (failure) => {
@@ -256,9 +253,7 @@ export class Keyspace<K = string, V = string> {
     return this.caller.read({ keyspace: this.name, key, request }, options, deadline);
   }
 
-  async #getRow(key: K, options: ReadOptions, deadline: Deadline): Promise<Row<K, V> | undefined> {
-    const encoded = this.rows.key(key);
-    const { body, headers } = await this.#get(encoded, options, deadline);
+  #row(key: K, encoded: Binary, { body, headers }: Reply): Row<K, V> | undefined {
     if (body === undefined) return undefined;
     return {
       key,

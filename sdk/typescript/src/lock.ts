@@ -2,16 +2,17 @@ import { type Binary, base64, type Data, field, fromBinary, toBinary, toBytes, v
 import { Caller } from "./caller.js";
 import type { Cluster, Description } from "./cluster.js";
 import { encode, text } from "./codec.js";
-import { hasCode, ignore, isOutage, LockLostError, OutcomeUnknownError, RefusedError } from "./errors.js";
+import { ignore, isOutage, messageOf, OutcomeUnknownError, RefusedError } from "./errors.js";
+import { Hold, tokenOf } from "./hold.js";
 import { randomId } from "./ids.js";
 import { refusal } from "./nodes.js";
-import { CALL, type CallOptions, checkOptions, positive } from "./options.js";
-import type { RowJson, Rows } from "./rows.js";
-import { type Step, transaction, within } from "./steps.js";
-import { Deadline, jitter, sleep, TIMER_MAX } from "./time.js";
+import { CALL, type CallOptions, checkOptions, keyspacePath, positive } from "./options.js";
+import { keyQuery, type RowJson, type Rows } from "./rows.js";
+import { type Step, transaction } from "./steps.js";
+import { type Deadline, jitter, sleep, TIMER_MAX } from "./time.js";
 
 export interface LockOptions {
-  /** How long the lock outlives a holder that stops renewing it. The default is 10 seconds. */
+  /** How long the lock outlives a holder that stops renewing it. At least 1 second; the default is 10. */
   ttlMs?: number | undefined;
 }
 
@@ -39,6 +40,7 @@ export class LockRows {
     this.holder = `${prefix}holder`;
     this.alive = `${prefix}alive`;
     this.ttlMs = positive("ttlMs", options.ttlMs ?? 10_000, TIMER_MAX);
+    if (this.ttlMs < 1000) throw new RangeError(`ttlMs must be at least 1000, not ${this.ttlMs}`);
   }
 
   /** Sends steps outside any session, and returns the result of `done`, or undefined if a condition fails. */
@@ -64,165 +66,63 @@ export class LockRows {
 
   async acquire(value: Data, options: CallOptions): Promise<Hold> {
     checkOptions(options, CALL);
-    const waiting = new Deadline(options.timeoutMs ?? TIMER_MAX, options.signal);
-    const expired = () => options.timeoutMs !== undefined && waiting.remaining() <= 0;
-    for (let round = 0; ; round++) {
+    const { timeoutMs, signal } = options;
+    const end = performance.now() + (timeoutMs === undefined ? Infinity : positive("timeoutMs", timeoutMs));
+    let outage = "";
+    for (let round = 0; round === 0 || performance.now() < end; round++) {
+      const limit = Math.max(1, Math.min(this.cluster.timeoutMs, end - performance.now()));
       try {
-        const hold = await this.tryAcquire(value, { signal: options.signal }, expired);
+        const hold = await this.tryAcquire(value, { timeoutMs: limit, signal });
         if (hold) return hold;
+        outage = "";
       } catch (error) {
-        // An outage ends only the first attempt, which reveals a wrong address.
-        if (!(error instanceof RefusedError) || round === 0 || !isOutage(error)) throw error;
+        if (!isOutage(error)) throw error;
+        outage = `: ${messageOf(error)}`;
       }
-      const pause = jitter(20, round, Math.min(500, this.ttlMs));
-      await sleep(options.timeoutMs === undefined ? pause : Math.min(pause, waiting.remaining()), options.signal);
-      options.signal?.throwIfAborted();
-      if (expired()) {
-        const message = `the ${this.kind} ${this.name} was not free within ${options.timeoutMs} ms`;
-        throw new RefusedError("DEADLINE_EXCEEDED", message);
-      }
+      await sleep(Math.min(jitter(25, round, 250), end - performance.now()), signal);
     }
+    signal?.throwIfAborted();
+    const message = `the ${this.kind} ${this.name} was not acquired within ${timeoutMs} ms${outage}`;
+    throw new RefusedError("DEADLINE_EXCEEDED", message);
   }
 
-  /** Makes one attempt. Its outcome is settled, or the caller would wait for its own lock. */
-  async tryAcquire(value: Data, options: CallOptions, givesUp = () => true): Promise<Hold | undefined> {
+  async tryAcquire(value: Data, options: CallOptions): Promise<Hold | undefined> {
     checkOptions(options, CALL);
-    let outcome = this.#attempt(value, this.cluster.deadline(options));
-    for (let round = 0; ; round++) {
-      try {
-        const hold = await outcome;
-        if (!hold || hold.held) return hold;
-        await hold.release().catch(ignore); // The TTL passed before the response arrived.
-        return undefined;
-      } catch (error) {
-        if (error instanceof RefusedError && error.code === "KEYSPACE_GONE" && round < 3) {
-          outcome = this.#attempt(value, this.cluster.deadline(options));
-          continue;
-        }
-        const open = error instanceof OutcomeUnknownError && (isOutage(error) || round === 0);
-        if (!open || options.signal?.aborted || givesUp()) throw error;
-        await sleep(jitter(20, round, 500), options.signal);
-        outcome = error.settle(options) as Promise<Hold | undefined>;
-      }
+    const deadline = this.cluster.deadline(options);
+    // Waiters only read, because a queued write of the holder row would delay the holder's transactions.
+    const path = `${keyspacePath(this.keyspace)}/keys/-`;
+    const request = { method: "GET", path, query: keyQuery(this.alive), expect: "bytes" } as const;
+    const read = { keyspace: this.keyspace, request };
+    const { body, description } = await new Caller(this.cluster).read(read, { level: "strong" }, deadline);
+    if (body !== undefined) return undefined;
+    try {
+      const hold = await this.#attempt(value, description, deadline);
+      if (!hold || hold.held) return hold;
+      await hold.release().catch(ignore); // The TTL passed before the response arrived.
+      return undefined;
+    } catch (error) {
+      if (!(error instanceof OutcomeUnknownError)) throw error;
+      this.#abandon(error as OutcomeUnknownError<Hold | undefined>);
+      options.signal?.throwIfAborted();
+      const message = `the ${this.kind} ${this.name} was not acquired, because no node confirmed it in time`;
+      throw new RefusedError(isOutage(error) ? error.code : "UNAVAILABLE", message, { cause: error });
     }
   }
 
-  async #attempt(value: Data, deadline: Deadline): Promise<Hold | undefined> {
-    const bound = await this.cluster.describe(this.keyspace, deadline);
+  /** Settles an acquisition in the background and releases it, so that nobody waits for its TTL. */
+  #abandon(acquisition: OutcomeUnknownError<Hold | undefined>): void {
+    acquisition
+      .settle({ timeoutMs: Math.min(this.ttlMs, 30_000) })
+      .then((hold) => hold?.release())
+      .catch(ignore);
+  }
+
+  #attempt(value: Data, bound: Description, deadline: Deadline): Promise<Hold | undefined> {
     const id = randomId();
     const holder = valueField(fromBinary(id + toBinary(value)));
     const steps = [this.putAlive(id, { if_exists: false }), { op: "put", key_base64: base64(this.holder), ...holder }];
     const sentAt = performance.now();
     return this.write(bound, steps, deadline, (rows) => new Hold(this, bound, id, rows[1] as RowJson, sentAt));
-  }
-}
-
-/** Returns a version as Java's `Version.number()` does: the log index, and ten bits of position. */
-function tokenOf(version: string): bigint {
-  return (BigInt(`0x${version.slice(2, 18)}`) << 10n) | BigInt(`0x${version.slice(18)}`);
-}
-
-/** One acquisition of a lock, which is renewed in the background until it is released or lost. */
-export class Hold implements AsyncDisposable {
-  /** The fencing token, which is greater for every later acquisition. */
-  readonly token: bigint;
-  /** Aborts when the lock is lost or released. Only `tx.require` is safe against pauses. */
-  readonly signal: AbortSignal;
-  /** @internal */
-  readonly lock: LockRows;
-  /** @internal */
-  readonly bound: Description;
-  readonly #id: string;
-  readonly #version: string;
-  readonly #ended = new AbortController();
-  #renewedAt = 0;
-  #timers: ReturnType<typeof setTimeout>[] = [];
-  #released = false;
-
-  /** @internal */
-  constructor(lock: LockRows, bound: Description, id: string, holder: RowJson, sentAt: number) {
-    this.lock = lock;
-    this.bound = bound;
-    this.#id = id;
-    this.#version = holder.version;
-    this.token = tokenOf(holder.version);
-    this.signal = this.#ended.signal;
-    this.#renewed(sentAt);
-  }
-
-  /** False once the lock is released, lost, or has not been renewed for its TTL. */
-  get held(): boolean {
-    return !this.signal.aborted && this.#remaining() > 0;
-  }
-
-  /** Frees the lock, unless it was taken over. If this fails, the lock expires after its TTL. */
-  async release(options: CallOptions = {}): Promise<void> {
-    checkOptions(options, CALL);
-    this.#end("was released");
-    if (this.#released) return;
-    const steps = [
-      { ...this.check(), op: "delete" },
-      { op: "delete", key_base64: base64(this.lock.alive) },
-    ];
-    await this.lock.write(this.bound, steps, this.lock.cluster.deadline(options), ignore).catch((error) => {
-      if (!hasCode(error, "KEYSPACE_GONE", "KEYSPACE_UNKNOWN")) throw error;
-    });
-    this.#released = true;
-  }
-
-  [Symbol.asyncDispose](): Promise<void> {
-    return this.release();
-  }
-
-  /** @internal Returns the step that fails once the lock has been released or taken over. */
-  check(): Step {
-    return { op: "check", ...within(this.bound), key_base64: base64(this.lock.holder), if_version: this.#version };
-  }
-
-  /** @internal */
-  lost(reason: string): LockLostError {
-    return new LockLostError(`the ${this.lock.kind} ${this.lock.name} with token ${this.token} ${reason}`);
-  }
-
-  #remaining(): number {
-    return this.#renewedAt + this.lock.ttlMs - performance.now();
-  }
-
-  /** Counts the TTL from the time when the request was sent, which is before the cluster does. */
-  #renewed(sentAt: number): void {
-    this.#renewedAt = sentAt;
-    this.#renewIn(this.#remaining() - (this.lock.ttlMs * 2) / 3);
-  }
-
-  #renewIn(millis: number): void {
-    this.#timers.forEach(clearTimeout);
-    if (this.signal.aborted) return;
-    this.#timers = [
-      setTimeout(() => this.#renew(), Math.max(0, millis)),
-      setTimeout(() => this.#end("was not renewed within its TTL"), Math.max(0, this.#remaining())),
-    ];
-    // A forgotten hold must not keep the process, and with it the lock, alive.
-    for (const timer of this.#timers) (timer as { unref?: () => void }).unref?.();
-  }
-
-  async #renew(): Promise<void> {
-    if (!this.held) return this.#end("was not renewed within its TTL");
-    const { lock } = this;
-    const sentAt = performance.now();
-    const steps = [this.check(), lock.putAlive(this.#id, { if_value: this.#id })];
-    try {
-      const deadline = new Deadline(Math.max(1, Math.min(this.#remaining(), lock.cluster.timeoutMs)));
-      if (await lock.write(this.bound, steps, deadline, () => true)) this.#renewed(sentAt);
-      else this.#end("has expired or was taken over");
-    } catch (error) {
-      if (hasCode(error, "KEYSPACE_GONE", "KEYSPACE_UNKNOWN")) this.#end("was dropped with its keyspace");
-      else this.#renewIn(lock.ttlMs / 20);
-    }
-  }
-
-  #end(reason: string): void {
-    this.#timers.forEach(clearTimeout);
-    this.#ended.abort(this.lost(reason));
   }
 }
 
@@ -235,7 +135,7 @@ export class Lock {
     this.#rows = new LockRows(cluster, keyspace, "lock", name, options);
   }
 
-  /** Waits for the lock: without a limit, or for `timeoutMs`, and then throws `DEADLINE_EXCEEDED`. */
+  /** Waits for the lock, also through outages. With `timeoutMs`, it then throws `DEADLINE_EXCEEDED`. */
   acquire(options: CallOptions = {}): Promise<Hold> {
     return this.#rows.acquire("", options);
   }

@@ -87,8 +87,9 @@ function baseUrl(text: string): string {
 
 /** The node gets less time than the attempt, so that its own error arrives, which may be a refusal. */
 function urlOf(node: Node, request: HttpRequest, limitMs: number): string {
-  const timeout = request.untimed ? "" : `?timeout=${Math.ceil(limitMs * 0.9)}ms`;
-  return `${node.url}/v1/keyspaces/${request.path}${timeout}${request.query ?? ""}`;
+  const { path, query = "" } = request;
+  if (request.untimed) return `${node.url}/v1/${path}${query.replace("&", "?")}`;
+  return `${node.url}/v1/${path}?timeout=${Math.ceil(limitMs * 0.9)}ms${query}`;
 }
 
 function mayPass(failure: Failure): boolean {

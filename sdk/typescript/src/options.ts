@@ -127,3 +127,7 @@ export function segment(what: string, name: string): string {
   }
   return encodeURIComponent(name);
 }
+
+export function keyspacePath(name: string): string {
+  return `keyspaces/${segment("keyspace", name)}`;
+}

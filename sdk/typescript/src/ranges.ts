@@ -52,7 +52,7 @@ export async function* scan<K, V, T>(
     const request: HttpRequest = { method: "GET", path: `${rows.path}/keys`, query };
     const deadline = caller.cluster.deadline(options);
     const reply = await caller.read({ keyspace: rows.name, request, bound }, options, deadline);
-    bound ??= caller.cluster.known(rows.name);
+    bound = reply.description;
     const page = reply.body as { rows: RowJson[]; cursor?: string };
     for (const row of page.rows) {
       options.signal?.throwIfAborted();

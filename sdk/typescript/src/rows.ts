@@ -1,7 +1,7 @@
 import { type Binary, base64, type Data, field, fromBinary, keyOf, printed, toBinary, toBytes } from "./bytes.js";
 import { type Codec, encode } from "./codec.js";
 import { CapstanError, messageOf } from "./errors.js";
-import { type Range, segment } from "./options.js";
+import { keyspacePath, type Range } from "./options.js";
 
 export interface Row<K, V> {
   key: K;
@@ -34,7 +34,7 @@ export class Rows<K, V> {
     readonly keys: Codec<K>,
     readonly values: Codec<V>,
   ) {
-    this.path = segment("keyspace", name);
+    this.path = keyspacePath(name);
     if (typeof keys?.encode !== "function" || typeof values?.encode !== "function") {
       throw new TypeError("a codec needs encode and decode; call json() and tupleKeys() to create theirs");
     }

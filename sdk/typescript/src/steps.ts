@@ -1,6 +1,7 @@
 import type { Caller, Write } from "./caller.js";
 import type { Description } from "./cluster.js";
 import type { HttpRequest, Reply } from "./http.js";
+import { keyspacePath } from "./options.js";
 import type { Deadline } from "./time.js";
 
 /** A step of the route `/transact`. */
@@ -13,7 +14,7 @@ export function within({ name, incarnation }: Description) {
 
 /** Returns a transaction, whose path names the keyspace `bound`. */
 export function transaction(bound: Description, steps: readonly Step[]) {
-  const path = `${encodeURIComponent(bound.name)}/transact`;
+  const path = `${keyspacePath(bound.name)}/transact`;
   const request: HttpRequest = { method: "POST", path, body: JSON.stringify({ steps }) };
   return { keyspace: bound.name, bound, request } satisfies Partial<Write<unknown>>;
 }

@@ -1,11 +1,11 @@
 import type { Cluster } from "./cluster.js";
-import { ignore } from "./errors.js";
-import { refusal } from "./nodes.js";
+import { hasCode, ignore } from "./errors.js";
+import { parameter } from "./options.js";
 import type { Deadline } from "./time.js";
 
 /** Above this size, one shared merge request is cheaper than sending the tokens with every call. */
 const HEADER_CHEAP = 4096;
-const HEADER_MAX = 12_000;
+const MERGE_BODY_MAX = 250_000;
 
 /**
  * A session's tokens, which only nodes can merge. Together they always cover every response that the
@@ -54,18 +54,13 @@ export class Tokens {
     this.#idle.add(received);
   }
 
-  clear(): void {
-    this.#held.clear();
-    this.#idle.clear();
-  }
-
   /** Returns at most one token, which covers all that are held now. Concurrent callers share the work. */
-  async merged(path: string, deadline: Deadline): Promise<string[]> {
+  async merged(deadline: Deadline): Promise<string[]> {
     // A merge that began before this call may lack some of the tokens.
     for (let stale = this.#merging; this.#held.size > 1; ) {
       const running = this.#merging;
       if (!running) {
-        this.#merging = this.#merge(path, deadline).finally(() => {
+        this.#merging = this.#merge(deadline).finally(() => {
           this.#merging = undefined;
         });
         return this.#merging;
@@ -77,31 +72,36 @@ export class Tokens {
     return [...this.#held];
   }
 
-  async #merge(path: string, deadline: Deadline): Promise<string[]> {
+  async #merge(deadline: Deadline): Promise<string[]> {
     let tokens = [...this.#held];
     while (tokens.length > 1) {
-      const groups: string[][] = [];
-      while (tokens.length > 0) {
-        groups.push(tokens.splice(0, Math.max(2, firstFitting(tokens, HEADER_MAX).length)));
-      }
-      tokens = await Promise.all(groups.map((group) => this.#mergeGroup(group, path, deadline)));
+      const group = firstFitting(tokens, MERGE_BODY_MAX);
+      const token = await mergeAtNode(this.cluster, group, "", deadline);
+      this.replace(group, token);
+      tokens = [token, ...tokens.slice(group.length)];
     }
     return tokens;
   }
 
-  async #mergeGroup(group: string[], path: string, deadline: Deadline): Promise<string> {
-    const joined = group.join(",");
-    if (group.length === 1) return joined;
-    const headers = { "capstan-session": joined };
-    const reply = await this.cluster.nodes.send({ method: "GET", path, headers, untimed: true }, deadline);
-    const token = reply.headers?.get("capstan-session");
-    if (!token) throw reply.failure ? refusal(reply.failure, deadline) : new Error(STRIPPED);
-    this.replace(group, token);
-    return token;
+  /** Returns the session's text. The node shortens it, or marks it as having a write in doubt. */
+  async export(maxLength: number | undefined, inDoubt: boolean, deadline: Deadline): Promise<string> {
+    const tokens = await this.merged(deadline);
+    const [token = ""] = tokens;
+    const complete = !inDoubt && token.length <= (maxLength ?? Infinity);
+    if (token && complete) return token;
+    const query = parameter("max_length", maxLength) + parameter("in_doubt", inDoubt);
+    return mergeAtNode(this.cluster, tokens, query, deadline).catch((error: unknown) => {
+      // Until an upgrade from release 4 is finished, nodes cannot create an empty token.
+      if (complete && hasCode(error, "PATH_UNKNOWN", "VERSION_UNSUPPORTED")) return token;
+      throw error;
+    });
   }
 }
 
-const STRIPPED = "the response lacks the header Capstan-Session; make your proxy pass it on";
+async function mergeAtNode(cluster: Cluster, tokens: string[], query: string, deadline: Deadline) {
+  const request = { method: "POST", path: "session", query, body: tokens.join(","), untimed: true } as const;
+  return ((await cluster.call(request, deadline)).body as { token: string }).token;
+}
 
 /** Returns the leading tokens that fit into a header, and at least one. */
 function firstFitting(tokens: Iterable<string>, maxLength: number): string[] {

@@ -1,7 +1,7 @@
 import type { Binary } from "./bytes.js";
 import { ignore } from "./errors.js";
+import { Hold } from "./hold.js";
 import type { Keyspace } from "./keyspace.js";
-import { Hold } from "./lock.js";
 import {
   checkOptions,
   duration,

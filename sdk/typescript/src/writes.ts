@@ -72,8 +72,10 @@ export function incrementStep(writes: readonly RowWrite[]): Step | undefined {
   for (const write of writes) {
     if (!("by" in write)) return undefined;
     by += write.by;
-    min = min + write.by > write.min ? min + write.by : write.min;
-    max = max + write.by < write.max ? max + write.by : write.max;
+    min += write.by;
+    max += write.by;
+    if (min < write.min) min = write.min;
+    if (max > write.max) max = write.max;
   }
   if (!fits(by) || min > max) return undefined;
   return { op: "increment", by: String(by), min: String(min), max: String(max), ttl: writes[0]?.ttl };
