@@ -5,7 +5,9 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
+import com.google.gson.JsonParser;
 import io.capstan.server.frontend.rest.ApiClient;
+import io.capstan.server.frontend.rest.PollingInstance;
 import io.capstan.server.security.CapturedLog;
 import io.capstan.server.security.CompanyCa;
 import io.capstan.server.testing.Await;
@@ -139,6 +141,39 @@ class HttpSecurityTest {
     ann.batch("eventual", "{'gets':[{'key':'k'}]}").expect(200);
     ann.batch("eventual", "{'writes':[{'op':'delete','key':'k'}]}").expect(403);
     ann.get("strong/keys").expect(403, "user 'ann'");
+  }
+
+  @Test
+  void aConsumerAndItsPositionsHaveOnlyTheCallersRoles() throws Exception {
+    ApiClient root = client(files("live"));
+    root.ensure("orders", "{'mode':'strong','feed_millis':3600000}").expect(201);
+    root.put("orders/keys/o1", "").expect(200);
+    String[] owner = consumerUser("owen", "orders", Role.ROLE_WRITE);
+    String[] reader = consumerUser("rita", "orders", Role.ROLE_READ);
+    String[] stranger = consumerUser("stan", "strong", Role.ROLE_WRITE);
+    var instance =
+        new PollingInstance(anonymous, "orders", 1, ",'from':'oldest','stored_in':'marks'");
+    instance.send("", owner).expect(403, "kv keyspace create marks --hash-tags");
+    root.ensure("marks", "{'mode':'strong','hash_tags':true}").expect(201);
+    instance.send("", stranger).expect(403, "role 'read'", "orders");
+    instance.send("", reader).expect(403, "role 'write'", "marks");
+
+    String advance =
+        new PollingInstance.Polled(
+                JsonParser.parseString(instance.send("", owner).expect(200, "o1").text())
+                    .getAsJsonObject())
+            .advance();
+    anonymous.transact("orders", advance, reader).expect(403, "role 'write'", "marks");
+    anonymous.transact("orders", advance, owner).expect(200);
+  }
+
+  /** Returns the header of a user who may read a source, and has a role on the bookmarks. */
+  private static String[] consumerUser(String name, String source, Role onBookmarks) {
+    SetUserRequest.Builder user = SetUserRequest.newBuilder().setName(name).setNewToken(true);
+    user.getGrantsBuilder()
+        .addGrants(Grant.newBuilder().setRole(Role.ROLE_READ).setKeyspace(source))
+        .addGrants(Grant.newBuilder().setRole(onBookmarks).setKeyspace("marks"));
+    return new String[] {AUTHORIZATION, "Bearer " + admin.setUser(user.build()).getToken()};
   }
 
   @Test

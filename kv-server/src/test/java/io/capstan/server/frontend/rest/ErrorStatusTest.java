@@ -208,6 +208,8 @@ class ErrorStatusTest implements LocalOperations {
     api.transact("strong", "{'op':'get','key':'k','incarnation':'" + incarnation + "'}")
         .expect(409, "upgrade --finish");
     api.post("/v1/session").expect(409, "upgrade --finish");
+    new PollingInstance(api, "strong", 1, "").send("").expect(409, "upgrade --finish");
+    api.transact("strong", "{'op':'advance','position':''}").expect(409, "upgrade --finish");
   }
 
   @Override
