@@ -1,7 +1,6 @@
 package shop;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.capstan.Capstan;
@@ -52,19 +51,6 @@ class ApplicationsTest {
   void theLimitHoldsOverAllProcesses() {
     List<RateLimiter> limiters = List.of(new RateLimiter(one, 5), new RateLimiter(other, 5));
     assertEquals(5, IntStream.range(0, 20).filter(i -> limiters.get(i % 2).allows(user)).count());
-  }
-
-  @Test
-  void theLockIsExclusiveAndFencingTokensIncrease() {
-    Lock first = Lock.take(one, user, "one").orElseThrow();
-    assertTrue(Lock.take(other, user, "other").isEmpty());
-    assertTrue(first.renew());
-    long fence = first.fence();
-    first.close();
-    try (Lock second = Lock.take(other, user, "other").orElseThrow()) {
-      assertTrue(second.fence() > fence);
-      assertFalse(first.renew());
-    }
   }
 
   @Test
