@@ -20,6 +20,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
+import java.util.logging.LogManager;
 
 /** One client of a jepsen-lite lane on capstan-client's locks. See Driver.java for the protocol. */
 final class LockDriver {
@@ -40,6 +41,7 @@ final class LockDriver {
   }
 
   public static void main(String[] arguments) throws IOException {
+    LogManager.getLogManager().reset(); // Every stall would be logged.
     Map<Integer, LockDriver> clients = new HashMap<>();
     ExecutorService threads = Executors.newCachedThreadPool();
     BufferedReader lines = new BufferedReader(new InputStreamReader(System.in, UTF_8));

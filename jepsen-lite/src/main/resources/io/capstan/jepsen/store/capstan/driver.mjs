@@ -21,8 +21,7 @@ function open({ nodes, timeout_ms: timeoutMs }) {
   const strong = db.keyspace(KEYSPACE);
   const read = ({ key }) => strong.get(key, { level: "strong" });
   const readIn = (scope, key) => scope.keyspace(KEYSPACE).get(key, { level: "session" });
-  const balance = async (tx, [name, key], opening) =>
-    Number((await tx.get(db.keyspace(name), key)) ?? opening);
+  const balance = async (tx, [name, key], opening) => Number((await tx.get(db.keyspace(name), key)) ?? opening);
   let session = db.session();
   let hold;
   return {
@@ -48,7 +47,7 @@ function open({ nodes, timeout_ms: timeoutMs }) {
     "read-session": ({ key }) => readIn(session, key),
     "read-resumed": async ({ key }) => readIn(db.session(await session.text()), key),
     lock: async ({ key, ttl_ms: ttlMs }) => {
-      hold = await strong.lock(key, { ttlMs }).acquire({ signal: AbortSignal.timeout(timeoutMs) });
+      hold = await strong.lock(key, { ttlMs }).acquire({ timeoutMs });
       return hold.token;
     },
     "write-guarded": ({ key, value, require }) =>
@@ -63,7 +62,7 @@ function open({ nodes, timeout_ms: timeoutMs }) {
   };
 }
 
-function failure(error, op) {
+function failure(error) {
   if (error instanceof OverdrawnError) {
     return { type: "fail", error: "INSUFFICIENT_FUNDS: nothing was written" };
   }
@@ -71,9 +70,6 @@ function failure(error, op) {
   if (error instanceof CapstanError) {
     const type = error instanceof OutcomeUnknownError ? "info" : "fail";
     return { type, error: `${error.code}: ${error.message}` };
-  }
-  if (op === "lock" && error.name === "TimeoutError") {
-    return { type: "fail", error: "DEADLINE_EXCEEDED: the lock was not acquired" };
   }
   return { type: "crash", error: error.stack };
 }
@@ -88,7 +84,7 @@ async function serve(request) {
     const value = await ops[request.op](request);
     return { type: "ok", value: typeof value === "bigint" ? String(value) : value };
   } catch (error) {
-    return failure(error, request.op);
+    return failure(error);
   }
 }
 

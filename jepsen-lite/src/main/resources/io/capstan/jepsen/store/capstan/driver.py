@@ -5,10 +5,12 @@ The argument is "blocking" or "asyncio". Each op is a method, whose parameters a
 
 import asyncio
 import json
+import logging
 import sys
 import threading
 import traceback
 from concurrent.futures import ThreadPoolExecutor
+from itertools import groupby
 from typing import Any
 
 import capstan
@@ -53,7 +55,8 @@ class Blocking:
 
     def read_accounts(self, rows: Rows, opening: int) -> list[int]:
         def body(tx: capstan.Transaction) -> list[int]:
-            return [balance(tx.get(self.db.keyspace(name), key), opening) for name, key in rows]
+            parts = [tx.get_many(self.db.keyspace(name), keys) for name, keys in grouped(rows)]
+            return [balance(row, opening) for part in parts for row in part]
 
         return self.db.transact(body)
 
@@ -131,9 +134,8 @@ class Asynchronous:
 
     async def read_accounts(self, rows: Rows, opening: int) -> list[int]:
         async def body(tx: capstan.aio.Transaction) -> list[int]:
-            return [
-                balance(await tx.get(self.db.keyspace(name), key), opening) for name, key in rows
-            ]
+            parts = [await tx.get_many(self.db.keyspace(name), keys) for name, keys in grouped(rows)]
+            return [balance(row, opening) for part in parts for row in part]
 
         return await self.db.transact(body)
 
@@ -141,7 +143,7 @@ class Asynchronous:
         session = self.session = self.db.session()
         puts = [session.keyspace(name).put(key, value) for name, key in rows]
         for result in await asyncio.gather(*puts, return_exceptions=True):
-            if isinstance(result, capstan.aio.OutcomeUnknownError):
+            if isinstance(result, capstan.OutcomeUnknownError):
                 await result.settle(self.timeout)
             elif isinstance(result, BaseException):
                 raise result
@@ -172,7 +174,7 @@ class Asynchronous:
         try:
             try:
                 value = await getattr(self, op.replace("-", "_"))(**arguments)
-            except capstan.aio.OutcomeUnknownError as unknown:
+            except capstan.OutcomeUnknownError as unknown:
                 if op not in SETTLED:
                     raise
                 value = await unknown.settle(self.timeout)
@@ -183,6 +185,10 @@ class Asynchronous:
 
 # The ops that are one call of the library, whose result is therefore that of settle.
 SETTLED = {"increment", "transfer", "write-guarded"}
+
+
+def grouped(rows: Rows) -> list[tuple[str, list[str]]]:
+    return [(name, [key for _, key in run]) for name, run in groupby(rows, lambda row: row[0])]
 
 
 def balance(row: str | None, opening: int) -> int:
@@ -218,6 +224,7 @@ def reply(client: int, fields: dict[str, object]) -> None:
 
 
 def main(form: str) -> None:
+    logging.disable(logging.WARNING)  # Faults make renewals fail.
     loop = asyncio.new_event_loop()
     threading.Thread(target=loop.run_forever, daemon=True).start()
     clients: dict[int, Blocking | Asynchronous] = {}
