@@ -108,12 +108,12 @@ export class Caller {
         write.bound ?? cluster.known(write.keyspace) ?? (await cluster.describe(write.keyspace, deadline));
       const sent = prepare(write, parameter("quorum", options.quorum), description, !description.strong, keyed);
       if (write.id !== undefined) sent.request.headers["idempotency-key"] = write.id;
-      const started = Date.now();
+      if (description.strong) sent.request.resendUntil = Date.now() + SETTLE_WITHIN_MS;
       const result = await this.#send(sent, options, deadline);
       const { failure } = result;
       if (!failure) return write.done(result.body as never);
       if (result.unknown && !isStored(failure, description)) {
-        throw this.#unknown(write, sent, started, failure, deadline);
+        throw this.#unknown(write, sent, failure, deadline);
       }
       if (this.#recovers(failure, write, description, round)) continue;
       // The session has seen a later stamp than the key's time, and the clock will catch up with it.
@@ -131,7 +131,7 @@ export class Caller {
   }
 
   /** Returns the error that can settle a write. Until then, the write's rows are in doubt. */
-  #unknown<T>(write: Write<T>, sent: Sent, started: number, failure: Failure, deadline: Deadline) {
+  #unknown<T>(write: Write<T>, sent: Sent, failure: Failure, deadline: Deadline) {
     const removeDoubts = this.#doubts.add(sent.description.strong ? write.rows : []);
     const turns = new Turns();
     let final: Promise<T> | undefined;
@@ -147,7 +147,7 @@ export class Caller {
     const resend = async (limit: Deadline): Promise<void> => {
       if (final) return;
       if (sent.request.once) throw failed(failure, deadline);
-      if (sent.description.strong && Date.now() + limit.remaining() - started > SETTLE_WITHIN_MS) {
+      if (Date.now() > (sent.request.resendUntil ?? Infinity)) {
         const message = "the cluster may forget the write before a retry arrives; read its rows at STRONG";
         throw new OutcomeUnknownError("DUPLICATE_EXPIRED", message, undefined, settle);
       }

@@ -68,7 +68,7 @@ class Attempt {
       // The exception may be due to rows that never existed together.
       const { failure } = this.#tx;
       if (hasCode(failure?.error, "TRANSACTION_CONFLICT")) throw this.#conflict();
-      if (hasCode(failure?.error, "KEYSPACE_GONE")) throw failure.error;
+      if (failure && hasCode(failure.error, "KEYSPACE_GONE")) throw failure.error;
       if (!(error instanceof OutcomeUnknownError)) await this.#validate(this.#reads.responses > 1);
       throw error;
     }

@@ -142,7 +142,10 @@ class Instance<K, V> {
         singly = Math.max(singly, changes.length);
         if (changes.length > 1 && !isOutage(error)) continue;
         this.#report(error);
-        if (changes.length === 1) {
+        // An operator may skip a change that is recorded as failing, so the cluster's troubles are not.
+        const innocent =
+          isOutage(error) || error instanceof OutcomeUnknownError || hasCode(error, "TRANSACTION_CONFLICT");
+        if (changes.length === 1 && !innocent) {
           await this.#post("failure", { position, error: messageOf(error).slice(0, 1000).toWellFormed() }).catch(
             ignore,
           );

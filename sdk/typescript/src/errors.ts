@@ -53,7 +53,7 @@ export class OutcomeUnknownError<T = unknown> extends CapstanError {
 }
 
 /** @internal */
-export function hasCode(error: unknown, ...codes: string[]): error is CapstanError {
+export function hasCode(error: unknown, ...codes: string[]): boolean {
   return error instanceof CapstanError && codes.includes(error.code);
 }
 

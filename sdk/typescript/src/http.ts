@@ -20,6 +20,8 @@ export interface HttpRequest {
   waitMs?: number;
   /** A second attempt could apply the write twice. */
   once?: boolean;
+  /** The wall-clock time after which an attempt could apply the write again. */
+  resendUntil?: number;
 }
 
 /** The error of one attempt, as a node reports it. */
@@ -69,7 +71,7 @@ async function receive(fetch: Fetch, url: string, request: HttpRequest, signal: 
     // A redirect would take the token elsewhere. Refusing it also saves Node.js a copy of the request.
     const response = await fetch(url, { method, headers: request.headers, body, signal, redirect: "error" });
     const { headers, ok } = response;
-    if (ok && expect === "bytes" && headers.has("etag")) {
+    if (ok && expect === "bytes" && headers.get("content-type") === "application/octet-stream") {
       return { headers, body: new Uint8Array(await response.arrayBuffer()) };
     }
     if (ok && expect === "stream" && headers.get("content-type")?.startsWith("text/event-stream")) {

@@ -76,7 +76,8 @@ export class LockRows {
         if (hold) return hold;
         outage = "";
       } catch (error) {
-        if (!isOutage(error)) throw error;
+        // If no node has ever answered, the URLs may be wrong, and waiting forever would hide that.
+        if (!isOutage(error) || (end === Infinity && !this.cluster.known(this.keyspace))) throw error;
         outage = `: ${messageOf(error)}`;
       }
       await sleep(Math.min(jitter(25, round, 250), end - performance.now()), signal);

@@ -38,6 +38,7 @@ export class Nodes {
     let unknown = false;
     let misconfigured = 0;
     for (let attempt = 0; !deadline.signal?.aborted && deadline.remaining() >= 1; attempt++) {
+      if (unknown && Date.now() > (request.resendUntil ?? Infinity)) break;
       const index = (first + attempt) % count;
       const round = Math.floor(attempt / count);
       const node = this.#nodes[index] as Node;
