@@ -1,6 +1,7 @@
 package io.capstan;
 
 import io.capstan.internal.sdk.consumer.TypedFailures;
+import io.capstan.runtime.Futures;
 import org.jspecify.annotations.Nullable;
 
 /** The exceptions of this package, as a consumer's instance needs to know them. */
@@ -20,6 +21,11 @@ final class ConsumerFailures implements TypedFailures {
   @Override
   public boolean isUnavailable(Throwable thrown) {
     return thrown instanceof UnavailableException;
+  }
+
+  @Override
+  public boolean isLockLost(Throwable thrown) {
+    return Futures.unwrap(thrown) instanceof LockLostException;
   }
 
   @Override

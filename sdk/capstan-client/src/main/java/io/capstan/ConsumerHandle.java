@@ -28,7 +28,8 @@ public final class ConsumerHandle implements AutoCloseable {
 
   /**
    * Returns a stage that completes after the handler's last call: normally after {@link #close}, or
-   * exceptionally if the consumer was deleted or given another prefix, or the client was closed.
+   * exceptionally if the consumer was deleted or given another prefix, the client was closed, or
+   * the handler failed with a {@link LockLostException}.
    */
   public CompletionStage<Void> ended() {
     return instance.ended();

@@ -1,6 +1,5 @@
 package io.capstan;
 
-import static java.util.Objects.requireNonNull;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -16,7 +15,6 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.atomic.AtomicInteger;
-import java.util.concurrent.atomic.AtomicReference;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
@@ -56,7 +54,7 @@ class RequiredLockTest {
 
   /** Takes a lock as if its TTL had passed, without its holder noticing. */
   private static void takeOver(String name) {
-    rival.keyspace("strong").delete("{" + name + "}lock/alive");
+    rival.keyspace("strong").delete("{" + name + "}lock/capstan.alive");
     assertTrue(rival.keyspace("strong").lock(name, HOUR).tryAcquire(Duration.ZERO).isPresent());
   }
 
@@ -126,11 +124,15 @@ class RequiredLockTest {
             if (runs.incrementAndGet() == 1) {
               outside.put("renewed", "a");
             } else {
-              var before = outside.entry("{renewed}lock/alive").orElseThrow().version();
+              var before = outside.entry("{renewed}lock/capstan.alive").orElseThrow().version();
               Await.until(
                   "a renewal",
                   () ->
-                      !outside.entry("{renewed}lock/alive").orElseThrow().version().equals(before));
+                      !outside
+                          .entry("{renewed}lock/capstan.alive")
+                          .orElseThrow()
+                          .version()
+                          .equals(before));
             }
           });
     }
@@ -158,7 +160,7 @@ class RequiredLockTest {
   @Test
   void aNewerHoldOfTheSameLockDoesNotExcuseALostOne() {
     try (Hold lost = rows.lock("twice", HOUR).acquire()) {
-      rows.delete("{twice}lock/alive");
+      rows.delete("{twice}lock/capstan.alive");
       try (Hold current = rows.lock("twice", HOUR).acquire()) {
         assertThrows(
             LockLostException.class,
@@ -176,7 +178,9 @@ class RequiredLockTest {
   @Test
   void aHolderRowThatIsWrittenAgainWithTheSameIdIsLost() {
     try (Hold hold = rows.lock("rewritten", HOUR).acquire()) {
-      rows.put("{rewritten}lock/holder", rows.get("{rewritten}lock/holder").orElseThrow());
+      rows.put(
+          "{rewritten}lock/capstan.holder",
+          rows.get("{rewritten}lock/capstan.holder").orElseThrow());
 
       assertThrows(LockLostException.class, () -> guardedPut(hold, "rewritten"));
     }
@@ -235,32 +239,34 @@ class RequiredLockTest {
     }
   }
 
-  @Test
-  void aConsumerStopsAtALostLockAndContinuesWithANewOne() {
-    client.keyspaces().ensure(KeyspaceSpec.strong("guarded-source").feed(MINUTE));
-    Keyspace<String, String> source = client.keyspace("guarded-source");
-    source.put("consumed", "value");
-    FencedLock lock = rows.lock("consumer", HOUR);
-    AtomicReference<Hold> hold = new AtomicReference<>(lock.acquire());
-    takeOver("consumer");
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void aLostLockEndsAConsumersInstanceAndFreesItsKeys(boolean transactional) {
+    String name = "consumer-" + transactional;
+    client.keyspaces().ensure(KeyspaceSpec.strong(name).feed(MINUTE));
+    client.keyspace(name).put(name, "value");
+    Hold lost = rows.lock(name, HOUR).acquire();
+    takeOver(name);
+    var guarded =
+        client.consumer("guarded", client.keyspace(name)).fromScan().instanceTimeout(HOUR);
 
-    try (ConsumerHandle consumer =
-        client
-            .consumer("guarded", source)
-            .fromScan()
-            .transact(
+    try (ConsumerHandle first =
+        transactional
+            ? guarded.transact(
                 (tx, change) -> {
-                  tx.require(requireNonNull(hold.get()));
-                  tx.put(rows, change.key(), "handled");
-                })) {
-      Await.until(
-          "the consumer reports the loss",
-          () -> consumer.failure().filter(LockLostException.class::isInstance).isPresent());
-      assertFalse(rows.exists("consumed"));
+                  tx.require(lost);
+                  tx.put(rows, change.key(), "written");
+                })
+            : guarded.listen(change -> guardedPut(lost, change.key()))) {
+      var ended =
+          assertThrows(CompletionException.class, first.ended().toCompletableFuture()::join);
+      assertInstanceOf(LockLostException.class, ended.getCause());
+      assertInstanceOf(LockLostException.class, first.failure().orElseThrow());
+      assertFalse(rows.exists(name));
 
-      rows.delete("{consumer}lock/alive");
-      hold.set(lock.acquire());
-      Await.until("the change is handled", () -> rows.exists("consumed"));
+      try (ConsumerHandle unused = guarded.listen(change -> rows.put(change.key(), "handled"))) {
+        Await.until("another instance handles the change", () -> rows.exists(name));
+      }
     }
   }
 
@@ -273,7 +279,7 @@ class RequiredLockTest {
       var refused = assertThrows(RefusedException.class, () -> guardedPut(leased, "unchecked"));
       assertEquals(Failure.OPERATION_UNSUPPORTED, refused.failure());
       assertThrows(IllegalArgumentException.class, () -> guardedPut(foreign, "unchecked"));
-      assertThrows(IllegalStateException.class, () -> guardedPut(own, "{own}lock/holder"));
+      assertThrows(IllegalStateException.class, () -> guardedPut(own, "{own}lock/capstan.holder"));
     }
     assertFalse(rows.exists("unchecked"));
   }

@@ -56,15 +56,17 @@ class RowLockTest {
   @Test
   void theRowsHaveTheFormatThatAllLanguagesShare() {
     try (Hold hold = rows.election("format", HOUR).campaign("ann")) {
-      Entry<String, String> holder = rows.entry("{format}election/holder").orElseThrow();
-      Entry<String, String> alive = rows.entry("{format}election/alive").orElseThrow();
+      Entry<String, String> holder = rows.entry("{format}election/capstan.holder").orElseThrow();
+      Entry<String, String> alive = rows.entry("{format}election/capstan.alive").orElseThrow();
 
       assertTrue(alive.value().matches("[0-9a-f]{32}"), alive.value());
       assertEquals(alive.value() + "ann", holder.value());
       assertEquals(holder.version().number(), hold.token());
       assertTrue(alive.expiresAt().isPresent() && holder.expiresAt().isEmpty());
     }
-    assertFalse(rows.exists("{format}election/holder") || rows.exists("{format}election/alive"));
+    assertFalse(
+        rows.exists("{format}election/capstan.holder")
+            || rows.exists("{format}election/capstan.alive"));
   }
 
   @Test
@@ -127,12 +129,12 @@ class RowLockTest {
       CompletableFuture<CapstanException> failure = new CompletableFuture<>();
       Thread waiter = new Thread(() -> failure.complete(failureOf(lock)));
       waiter.start();
-      Await.until("the lock is taken", () -> rows.exists("{interrupted}lock/alive"));
+      Await.until("the lock is taken", () -> rows.exists("{interrupted}lock/capstan.alive"));
 
       waiter.interrupt();
       assertInstanceOf(InterruptedRequestException.class, failure.join());
       responses.complete(true);
-      Await.until("the lock is free", () -> !rows.exists("{interrupted}lock/alive"));
+      Await.until("the lock is free", () -> !rows.exists("{interrupted}lock/capstan.alive"));
     }
   }
 
@@ -145,9 +147,9 @@ class RowLockTest {
       FencedLock lock = gated.keyspace("strong").within(SHORT).lock("unknown", HOUR);
 
       assertInstanceOf(UnavailableException.class, failureOf(lock));
-      assertTrue(rows.exists("{unknown}lock/alive"));
+      assertTrue(rows.exists("{unknown}lock/capstan.alive"));
       responses.complete(true);
-      Await.until("the lock is free", () -> !rows.exists("{unknown}lock/alive"));
+      Await.until("the lock is free", () -> !rows.exists("{unknown}lock/capstan.alive"));
     }
   }
 
@@ -171,13 +173,13 @@ class RowLockTest {
   @Test
   void aHolderThatWasTakenOverNeitherRenewsNorReleasesItsSuccessorsLock() {
     Hold first = rows.lock("taken", SHORT.multipliedBy(2)).acquire();
-    rows.delete("{taken}lock/alive");
+    rows.delete("{taken}lock/capstan.alive");
     try (Hold unused = rows.lock("taken", HOUR).acquire()) {
-      var alive = rows.entry("{taken}lock/alive").orElseThrow();
+      var alive = rows.entry("{taken}lock/capstan.alive").orElseThrow();
       first.ended().toCompletableFuture().join();
       first.close();
 
-      assertEquals(alive, rows.entry("{taken}lock/alive").orElseThrow());
+      assertEquals(alive, rows.entry("{taken}lock/capstan.alive").orElseThrow());
     }
   }
 
@@ -192,7 +194,7 @@ class RowLockTest {
           CompletableFuture.supplyAsync(
               () -> election.awaitLeaderAfter(ann.token(), MINUTE), threads);
 
-      rows.delete("{office}election/alive");
+      rows.delete("{office}election/capstan.alive");
       assertEquals(Optional.empty(), election.leader());
       try (Hold bob = election.campaign("bob")) {
         assertEquals(Optional.of(new Election.Leader<>("bob", bob.token())), next.join());
@@ -213,6 +215,21 @@ class RowLockTest {
       try (var changes = numbers.watch().fromScan().open()) {
         assertEquals("~last", changes.poll(MINUTE).orElseThrow().key());
       }
+    }
+  }
+
+  @Test
+  void scansAndWatchesDeliverApplicationKeysThatResembleTheRows() {
+    client.keyspaces().ensure(KeyspaceSpec.strong("doors").feed(MINUTE));
+    Keyspace<String, String> doors = client.keyspace("doors");
+    List<String> keys = List.of("{door7}election/alive", "{door7}lock/holder");
+    try (Hold unused = doors.lock("door7", HOUR).acquire();
+        var changes = doors.watch().fromOldest().open()) {
+      for (String key : keys) {
+        doors.put(key, "ann");
+        assertEquals(key, changes.poll(MINUTE).orElseThrow().key());
+      }
+      assertEquals(keys, doors.scan().map(Entry::key).toList());
     }
   }
 

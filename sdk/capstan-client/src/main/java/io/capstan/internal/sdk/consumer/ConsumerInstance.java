@@ -110,13 +110,25 @@ public final class ConsumerInstance {
               wakeUps.tryAcquire(backoff > 0 ? backoff : idleNanos(), TimeUnit.NANOSECONDS);
         }
       } catch (ChangeFailed e) {
-        backOff(e.thrown());
-        recordFailure(e);
+        if (!endsInstance(e.thrown())) {
+          backOff(e.thrown());
+          recordFailure(e);
+        }
       } catch (Throwable e) {
-        backOff(e);
+        if (!endsInstance(e)) {
+          backOff(e);
+        }
       }
     }
     finish();
+  }
+
+  /** Treats a lost lock as fatal, since retries would keep the slices from its next holder. */
+  private boolean endsInstance(Throwable thrown) {
+    if (typed.isLockLost(thrown)) {
+      fatal = thrown;
+    }
+    return fatal != null;
   }
 
   /** Returns the longest wait, which is short if a backoff may have ended since the last step. */

@@ -14,6 +14,9 @@ public interface TypedFailures {
   /** Returns true for a published exception after which a retry may succeed. */
   boolean isUnavailable(Throwable thrown);
 
+  /** Returns true for the exception of a transaction that required a lost lock. */
+  boolean isLockLost(Throwable thrown);
+
   /** Abandons the write of unknown outcome that a published exception carries, if any. */
   void forgetWrite(Throwable thrown);
 }

@@ -20,7 +20,12 @@ public record ApplicationKeys(Function<byte[], ?> decoder) implements KeyFilter 
       Pattern.compile(
           "\\{[^}]++}(rate/buckets|rate|queue|(?:lock|election|queue)/.*)", Pattern.DOTALL);
   private static final Set<String> RESERVED =
-      Set.of("rate/buckets", "lock/holder", "lock/alive", "election/holder", "election/alive");
+      Set.of(
+          "rate/buckets",
+          "lock/capstan.holder",
+          "lock/capstan.alive",
+          "election/capstan.holder",
+          "election/capstan.alive");
 
   @Override
   public boolean matches(ByteString key) {

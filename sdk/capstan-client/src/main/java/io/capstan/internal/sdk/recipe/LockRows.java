@@ -54,8 +54,8 @@ public final class LockRows {
             .boundTo(incarnation);
     this.transactions = transactions.with(keyspace.options());
     this.incarnation = incarnation;
-    this.holder = prefix.concat(ByteString.copyFromUtf8("/holder")).toByteArray();
-    this.alive = prefix.concat(ByteString.copyFromUtf8("/alive")).toByteArray();
+    this.holder = prefix.concat(ByteString.copyFromUtf8("/capstan.holder")).toByteArray();
+    this.alive = prefix.concat(ByteString.copyFromUtf8("/capstan.alive")).toByteArray();
   }
 
   public String keyspace() {
