@@ -17,12 +17,14 @@ import io.capstan.server.frontend.rest.PollingInstance;
 import io.capstan.server.frontend.rest.PollingInstance.Polled;
 import io.capstan.server.testing.Await;
 import io.capstan.server.testing.TestNode;
+import io.capstan.session.SessionToken;
 import io.capstan.v1.FeedEvent;
 import io.capstan.v1.RowRevision;
 import java.io.IOException;
 import java.net.http.HttpClient;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Base64;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.stream.IntStream;
@@ -140,6 +142,12 @@ class HttpConsumerTest {
         test.raw.keyspaceAsync(test.name).feed().now(KeyRanges.ALL).toCompletableFuture().join());
     test.source.put("a", "new");
     values.add("new");
+    for (int i = 0; i < 8; i++) { // in both shards, of which only one stores the backlog
+      SessionToken write = session(api.put(test.name + "/keys/a" + i, "new"));
+      SessionToken polled = session(http.send(",'limit':1"));
+      assertEquals(polled, polled.merge(write), "a poll of the backlog covers the source");
+      values.add("new");
+    }
 
     assertEquals(List.of("1"), http.next(1).column("value"));
     http.commit(beforeRestore).expect(412);
@@ -148,6 +156,11 @@ class HttpConsumerTest {
     assertEquals(1, test.state().record().getFormat());
     api.get(test.store().keyspace() + "/keys?level=strong&prefix=backlog/")
         .expect(200, "'rows':[]");
+  }
+
+  private static SessionToken session(ApiClient.Reply reply) {
+    return SessionToken.parse(
+        Base64.getUrlDecoder().decode(reply.expect(200).header("Capstan-Session")));
   }
 
   private List<String> put(String prefix) {

@@ -8,6 +8,7 @@ import io.capstan.ring.ShardLayout;
 import io.capstan.ring.SliceRanges;
 import io.capstan.runtime.Timers;
 import io.capstan.server.metadata.ClusterState;
+import io.capstan.session.SessionToken;
 import io.capstan.v1.Change;
 import io.capstan.v1.FeedPosition;
 import io.capstan.v1.KeyRange;
@@ -165,6 +166,11 @@ final class EventualWatch implements KeyspaceWatch {
   @Override
   public WatchPosition position() {
     return reached;
+  }
+
+  @Override
+  public Optional<SessionToken> session() {
+    return Optional.empty();
   }
 
   @Override

@@ -54,6 +54,7 @@ public final class Gateway {
   private static final int OVERHEAD_BYTES = 1 << 10;
 
   final ChangeDispatcher changes;
+  final WatchSessions watchSessions = new WatchSessions();
   private final RoutedCall.Environment environment;
   private final Duration timeoutMax;
   private final PendingBytes pending;

@@ -1,8 +1,10 @@
 package io.capstan.server.coordinator.gateway;
 
+import io.capstan.session.SessionToken;
 import io.capstan.v1.Change;
 import io.capstan.v1.WatchPosition;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 import java.util.function.LongSupplier;
 
@@ -61,6 +63,12 @@ public interface KeyspaceWatch {
 
   /** Returns the position after the consumed pages. */
   WatchPosition position();
+
+  /**
+   * Returns a token with which SESSION reads are not older than any page that has arrived, or empty
+   * in an EVENTUAL keyspace.
+   */
+  Optional<SessionToken> session();
 
   /** Returns true if the watch reads the replicas of an EVENTUAL keyspace. */
   boolean isEventual();

@@ -8,6 +8,7 @@ import io.capstan.history.PendingPage;
 import io.capstan.ring.SliceRanges;
 import io.capstan.ring.Token;
 import io.capstan.server.metadata.ClusterState;
+import io.capstan.session.SessionToken;
 import io.capstan.v1.Change;
 import io.capstan.v1.ChangesResult;
 import io.capstan.v1.FeedBookmark;
@@ -118,6 +119,11 @@ final class StrongWatch implements KeyspaceWatch {
     List<Reader> added = List.copyOf(readers.subList(readersTaken, readers.size()));
     readersTaken = readers.size();
     return added;
+  }
+
+  @Override
+  public Optional<SessionToken> session() {
+    return source.session().token();
   }
 
   @Override

@@ -21,7 +21,8 @@ import java.util.concurrent.CompletionStage;
  * A caller's access to the changes of a keyspace. Each shard is read at its leader, because a
  * partitioned follower would report no changes.
  */
-record WatchSource(Gateway gateway, Caller caller, Scope scope) implements ChangeSource {
+record WatchSource(Gateway gateway, Caller caller, Scope scope, WatchSessions.Session session)
+    implements ChangeSource {
   private static final Operation READ =
       Operation.newBuilder().setReadChanges(ReadChanges.getDefaultInstance()).build();
 
@@ -35,7 +36,11 @@ record WatchSource(Gateway gateway, Caller caller, Scope scope) implements Chang
             .setKeyspaceIncarnation(keyspace.getIncarnation())
             .setLevel(Level.LEVEL_STRONG)
             .build();
-    return new WatchSource(gateway, caller, new Scope(header, timeout));
+    return new WatchSource(
+        gateway,
+        caller,
+        new Scope(header, timeout),
+        gateway.watchSessions.of(keyspace.getIncarnation()));
   }
 
   /** Waits for a page, together with the node's other watches. */
@@ -53,6 +58,7 @@ record WatchSource(Gateway gateway, Caller caller, Scope scope) implements Chang
               if (done.outcome().hasError()) {
                 throw CapstanException.from(done.outcome().getError());
               }
+              session.merge(gateway.cluster().session(done.header().getSession()));
               return done.outcome().getReadChanges();
             });
   }

@@ -143,6 +143,14 @@ public final class Call {
     repeatable &= fork.repeatable;
   }
 
+  /** Adds the token of an operation that bypassed this call. Such operations may be concurrent. */
+  public synchronized void extendSession(ByteString token) {
+    SessionToken merged = session().mergeByKeyspace(backend.state().session(token));
+    if (!merged.isEmpty()) {
+      header.setSession(ByteString.copyFrom(merged.toBytes()));
+    }
+  }
+
   public SessionToken session() {
     return backend.state().session(header.getSession());
   }

@@ -11,6 +11,7 @@ import io.capstan.v1.ConsumerRecord;
 import io.capstan.v1.FeedBookmark;
 import io.capstan.v1.FeedEvent;
 import io.capstan.v1.FeedRead;
+import io.capstan.v1.WatchRequest;
 import io.capstan.watch.FeedBookmarks;
 import java.util.Comparator;
 import java.util.List;
@@ -33,7 +34,11 @@ record ShareReader(
    */
   CompletionStage<ChangePage> read(FeedBookmark share) {
     if (Backlog.isIn(share)) {
-      return withValues(share).thenApply(page -> within(share, List.of(), page));
+      // A backlog is not stored in the source, whose shards the caller's session must also cover.
+      return withValues(share)
+          .thenCombine(
+              feed.start(WatchRequest.Start.START_NOW),
+              (page, now) -> within(share, List.of(), page));
     }
     if (ConsumerCursors.floatsAtOldest(share)) {
       return feed.oldest(share)

@@ -28,7 +28,10 @@ import java.util.function.Supplier;
 
 /** A caller's STRONG reads and transactions in the keyspace that stores a consumer. */
 record StoreAccess(Call call, String keyspace) {
-  /** Executes an operation with the caller's roles. The stage fails if the outcome is an error. */
+  /**
+   * Executes an operation with the caller's roles, and adds what it saw to the caller's session.
+   * The stage fails if the outcome is an error.
+   */
   static CompletionStage<Outcome> execute(
       Call call, String keyspace, int incarnation, Operation.Builder operation) {
     OperationHeader header =
@@ -46,6 +49,7 @@ record StoreAccess(Call call, String keyspace) {
               if (done.outcome().hasError()) {
                 throw CapstanException.from(done.outcome().getError());
               }
+              call.extendSession(done.header().getSession());
               return done.outcome();
             });
   }

@@ -13,6 +13,7 @@ import io.capstan.v1.WatchPosition;
 import io.capstan.watch.WatchPositions;
 import java.time.Instant;
 import java.util.List;
+import java.util.Optional;
 
 /** The encoding of Server-Sent Events. JSON escapes line breaks, so the data is always one line. */
 public final class Events {
@@ -32,13 +33,18 @@ public final class Events {
   }
 
   static ByteString change(
-      WatchPosition position, JsonWriter.Fields origin, KeyForm form, List<Change> changes) {
+      WatchPosition position,
+      JsonWriter.Fields origin,
+      KeyForm form,
+      List<Change> changes,
+      Optional<String> session) {
     return event(
         "change",
         position,
         json ->
             json.include(origin)
-                .objects("changes", changes, (out, each) -> write(out, form, each)));
+                .objects("changes", changes, (out, each) -> write(out, form, each))
+                .optional("session", session.orElse(null)));
   }
 
   static ByteString failure(Throwable cause) {

@@ -49,7 +49,7 @@ final class WatchStream implements BodyStream {
         new PageFetcher(
             call.request.memory(),
             headroom,
-            new PageEvents(watch, call.keyForm),
+            new PageEvents(watch, call.keyForm, call.backend),
             call.backend.timers(),
             this::offer);
   }
