@@ -60,6 +60,12 @@
       <artifactId>kv-server</artifactId>
       <scope>test</scope>
     </dependency>
+    <!-- RestoredLockTest runs kv backup. -->
+    <dependency>
+      <groupId>io.capstan</groupId>
+      <artifactId>kv-backup</artifactId>
+      <scope>test</scope>
+    </dependency>
     <!-- JsonPropertyTest checks that these modules change no stored value. -->
     <dependency>
       <groupId>com.fasterxml.jackson.datatype</groupId>
