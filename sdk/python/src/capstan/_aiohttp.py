@@ -52,16 +52,17 @@ class AsyncIo:
         total: float,
     ) -> Response:
         try:
-            async with self._session(_CONNECTIONS_MAX).request(
+            response = await self._session(_CONNECTIONS_MAX).request(
                 method,
                 URL(url + target, encoded=True),
                 headers=headers,
                 data=body,
                 allow_redirects=False,
-                timeout=aiohttp.ClientTimeout(total=total, connect=connect),
+                timeout=aiohttp.ClientTimeout(total=total, sock_connect=connect),
                 max_field_size=1 << 15,
-            ) as response:
-                return Response(response.status, response.headers, await response.read())
+            )
+            # Reading releases the connection, and closes it after a failure or cancellation.
+            return Response(response.status, response.headers, await response.read())
         except _FAILURES as e:
             raise _network_error(e) from e
 

@@ -114,12 +114,12 @@ class Call(Generic[T]):
     wait = 0.0
 
     description: Description
+    in_doubt = False
     may_settle = True
     """False if the last failure of a write of unknown outcome will not pass with time."""
     _request: Request
     _sent: list[str]
     _started: tuple[float, float]
-    _doubting = False
     _result: Callable[[], T] | None = None
 
     def __init__(
@@ -194,7 +194,7 @@ class Call(Generic[T]):
                 tokens.unclaim(claimed)
             if takes_turns:
                 tokens.turn.release()
-        if self._doubting:
+        if self.in_doubt:
             self._set_doubting(False)
         if takes_turns and "Capstan-Incarnation" in outcome.headers:
             cluster.note_upgrade()
@@ -232,14 +232,14 @@ class Call(Generic[T]):
         try:
             return await self._scope.cluster.nodes.exchange(self._request, deadline)
         except BaseException:  # A canceled or interrupted write may still be applied.
-            if self._request.in_doubt:
+            if self.writes and self._request.in_doubt:
                 self._set_doubting(True)
             raise
 
     def _set_doubting(self, doubting: bool) -> None:
         with mutex:
-            if self._doubting != doubting:
-                self._doubting = doubting
+            if self.in_doubt != doubting:
+                self.in_doubt = doubting
                 self._scope.tokens.count_doubt(self.rows, 1 if doubting else -1)
 
     def _fail(self, failure: Failure) -> NoReturn:

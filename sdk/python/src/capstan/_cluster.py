@@ -6,9 +6,10 @@ import json
 from time import monotonic
 from typing import NamedTuple
 from urllib.parse import quote
+from weakref import WeakValueDictionary
 
 from ._errors import RefusedError
-from ._io import Gate, Response
+from ._io import Gate, Response, mutex
 from ._nodes import Failure, Nodes, Request
 from ._values import Json
 
@@ -43,6 +44,11 @@ class Cluster:
         self.known: dict[str, Description] = {}
         self.merges_tokens = False
         self._describing = self.io.gate()
+        self._row_gates: WeakValueDictionary[tuple[str, bytes], Gate] = WeakValueDictionary()
+
+    def row_gate(self, keyspace: str, key: bytes) -> Gate:
+        with mutex:
+            return self._row_gates.setdefault((keyspace, key), self.io.gate())
 
     async def describe(self, name: str, deadline: float) -> Description:
         """Returns the cached description, or fetches it once for all concurrent callers."""

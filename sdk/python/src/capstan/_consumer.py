@@ -12,18 +12,17 @@ from urllib.parse import quote
 from ._attempt import Conflict
 from ._call import Call, Scope, result_of
 from ._codecs import Format
-from ._errors import CapstanError, OutcomeUnknownError, RefusedError
+from ._errors import CapstanError, LockLostError, OutcomeUnknownError, RefusedError
 from ._io import Flag, backoff, log
+from ._nodes import OUTAGES
 from ._transaction import Body, Transaction, transact
 from ._values import Change, Duration, Json, K, Start, V, b64, duration_text, seconds, to_json
 from ._watch import check_start
 
 _BATCH_CHANGES_MAX = 100
 _WAIT_SECONDS = 1.0
-_TRANSIENT = frozenset(
-    {"UNAVAILABLE", "OVERLOADED", "NOT_LEADER", "NOT_A_REPLICA", "NOT_CAUGHT_UP", "EPOCH_STALE"}
-    | {"REPLICA_FAILED", "DISK_FULL", "TRANSACTION_CONFLICT", "CONDITION_FAILED", "REVISION_COMPACTED"}
-)
+# A consumer that the feed has left behind continues after `kv consumer reset`.
+_PASSING = ("DISK_FULL", "TRANSACTION_CONFLICT", "CONDITION_FAILED", "REVISION_COMPACTED")
 
 
 async def _no_writes(tx: Transaction) -> None:
@@ -109,6 +108,8 @@ class Consumer(Generic[K, V]):
             advance = {"op": "advance", "keyspace": self._scope.name, "position": page["position"]}
             try:
                 await deliver(list(filter(self._format.is_visible, changes)), advance)
+            except LockLostError:
+                raise
             except Exception as e:
                 if isinstance(e, Conflict) and e.step is advance:
                     continue  # Another instance or an operator has moved the bookmark.
@@ -122,7 +123,7 @@ class Consumer(Generic[K, V]):
 
     async def _report(self, position: str, error: Exception, failures: int) -> None:
         log.warning("Consumer '%s' could not handle a change, and will try again", self._name, exc_info=error)
-        outage = isinstance(error, OutcomeUnknownError) or getattr(error, "code", None) == "UNAVAILABLE"
+        outage = isinstance(error, OutcomeUnknownError) or (isinstance(error, RefusedError) and error.code in OUTAGES)
         if not outage:
             with contextlib.suppress(CapstanError):  # The next failure is reported again.
                 text = f"{type(error).__name__}: {error}"[:500].encode(errors="replace").decode()
@@ -135,7 +136,7 @@ class Consumer(Generic[K, V]):
             try:
                 return await self._poll(limit, min(_WAIT_SECONDS, self._heartbeat_seconds))
             except RefusedError as e:
-                if e.code not in _TRANSIENT:
+                if e.code not in OUTAGES and e.code not in _PASSING:
                     raise
                 log.warning("Consumer '%s' could not poll, and will try again: %s", self._name, e)
             await self._stopped.wait(backoff(failures, 0.1, 2))

@@ -10,6 +10,7 @@ from time import monotonic
 from typing import Any, Generic
 
 from ._call import Scope, level_query, result_of
+from ._cluster import enter
 from ._codecs import Format
 from ._crdts import Counter, Map, Set
 from ._errors import ConditionFailedError, RefusedError
@@ -116,10 +117,10 @@ class Keyspace(View[K, V]):
         call.headers = _condition_headers(if_version, if_exists)
         return await call.run()
 
-    async def delete(self, key: K, *, if_version: str | None = None, if_exists: bool | None = None) -> None:
-        call = self._scope.write("DELETE", self._route("keys", key) + self._scope.quorum_query(), _nothing)
+    async def delete(self, key: K, *, if_version: str | None = None, if_exists: bool | None = None) -> Written:
+        call = self._scope.write("DELETE", self._route("keys", key) + self._scope.quorum_query(), _written)
         call.headers = _condition_headers(if_version, if_exists)
-        await call.run()
+        return await call.run()
 
     async def increment(self, key: K, by: int = 1, *, ttl: Duration | None = None) -> int:
         route = f"{self._route('increment', key, ttl)}by={int64('by', by)}&"
@@ -140,7 +141,19 @@ class Keyspace(View[K, V]):
         *,
         ttl: Duration | None = None,
     ) -> V | None:
-        deadline, io = self._scope.deadline(), self._scope.cluster.io
+        deadline = self._scope.deadline()
+        # Updates of one row take turns within a client, because all but one of them would conflict.
+        turn = self._scope.cluster.row_gate(self.name, self._format.keys.encode(key))
+        await enter(turn, deadline)
+        try:
+            return await self._update(key, change, ttl, deadline)
+        finally:
+            turn.release()
+
+    async def _update(
+        self, key: K, change: Callable[[V | None], object], ttl: Duration | None, deadline: float
+    ) -> V | None:
+        io = self._scope.cluster.io
         conflicts = 0
         while True:
             started = monotonic()
@@ -175,12 +188,12 @@ class Keyspace(View[K, V]):
         call.headers = _condition_headers(None, False) if row is None else _condition_headers(row.version, None)
         return await call.run(deadline)
 
-    async def batch(self, writes: Iterable[Put[K, V] | Delete[K] | Increment[K]]) -> list[Written | int | None]:
+    async def batch(self, writes: Iterable[Put[K, V] | Delete[K] | Increment[K]]) -> list[Written | int]:
         listed = list(writes)
         if not listed:
             return []
 
-        def finish(response: Response) -> list[Written | int | None]:
+        def finish(response: Response) -> list[Written | int]:
             return [_batch_result(*each) for each in zip(listed, result_of(response)["results"], strict=True)]
 
         body = to_json({"writes": [self._batch_fields(write) for write in listed]})
@@ -222,6 +235,23 @@ class Keyspace(View[K, V]):
         while (rows := await pages.next()) is not None:
             for row in rows:
                 yield self._format.row(row)
+
+    async def keys(
+        self,
+        *,
+        prefix: K | None = None,
+        start: K | None = None,
+        end: K | None = None,
+        limit: int | None = None,
+        reverse: bool = False,
+        level: Level | None = None,
+        snapshot: Duration | None = None,
+    ) -> AsyncIterator[K]:
+        bounds = Range.of(self._format.keys, prefix, start, end)
+        pages = Pages(self._scope, self._format, bounds, limit, reverse, level, snapshot, keys_only=True)
+        while (rows := await pages.next()) is not None:
+            for row in rows:
+                yield self._format.key(field_bytes(row, "key") or b"")
 
     async def delete_range(self, *, prefix: K | None = None, start: K | None = None, end: K | None = None) -> int:
         bounds = Range.of(self._format.keys, prefix, start, end)
@@ -274,16 +304,14 @@ def _same(response: Response) -> Response:
     return response
 
 
-def _nothing(response: Response) -> None:
-    result_of(response)
-
-
 def _written(response: Response) -> Written:
     result = result_of(response)
     return Written(result.get("version", ""), result["superseded"])
 
 
-def _batch_result(write: object, result: Json) -> Written | int | None:
-    if isinstance(write, Put):
-        return Written(result["version"], result["superseded"])
-    return int(result["value"]) if isinstance(write, Increment) else None
+def _batch_result(write: object, result: Json) -> Written | int:
+    return (
+        int(result["value"])
+        if isinstance(write, Increment)
+        else Written(result.get("version", ""), result["superseded"])
+    )

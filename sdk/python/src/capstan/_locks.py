@@ -10,7 +10,7 @@ import contextlib
 import dataclasses
 import math
 import os
-from collections.abc import Callable, Coroutine, Generator
+from collections.abc import Awaitable, Callable, Coroutine, Generator
 from time import monotonic
 from typing import Any, Generic
 
@@ -19,6 +19,7 @@ from ._cluster import Description
 from ._codecs import Format
 from ._errors import CapstanError, ConditionFailedError, OutcomeUnknownError, RefusedError
 from ._io import Response, backoff, log
+from ._nodes import OUTAGES
 from ._values import Duration, Json, T, V, b64, duration_text, field_bytes, seconds, to_json
 
 _ID_LENGTH = 32
@@ -34,6 +35,8 @@ class _Rows:
         self.scope = dataclasses.replace(scope, level=None, quorum=None)
         self.label = f"{kind} '{name}' in '{scope.name}'"
         self.ttl = seconds("ttl", ttl)
+        if self.ttl < 1:
+            raise ValueError(f"the ttl of the {kind} must be at least a second, not {ttl!r}")
         self.holder = {"key": f"{{{name}}}{kind}/holder"}
         self.alive = {"key": f"{{{name}}}{kind}/alive"}
 
@@ -51,19 +54,21 @@ class _Rows:
         while True:
             error = RefusedError("LOCK_HELD", f"the {self.label} has another holder; try again later")
             try:
-                if (polls == 0 or await self._is_free()) and (hold := await self._try(value, end)):
+                if await self._is_free() and (hold := await self._try(value, end)):
                     return hold
             except RefusedError as e:
-                if e.code not in ("UNAVAILABLE", "OVERLOADED", "NOT_LEADER", "KEYSPACE_GONE"):
+                if e.code not in OUTAGES and e.code != "KEYSPACE_GONE":
                     raise
                 error = e
             if monotonic() >= end:
                 raise error
-            pause = backoff(polls, 0.02, min(0.5, self.ttl / 3))
+            pause = backoff(polls, 0.025, 0.25)
             await self.scope.cluster.io.sleep(max(0, min(pause, end - monotonic())))
             polls += 1
 
     async def _is_free(self) -> bool:
+        """Reads before writing, because a queued write would delay the holder's transactions."""
+        await self.scope.cluster.describe_transactional(self.scope.name, self.scope.deadline())
         route = f"/keys/-?key_base64={b64(self.alive['key'].encode())}&"
         return await self.scope.read(route, lambda row: row.status != 200, "strong", ()).run()
 
@@ -72,46 +77,46 @@ class _Rows:
         keyspace = await self.scope.cluster.describe_transactional(self.scope.name, deadline)
         holder_id, sent = os.urandom(_ID_LENGTH // 2).hex(), monotonic()
 
-        def finish(response: Response) -> Hold:
-            return Hold(self, keyspace, holder_id, result_of(response)["results"][1]["version"], sent)
-
         call = self.write(
             keyspace,
-            finish,
+            lambda done: str(result_of(done)["results"][1]["version"]),
             {**self.put_alive(holder_id), "if_exists": False},
             {"op": "put", **self.holder, "value_base64": b64(holder_id.encode() + value)},
         )
         try:
-            hold = await self._settled(call, deadline, end)
+            version = await self._settled(call, call.run(deadline), end)
         except ConditionFailedError:
             return None
-        except CapstanError:
+        except RefusedError:
             raise
-        except BaseException:  # The caller was canceled or interrupted, and may have acquired the lock.
-            self.scope.cluster.io.spawn(lambda: self._abandon(keyspace, holder_id))
+        except BaseException as e:  # The caller leaves, and may have acquired the lock.
+            self.scope.cluster.io.spawn(lambda: self._abandon(call, keyspace, holder_id))
+            if isinstance(e, OutcomeUnknownError):
+                raise RefusedError("UNAVAILABLE", f"could not acquire the {self.label}: no node confirmed it") from e
             raise
-        if hold.held:
-            return hold
-        await self._abandon(keyspace, holder_id)
-        if monotonic() >= end:
-            raise RefusedError("UNAVAILABLE", f"acquiring the {self.label} took longer than its ttl")
-        return None
+        if monotonic() < sent + self.ttl:
+            return Hold(self, keyspace, holder_id, version, sent)
+        await self._abandon(None, keyspace, holder_id)
+        raise RefusedError("UNAVAILABLE", f"acquiring the {self.label} took longer than its ttl")
 
-    async def _settled(self, call: Call[Hold], deadline: float, end: float) -> Hold:
+    async def _settled(self, call: Call[str], attempt: Awaitable[str], end: float) -> str:
         """Settles an acquisition of unknown outcome, or the caller would wait for its own lock."""
-        attempt = call.run(deadline)
         while True:
             try:
                 return await attempt
-            except OutcomeUnknownError:
-                if monotonic() >= end or not call.may_settle:
+            except OutcomeUnknownError as e:
+                if not call.may_settle or monotonic() >= end:
                     raise
+                log.info("Settling an acquisition of the %s: %s", self.label, e)
             await self.scope.cluster.io.sleep(backoff(0, 0.1, 0.1))
             attempt = call.settle(min(end, self.scope.deadline()))
 
-    async def _abandon(self, keyspace: Description, holder_id: str) -> None:
+    async def _abandon(self, call: Call[str] | None, keyspace: Description, holder_id: str) -> None:
+        """Releases an acquisition that has no hold. If that fails, its TTL frees the lock."""
         steps = {"op": "delete", **self.alive, "if_value": holder_id}, {"op": "delete", **self.holder}
-        with contextlib.suppress(CapstanError):  # The TTL frees the lock otherwise.
+        with contextlib.suppress(CapstanError):
+            if call is not None and call.in_doubt:
+                await self._settled(call, call.settle(self.scope.deadline()), monotonic() + self.ttl)
             await self.write(keyspace, result_of, *steps).run()
 
 
@@ -124,6 +129,7 @@ class Hold:
         self._id = holder_id
         self._version = version
         self._renewed = sent
+        self._released = False
         self._pid = os.getpid()
         self._ended = rows.scope.cluster.io.flag()
         rows.scope.cluster.io.spawn(self._keep_alive)
@@ -170,6 +176,7 @@ class Hold:
     async def release(self) -> None:
         if self._pid != os.getpid():
             return  # A forked child does not own its parent's lock.
+        self._released = True
         self._ended.set()
         rows = self._rows
         steps = {"op": "delete", **rows.holder, "if_version": self._version}, {"op": "delete", **rows.alive}

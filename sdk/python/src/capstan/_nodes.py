@@ -18,6 +18,11 @@ _ATTEMPT_SECONDS_MIN = 0.005
 # A shard stores these results under the idempotency key, so they also settle earlier attempts.
 _RESULTS = frozenset({"CONDITION_FAILED", "ROW_ABSENT", "NOT_A_NUMBER", "NUMBER_OVERFLOW"})
 
+OUTAGES = frozenset(
+    {"UNAVAILABLE", "OVERLOADED", "NOT_LEADER", "NOT_A_REPLICA", "NOT_CAUGHT_UP", "EPOCH_STALE", "REPLICA_FAILED"}
+)
+"""The codes of refusals that pass with time."""
+
 
 class Failure(NamedTuple):
     """The failure of one attempt."""

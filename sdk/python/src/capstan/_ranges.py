@@ -58,12 +58,13 @@ class Pages(Generic[K, V]):
         reverse: bool,
         level: Level | None,
         snapshot: Duration | None,
+        keys_only: bool = False,
     ) -> None:
         self._scope = scope
         self._form = form
         self._level = level
         self._left = row_limit(limit)
-        self._route = f"/keys?{bounds.query()}{'reverse&' * reverse}"
+        self._route = f"/keys?{bounds.query()}{'reverse&' * reverse}{'keys_only&' * keys_only}"
         self._position = "" if snapshot is None else f"snapshot={duration_text('snapshot', snapshot)}&"
         self._pinned: Description | None = None
 

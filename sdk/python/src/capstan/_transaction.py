@@ -13,6 +13,7 @@ from ._errors import CapstanError, LockLostError, OutcomeUnknownError, RefusedEr
 from ._io import backoff
 from ._keyspace import View, encode_keys
 from ._locks import Hold
+from ._nodes import OUTAGES
 from ._ranges import Range, row_limit
 from ._tokens import Tokens
 from ._values import INT_MAX, INT_MIN, Duration, Json, K, Row, V, field_bytes, int64, millis
@@ -69,6 +70,8 @@ class Buffering:
         with self._required():
             if not isinstance(hold, Hold):
                 raise TypeError(f"expected the hold that acquire() returned, not {type(hold).__name__}")
+            if hold._released:
+                raise lock_lost(hold)
             holds = self._attempt.holds
             for other in holds:
                 if other is not hold and other._rows.label == hold._rows.label:
@@ -182,7 +185,7 @@ async def _run_body(attempt: Attempt, body: Body) -> Any:
         return result
     except Exception as e:
         # The exception may stem from reads that never held together, which is a conflict.
-        outage = isinstance(e, CapstanError) and e.code in ("UNAVAILABLE", "CLIENT_CLOSED", *_GONE)
+        outage = isinstance(e, CapstanError) and e.code in (*OUTAGES, *_GONE, "CLIENT_CLOSED")
         if not outage and not isinstance(e, OutcomeUnknownError | LockLostError):
             await attempt.validate()
         raise

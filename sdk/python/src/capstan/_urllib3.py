@@ -119,7 +119,8 @@ class _Stream:
         if self._pid == os.getpid():
             with contextlib.suppress(OSError, ValueError, RuntimeError):
                 self._response.shutdown()
-        with contextlib.suppress(AttributeError):
+        # These arise if another thread, or the code that a signal has interrupted, is reading.
+        with contextlib.suppress(AttributeError, RuntimeError):
             self._response.close()
 
 

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import base64
+import binascii
 import json
 import math
 from dataclasses import KW_ONLY, dataclass
@@ -19,6 +20,7 @@ Duration = float | timedelta
 
 INT_MIN = -(2**63)
 INT_MAX = 2**63 - 1
+_URL_SAFE = bytes.maketrans(b"+/", b"-_")
 
 
 @dataclass(frozen=True)
@@ -45,7 +47,7 @@ class Row(Generic[K, V]):
 
 @dataclass(slots=True)
 class Written:
-    """The result of a put. In an EVENTUAL keyspace, `superseded` means that a later write has won."""
+    """The result of a put or delete. In an EVENTUAL keyspace, `superseded` means that a later write has won."""
 
     version: str
     superseded: bool
@@ -124,7 +126,7 @@ def int64(name: str, number: int) -> int:
 
 def b64(data: bytes) -> str:
     """Returns Base64 that needs no escaping in a URL."""
-    return base64.urlsafe_b64encode(data).rstrip(b"=").decode()
+    return binascii.b2a_base64(data).translate(_URL_SAFE, b"=\n").decode()
 
 
 def field_bytes(fields: Json, name: str) -> bytes | None:

@@ -5,7 +5,6 @@ from __future__ import annotations
 from typing import Generic
 
 from .. import _crdts, _locks, _watch
-from .._errors import OutcomeUnknownError
 from .._io import run
 from .._values import Change, Duration, K, Level, V
 
@@ -73,30 +72,6 @@ class Hold:
         run(self._core.__aexit__(*exception))
 
 
-def _hold(acquisition: _locks.Acquisition) -> Hold:
-    try:
-        return Hold(run(acquisition))
-    except OutcomeUnknownError as e:
-        _settle_as_hold(e)
-        raise
-
-
-def _settle_as_hold(error: OutcomeUnknownError) -> None:
-    """Makes `settle` return the blocking form of the hold."""
-    resume = error._resume
-    if resume is None:
-        return
-
-    def settle(timeout: float | None) -> Hold:
-        try:
-            return Hold(resume(timeout))
-        except OutcomeUnknownError as e:
-            e._resume = settle
-            raise
-
-    error._resume = settle
-
-
 class Lock:
     """A lock in a STRONG keyspace without history. It is neither fair nor reentrant."""
 
@@ -105,7 +80,7 @@ class Lock:
 
     def acquire(self, timeout: Duration | None = None) -> Hold:
         """Waits for the lock. Raises RefusedError with the code LOCK_HELD after the timeout; 0 tries once."""
-        return _hold(self._core.acquire(timeout))
+        return Hold(run(self._core.acquire(timeout)))
 
 
 class Election(Generic[V]):
@@ -116,7 +91,7 @@ class Election(Generic[V]):
 
     def campaign(self, value: V, timeout: Duration | None = None) -> Hold:
         """Waits to become the leader, like `Lock.acquire`."""
-        return _hold(self._core.campaign(value, timeout))
+        return Hold(run(self._core.campaign(value, timeout)))
 
     def leader(self) -> V | None:
         """Returns the leader's value, or None if there is no leader."""

@@ -8,7 +8,7 @@ from typing import Any
 from .. import _keyspace
 from .._io import run
 from .._ranges import Pages, Range
-from .._values import Delete, Duration, Increment, K, Level, Put, Quorum, Row, Start, V, Written
+from .._values import Delete, Duration, Increment, K, Level, Put, Quorum, Row, Start, V, Written, field_bytes
 from .handles import Counter, Election, Lock, Map, Set, Watch
 
 
@@ -61,9 +61,9 @@ class Keyspace(_keyspace.View[K, V]):
             self._core.put(key, value, ttl=ttl, keep_expiry=keep_expiry, if_version=if_version, if_exists=if_exists)
         )
 
-    def delete(self, key: K, *, if_version: str | None = None, if_exists: bool | None = None) -> None:
+    def delete(self, key: K, *, if_version: str | None = None, if_exists: bool | None = None) -> Written:
         """Deletes a row if it exists, or raises ConditionFailedError."""
-        run(self._core.delete(key, if_version=if_version, if_exists=if_exists))
+        return run(self._core.delete(key, if_version=if_version, if_exists=if_exists))
 
     def increment(self, key: K, by: int = 1, *, ttl: Duration | None = None) -> int:
         """Adds to a 64-bit decimal number, and returns the sum. An absent row counts as 0, and gets the `ttl`."""
@@ -80,7 +80,7 @@ class Keyspace(_keyspace.View[K, V]):
         """
         return run(self._core.update(key, change, ttl=ttl))
 
-    def batch(self, writes: Iterable[Put[K, V] | Delete[K] | Increment[K]]) -> list[Written | int | None]:
+    def batch(self, writes: Iterable[Put[K, V] | Delete[K] | Increment[K]]) -> list[Written | int]:
         """Applies all writes or none, and returns the result of each. A key may appear only once."""
         return run(self._core.batch(writes))
 
@@ -103,6 +103,23 @@ class Keyspace(_keyspace.View[K, V]):
         pages = Pages(self._scope, self._format, bounds, limit, reverse, level, snapshot)
         while (rows := run(pages.next())) is not None:
             yield from map(self._format.row, rows)
+
+    def keys(
+        self,
+        *,
+        prefix: K | None = None,
+        start: K | None = None,
+        end: K | None = None,
+        limit: int | None = None,
+        reverse: bool = False,
+        level: Level | None = None,
+        snapshot: Duration | None = None,
+    ) -> Iterator[K]:
+        """Yields the keys that `scan` would, without transferring their values."""
+        bounds = Range.of(self._format.keys, prefix, start, end)
+        pages = Pages(self._scope, self._format, bounds, limit, reverse, level, snapshot, keys_only=True)
+        while (rows := run(pages.next())) is not None:
+            yield from (self._format.key(field_bytes(row, "key") or b"") for row in rows)
 
     def delete_range(self, *, prefix: K | None = None, start: K | None = None, end: K | None = None) -> int:
         """Deletes a range in steps, so not atomically, and returns the number of rows."""

@@ -1,0 +1,100 @@
+import threading
+from concurrent.futures import ThreadPoolExecutor, wait
+from itertools import islice
+
+import pytest
+from conftest import refused
+from proxy import Exchange, disk_full
+from test_outcomes import recreate
+
+import capstan
+
+
+def test_a_watch_scans_follows_and_resumes(ks):
+    ks.put("a", 1)
+    scanned = []
+    with ks.watch(start="scan", on_scanned=lambda: scanned.append(True)) as watch:
+        assert next(watch).value == 1
+        ks.delete("a")
+        change = next(watch)
+        assert (change.op, change.key, change.value, change.cause) == ("delete", "a", None, "delete")
+        assert scanned == [True]
+    assert list(watch) == []
+    ks.put("b", 2)
+    with ks.watch(after=watch.bookmark) as resumed:
+        assert next(resumed).key == "b"
+
+
+def test_a_watch_misses_nothing_when_its_stream_is_cut(connect, proxy, ks):
+    proxy.fault = lambda exchange: exchange.stream(2) if "/watch" in exchange.path else exchange.forward()
+    with connect(proxy.url).keyspace(ks.name).watch(key="a") as watch:
+        for i in range(4):
+            ks.put("a", i)
+            assert next(watch).value == str(i)
+    assert sum("after=" in path for _, path, _ in proxy.requests) >= 3
+
+
+def test_rows_of_locks_and_rate_limiters_stay_out_of_scans_and_watches(db, name):
+    ks = db.keyspace(name, codec=capstan.JSON, key_codec=capstan.tuple_keys(tag=1))
+    with ks.watch() as watch, ks.lock("billing", ttl=60).acquire():
+        for key in ("{api}rate", "{api}rate/buckets"):
+            db.keyspace(name).put(key, "\x00")
+        ks.put(("acme", 1), {})
+        assert next(watch).key == ("acme", 1)
+        assert list(ks.keys(limit=1, reverse=True)) == [("acme", 1)]
+        assert [row.key for row in db.transact(lambda tx: tx.scan(ks))] == [("acme", 1)]
+
+
+def test_closing_a_watch_ends_a_waiting_reader(ks):
+    waiting = threading.Event()
+    with ThreadPoolExecutor(1) as pool, ks.watch(start="scan", on_scanned=waiting.set) as watch:
+        reader = pool.submit(list, watch)
+        waiting.wait()
+        assert ks.get("a") is None and not reader.done()
+        watch.close()
+        assert reader.result() == []
+
+
+def test_a_watch_fails_rather_than_skip_changes(db, ks, node):
+    with refused("OPERATION_UNSUPPORTED"), db.keyspace("strong").watch():
+        pass
+    with ks.watch() as watch:
+        recreate(node, ks.name)
+        with pytest.raises(capstan.RefusedError):
+            list(islice(watch, 1))
+
+
+def test_a_consumer_counts_each_change_once_despite_failures(connect, proxy, db, ks):
+    far, totals = connect(proxy.url), db.keyspace("strong", codec=capstan.JSON)
+    ks.batch(capstan.Put(f"k{i}", 10**i) for i in range(4))
+    consumer, failures = far.consumer(ks.name, ks, start="scan"), [ValueError("not yet")] * 2
+
+    def handle(tx, change):
+        if change.key == "k2" and failures:
+            raise failures.pop()
+        tx.increment(totals, ks.name, change.value)
+
+    proxy.next_writes = [Exchange.lose, disk_full]
+    with ThreadPoolExecutor(1) as pool:
+        running = pool.submit(consumer.transact, handle)
+        try:
+            ks.put("k4", 10**4)
+            while (totals.get(ks.name, level="strong") or 0) % 10**5 < 11111 and not running.done():
+                wait([running], 0.05)
+        finally:
+            consumer.stop()
+        running.result()
+    assert totals.get(ks.name, level="strong") == 11111 and not failures
+
+
+def test_a_consumer_continues_from_its_stored_bookmark(db, ks, node):
+    def take_one():
+        consumer, seen = db.consumer("mailer", ks, prefix="mail/", start="oldest"), []
+        consumer.listen(lambda change: (seen.append(change.key), consumer.stop()))
+        return seen
+
+    ks.put("other", 0)
+    for key in ("mail/1", "mail/2"):
+        ks.put(key, 0)
+        assert take_one() == [key]
+    assert ks.name in node.kv("consumer", "list")

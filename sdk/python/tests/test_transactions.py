@@ -1,0 +1,210 @@
+import asyncio
+import random
+from concurrent.futures import ThreadPoolExecutor
+
+import pytest
+from conftest import TIMEOUT, refused
+from proxy import Exchange, disk_full
+from test_outcomes import recreate
+
+import capstan
+
+
+@pytest.fixture
+def other(node, name):
+    """The same keyspace in another client."""
+    with capstan.connect(node.url, timeout=TIMEOUT) as db:
+        yield db.keyspace(name, codec=capstan.JSON)
+
+
+def test_concurrent_transfers_keep_the_total(db, ks):
+    ks.batch(capstan.Put(key, 100) for key in "abc")
+
+    def transfer(i):
+        def body(tx):
+            source, target = "abc"[i % 3], "abc"[(i + 1) % 3]
+            tx.put(ks, source, tx.get(ks, source) - i)
+            tx.put(ks, target, tx.get(ks, target) + i)
+
+        db.transact(body)
+        return db.transact(lambda tx: sum(tx.get(ks, key) for key in "abc"))
+
+    with ThreadPoolExecutor(4) as pool:
+        assert set(pool.map(transfer, range(12))) == {300}
+    assert ks.get_many(["a", "b", "c"]) == [108, 96, 96]
+
+
+@pytest.mark.parametrize("seed", range(4))
+def test_a_body_sees_its_own_writes_as_a_dictionary_would(db, ks, seed):
+    choice = random.Random(seed).choice
+    model = dict.fromkeys("aceg", 1)
+    ks.batch(capstan.Put(key, value) for key, value in model.items())
+
+    def body(tx):
+        for _ in range(14):
+            key, action = choice("abcdefgh"), choice(["put", "delete", "add", "add", "get", "scan"])
+            if action == "put":
+                tx.put(ks, key, 7)
+                model[key] = 7
+            elif action == "delete":
+                tx.delete(ks, key)
+                model.pop(key, None)
+            elif action == "add":
+                tx.increment(ks, key, 2)
+                model[key] = model.get(key, 0) + 2
+            elif action == "get":
+                assert tx.get(ks, key) == model.get(key)
+            else:
+                reverse, limit = choice([False, True]), choice([1, 2, 3, None])
+                rows = tx.scan(ks, start="b", limit=limit, reverse=reverse)
+                expected = sorted((item for item in model.items() if item[0] >= "b"), reverse=reverse)
+                assert [(row.key, row.value) for row in rows] == expected[:limit]
+
+    for _ in range(3):
+        db.transact(body)
+        assert {row.key: row.value for row in ks.scan()} == model
+
+
+def test_a_row_added_to_a_scanned_range_is_a_conflict(db, ks, other):
+    counts = []
+
+    def body(tx):
+        counts.append(len(tx.scan(ks, prefix="order/")))
+        if len(counts) == 1:
+            other.put("order/1", 1)
+        tx.put(ks, "count", counts[-1])
+
+    db.transact(body)
+    assert counts == [0, 1] and ks.get("count") == 1
+
+
+@pytest.mark.parametrize("raises", [False, True])
+def test_inconsistent_reads_never_leave_the_body(db, ks, other, raises):
+    ks.batch([capstan.Put("a", 1), capstan.Put("b", 1)])
+    seen = []
+
+    def body(tx):
+        a = tx.get(ks, "a")
+        if not seen:
+            other.batch([capstan.Put("a", 2), capstan.Put("b", 2)])
+        seen.append((a, tx.get(ks, "b")))
+        if raises and seen[-1][0] != seen[-1][1]:
+            raise ArithmeticError
+        return seen[-1]
+
+    assert db.transact(body) == (2, 2) and seen == [(1, 2), (2, 2)]
+
+
+def test_a_failed_body_writes_nothing(db, ks):
+    escaped = []
+
+    def raises(tx):
+        escaped.append(tx)
+        tx.put(ks, "a", 1)
+        raise KeyError("mine")
+
+    def ignores_a_failure(tx):
+        tx.put(ks, "a", 1)
+        with pytest.raises(TypeError):
+            tx.put(ks, "b", object())
+
+    with pytest.raises(KeyError, match="mine"):
+        db.transact(raises)
+    with pytest.raises(RuntimeError, match="ignored"):
+        db.transact(ignores_a_failure)
+    with pytest.raises(RuntimeError, match="ended"):
+        escaped[0].put(ks, "a", 1)
+    with refused("OPERATION_UNSUPPORTED"):
+        db.transact(lambda tx: (tx.put(ks, "a", 1), tx.put(db.keyspace("eventual"), "a", "1")))
+    assert ks.get("a") is None
+
+
+def test_every_increment_respects_its_bounds(db, ks):
+    ks.batch([capstan.Put("stock", 1), capstan.Put("text", "x")])
+    with refused("OUT_OF_BOUNDS"):
+        db.transact(lambda tx: (tx.increment(ks, "stock", -2, min=0), tx.increment(ks, "stock", 5)))
+    db.transact(lambda tx: tx.increment(ks, "stock", -1, min=0))
+    with refused("OUT_OF_BOUNDS"):
+        db.transact(lambda tx: tx.increment(ks, "stock", -1, min=0))
+    with refused("NOT_A_NUMBER"):
+        db.transact(lambda tx: tx.increment(ks, "text"))
+    assert ks.get("stock") == 0
+
+
+def test_a_blocking_client_refuses_an_async_body(node):
+    async def body(tx):
+        pass
+
+    with pytest.raises(TypeError, match="aio"):
+        capstan.connect(node.url).transact(body)
+
+
+def test_a_lock_excludes_others_and_guards_transactions(db, ks):
+    lock = ks.lock("billing", ttl=60)
+    with lock.acquire() as first:
+        with refused("LOCK_HELD"):
+            lock.acquire(timeout=0)
+        db.transact(lambda tx: (tx.require(first), tx.put(ks, "a", 1)))
+        assert first.held and [row.key for row in ks.scan()] == ["a"]
+    assert not first.held
+    with lock.acquire(timeout=0) as second:
+        assert second.token > first.token
+        first.release()
+        for body in (lambda tx: tx.require(first), lambda tx: (tx.require(first), tx.put(ks, "a", 2))):
+            with pytest.raises(capstan.LockLostError):
+                db.transact(body)
+        db.transact(lambda tx: tx.require(second))
+    assert ks.get("a") == 1
+
+
+def test_a_holder_that_cannot_renew_is_replaced_and_fenced(connect, proxy, db, ks):
+    cut_off = connect(proxy.url).keyspace(ks.name).lock("billing", ttl=1).acquire()
+    proxy.later_writes = disk_full
+    with ks.lock("billing", ttl=60).acquire():
+        assert cut_off.wait_lost(TIMEOUT)
+        for body in (lambda tx: tx.require(cut_off), lambda tx: (tx.require(cut_off), tx.put(ks, "a", 1))):
+            with pytest.raises(capstan.LockLostError):
+                db.transact(body)
+    assert ks.get("a") is None
+
+
+def test_lost_responses_cost_neither_the_acquisition_nor_a_renewal(connect, proxy, ks):
+    far = connect(proxy.url)
+    proxy.next_writes = [Exchange.lose, Exchange.forward, Exchange.lose]
+    with far.keyspace(ks.name).lock("billing", ttl=9).acquire(timeout=0) as hold:
+        alive = far.keyspace(ks.name).with_options(level="strong")
+        version = alive.get_row("{billing}lock/alive").version
+        while len(proxy.keys()) < 4 or alive.get_row("{billing}lock/alive").version == version:
+            assert not hold.wait_lost(0.2)
+        far.transact(lambda tx: tx.require(hold))
+
+
+def test_a_lock_is_lost_with_its_keyspace(db, ks, node):
+    with ks.lock("billing", ttl=60).acquire() as hold:
+        recreate(node, ks.name)
+        with pytest.raises(capstan.LockLostError):
+            db.transact(lambda tx: (tx.require(hold), tx.put(ks, "a", 1)))
+
+
+def test_an_election_publishes_its_leader(ks):
+    election = ks.election("scheduler", ttl=60)
+    with election.campaign({"host": "a"}):
+        assert election.leader() == {"host": "a"}
+    assert election.leader() is None
+
+
+def test_a_canceled_acquisition_frees_the_lock(proxy, other):
+    async def main():
+        loop = asyncio.get_running_loop()
+        async with capstan.aio.connect(proxy.url, timeout=TIMEOUT) as db:
+            lock = db.keyspace(other.name).lock("billing", ttl=3600)
+            proxy.next_writes = [
+                lambda exchange: (exchange.lose(), loop.call_soon_threadsafe(task.cancel), exchange.hang())
+            ]
+            task = asyncio.create_task(lock.acquire())
+            with pytest.raises(asyncio.CancelledError):
+                await task
+            async with lock.acquire(timeout=TIMEOUT) as hold:
+                assert hold.held
+
+    asyncio.run(main())
