@@ -31,6 +31,7 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -41,9 +42,8 @@ class HttpConsumerTest {
   private static TestNode node;
   private static ApiClient api;
 
-  private final ConsumerFixture test = new ConsumerFixture(node.address);
-  private final PollingInstance http =
-      new PollingInstance(api, test.name, 1, ",'instance_timeout':'1h','create':false");
+  private ConsumerFixture test;
+  private PollingInstance http;
 
   @BeforeAll
   static void start(@TempDir Path directory) throws IOException {
@@ -55,6 +55,12 @@ class HttpConsumerTest {
   @AfterAll
   static void stop() {
     node.close();
+  }
+
+  @BeforeEach
+  void open() {
+    test = new ConsumerFixture(node.address);
+    http = new PollingInstance(api, test.name, 1, ",'instance_timeout':'1h','create':false");
   }
 
   @AfterEach

@@ -34,7 +34,7 @@ final class Relay implements AutoCloseable {
   /** Opens another port, and returns its {@code host:port}. */
   String listen(Handler handler) {
     try {
-      ServerSocket listener = new ServerSocket(0, 0, InetAddress.getByName("127.0.0.1"));
+      ServerSocket listener = new ServerSocket(0, 0, InetAddress.getAllByName("127.0.0.1")[0]);
       listeners.add(listener);
       inBackground(listener, () -> accept(listener, handler));
       return "127.0.0.1:" + listener.getLocalPort();

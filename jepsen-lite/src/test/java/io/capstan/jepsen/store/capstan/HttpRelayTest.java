@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.sun.net.httpserver.HttpServer;
 import java.io.IOException;
+import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.URI;
 import java.net.http.HttpClient;
@@ -23,7 +24,8 @@ class HttpRelayTest {
   private final HttpClient client =
       HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
   private final List<String> received = new CopyOnWriteArrayList<>();
-  private final HttpServer node = HttpServer.create(new InetSocketAddress("127.0.0.1", 0), 0);
+  private final HttpServer node =
+      HttpServer.create(new InetSocketAddress(InetAddress.getAllByName("127.0.0.1")[0], 0), 0);
   private final Relay relay = new Relay();
 
   HttpRelayTest() throws IOException {

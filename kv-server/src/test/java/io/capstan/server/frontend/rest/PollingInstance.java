@@ -5,6 +5,7 @@ import io.capstan.server.frontend.rest.ApiClient.Reply;
 import io.capstan.server.testing.Await;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.atomic.AtomicReference;
 
 /**
@@ -58,10 +59,11 @@ public record PollingInstance(ApiClient api, String source, int number, String o
     Await.until(
         "a poll has changes",
         () -> {
-          latest.set(new Polled(send(",'limit':" + limit).expect(200).json()));
-          return !latest.get().keys().isEmpty();
+          Polled polled = new Polled(send(",'limit':" + limit).expect(200).json());
+          latest.set(polled);
+          return !polled.keys().isEmpty();
         });
-    return latest.get();
+    return Objects.requireNonNull(latest.get());
   }
 
   public Reply commit(Polled polled) {
