@@ -1,10 +1,10 @@
 import type { Binary } from "./bytes.js";
 import type { Cluster, Description } from "./cluster.js";
 import { Doubts, type RowName } from "./doubts.js";
-import { OutcomeUnknownError } from "./errors.js";
+import { CapstanError, messageOf, OutcomeUnknownError } from "./errors.js";
 import type { Failure, HttpRequest, Reply } from "./http.js";
 import { idempotencyKey } from "./ids.js";
-import { type Result, refusal } from "./nodes.js";
+import { causeOf, type Result, refusal } from "./nodes.js";
 import {
   CALL,
   type CallOptions,
@@ -14,7 +14,7 @@ import {
   type ReadOptions,
   type RequestOptions,
 } from "./options.js";
-import { type Deadline, Turns } from "./time.js";
+import { type Deadline, Turns, timeLimit } from "./time.js";
 import { Tokens } from "./tokens.js";
 
 export interface Operation {
@@ -36,7 +36,7 @@ export interface Write<T> extends Operation {
   /** The idempotency key, instead of a generated one. */
   id?: string | undefined;
   /** Converts the response's JSON to the call's result. */
-  done(body: never): T;
+  done(body: never, description: Description): T;
   /** Returns the call's result, or throws its error, if the write was definitely not applied. */
   refused?(failure: Failure): T;
 }
@@ -55,6 +55,7 @@ interface Sent {
 const STORED_REFUSALS = ["CONDITION_FAILED", "NOT_A_NUMBER", "NUMBER_OVERFLOW", "ROW_ABSENT"];
 /** A shard forgets a key after an hour, and would then apply the write again. */
 const SETTLE_WITHIN_MS = 55 * 60_000;
+const FORGOTTEN = "the cluster may have forgotten the write, so read its rows at level STRONG";
 
 /** The reads and writes of one session. */
 export class Caller {
@@ -72,6 +73,11 @@ export class Caller {
 
   text(maxLength: number | undefined, deadline: Deadline): Promise<string> {
     return this.#tokens.export(maxLength, this.#doubts.transactions > 0, deadline);
+  }
+
+  /** Adds the token of delivered changes to the session. It replaces `covered`, an earlier one of the same stream. */
+  observe(token: string | null | undefined, covered?: string): void {
+    if (token) this.#tokens.add(token, covered);
   }
 
   /** Returns the reply to a read, whose only possible failures are `ROW_ABSENT` and `CONDITION_FAILED`. */
@@ -108,18 +114,18 @@ export class Caller {
         write.bound ?? cluster.known(write.keyspace) ?? (await cluster.describe(write.keyspace, deadline));
       const sent = prepare(write, parameter("quorum", options.quorum), description, !description.strong, keyed);
       if (write.id !== undefined) sent.request.headers["idempotency-key"] = write.id;
-      if (description.strong) sent.request.resendUntil = Date.now() + SETTLE_WITHIN_MS;
+      if (description.strong) sent.request.forgotten = timeLimit(SETTLE_WITHIN_MS);
       const result = await this.#send(sent, options, deadline);
       const { failure } = result;
-      if (!failure) return write.done(result.body as never);
+      if (!failure) return write.done(result.body as never, description);
       if (result.unknown && !isStored(failure, description)) {
-        throw this.#unknown(write, sent, failure, deadline);
+        throw this.#unknown(write, sent, causeOf(failure, deadline));
       }
       if (this.#recovers(failure, write, description, round)) continue;
       // The session has seen a later stamp than the key's time, and the clock will catch up with it.
       if (failure.code === "STAMP_TOO_OLD" && keyed && (await deadline.backOff(round - 1))) continue;
       if (deadline.signal?.aborted && !isStored(failure, description)) throw deadline.signal.reason;
-      return conclude(write, result);
+      return conclude(write, sent, result);
     }
   }
 
@@ -131,43 +137,36 @@ export class Caller {
   }
 
   /** Returns the error that can settle a write. Until then, the write's rows are in doubt. */
-  #unknown<T>(write: Write<T>, sent: Sent, failure: Failure, deadline: Deadline) {
+  #unknown<T>(write: Write<T>, sent: Sent, cause: unknown) {
     const removeDoubts = this.#doubts.add(sent.description.strong ? write.rows : []);
     const turns = new Turns();
     let final: Promise<T> | undefined;
-    const unknown = (code: string, reason: string, cause?: unknown): OutcomeUnknownError<T> => {
-      const advice = sent.request.once ? "it cannot be settled" : "call settle() instead of writing again";
-      const message = `${reason}; the write may have been applied, and ${advice}`;
-      return new OutcomeUnknownError(code, message, cause, settle);
-    };
-    const failed = (last: Failure, { signal }: Deadline) =>
-      signal?.aborted
-        ? unknown("INTERRUPTED", "the call was aborted", signal.reason)
-        : unknown(last.code, last.message, last.cause);
     const resend = async (limit: Deadline): Promise<void> => {
       if (final) return;
-      if (sent.request.once) throw failed(failure, deadline);
-      if (Date.now() > (sent.request.resendUntil ?? Infinity)) {
-        const message = "the cluster may forget the write before a retry arrives; read its rows at STRONG";
-        throw new OutcomeUnknownError("DUPLICATE_EXPIRED", message, undefined, settle);
-      }
+      if (sent.request.once) throw cause;
+      if (sent.request.forgotten?.()) throw new CapstanError("DUPLICATE_EXPIRED", FORGOTTEN);
       const result = await this.#send(sent, {}, limit);
-      if (result.failure && !isStored(result.failure, sent.description)) throw failed(result.failure, limit);
+      if (result.failure && !isStored(result.failure, sent.description)) throw causeOf(result.failure, limit);
       removeDoubts();
-      final = (async () => conclude(write, result))();
+      final = (async () => conclude(write, sent, result))();
       await Promise.allSettled([final]);
     };
     const settle = async (options: CallOptions = {}): Promise<T> => {
       checkOptions(options, CALL);
       const limit = this.cluster.deadline(options);
-      await turns
-        .run("", limit, () => resend(limit))
-        .catch((error: unknown) => {
-          throw error instanceof OutcomeUnknownError ? error : failed({ ...failure, cause: error }, limit);
-        });
+      await turns.run("", limit, () => resend(limit)).catch((error: unknown) => Promise.reject(unknown(error)));
       return final as Promise<T>;
     };
-    return failed(failure, deadline);
+    const unknown = (reason: unknown): OutcomeUnknownError<T> => {
+      const hopeless = sent.request.once || sent.request.forgotten?.();
+      const advice = hopeless ? "it cannot be settled" : "call settle() instead of writing again";
+      return new OutcomeUnknownError(
+        `${messageOf(reason)}; the write may have been applied, and ${advice}`,
+        reason,
+        settle,
+      );
+    };
+    return unknown(cause);
   }
 
   #send(sent: Sent, options: RequestOptions, deadline: Deadline): Promise<Result> {
@@ -212,8 +211,8 @@ function isStored(failure: Failure, description: Description): boolean {
   return description.strong && STORED_REFUSALS.includes(failure.code);
 }
 
-function conclude<T>(write: Write<T>, { body, failure }: Reply): T {
-  if (!failure) return write.done(body as never);
+function conclude<T>(write: Write<T>, sent: Sent, { body, failure }: Reply): T {
+  if (!failure) return write.done(body as never, sent.description);
   if (write.refused) return write.refused(failure);
   throw refusal(failure);
 }

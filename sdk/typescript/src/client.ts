@@ -6,7 +6,7 @@ import { Consumer, type ConsumerOptions } from "./consumer.js";
 import { OutcomeUnknownError, RefusedError } from "./errors.js";
 import type { Fetch, HttpRequest } from "./http.js";
 import { Keyspace } from "./keyspace.js";
-import { Nodes, refusal } from "./nodes.js";
+import { causeOf, Nodes, refusal } from "./nodes.js";
 import { CALL, type CallOptions, checkOptions, keyspacePath, type Level, positive, type Quorum } from "./options.js";
 import { Rows } from "./rows.js";
 import { TIMER_MAX } from "./time.js";
@@ -105,7 +105,7 @@ export class Client {
     if (!failure) return void cluster.learn(name, reply);
     if (!unknown || failure.code === "KEYSPACE_EXISTS") throw refusal(failure, deadline);
     const message = `${failure.message}; the keyspace may have been created, so call ensure again`;
-    throw new OutcomeUnknownError(failure.code, message, failure.cause, (again) => this.ensure(name, spec, again));
+    throw new OutcomeUnknownError(message, causeOf(failure, deadline), (again) => this.ensure(name, spec, again));
   }
 
   /**

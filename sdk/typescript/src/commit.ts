@@ -29,14 +29,14 @@ const LOST = "was released or taken over, so the transaction wrote nothing";
 export async function transact<T>(caller: Caller, body: Body<T>, deadline: Deadline, advance?: Advance): Promise<T> {
   for (let round = 0; ; round++) {
     deadline.signal?.throwIfAborted();
+    const late = round > 0 && deadline.remaining() < deadline.totalMs / 4;
     const attempt = new Attempt(caller, deadline, advance);
     try {
       return await attempt.run(body);
     } catch (error) {
       if (!(await attempt.mayRepeat(error))) {
         // The deadline of a contended transaction is as likely to pass in a request as between two.
-        const contended = round > 0 && error instanceof RefusedError && error.code === "DEADLINE_EXCEEDED";
-        throw contended ? conflict() : error;
+        throw late && hasCode(error, "UNAVAILABLE") ? conflict() : error;
       }
       if (!(await deadline.backOff(round))) throw conflict();
     }

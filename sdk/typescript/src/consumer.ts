@@ -2,7 +2,7 @@ import { base64 } from "./bytes.js";
 import type { Caller } from "./caller.js";
 import { type Advance, type Body, BookmarkMoved, transact } from "./commit.js";
 import { hasCode, ignore, isOutage, LockLostError, messageOf, OutcomeUnknownError } from "./errors.js";
-import type { HttpRequest } from "./http.js";
+import type { HttpRequest, Reply } from "./http.js";
 import { randomId } from "./ids.js";
 import { checkOptions, duration, type Prefix, positive, segment } from "./options.js";
 import type { Rows } from "./rows.js";
@@ -181,7 +181,9 @@ class Instance<K, V> {
     const request = { ...this.#settings, limit, wait: duration("wait", waitMs) };
     for (let failures = 0; ; failures++) {
       try {
-        const poll = (await this.#post("poll", request, waitMs, this.signal)) as Poll;
+        const { body, headers } = await this.#post("poll", request, waitMs, this.signal);
+        const poll = body as Poll;
+        if (poll.position !== undefined) this.caller.observe(headers?.get("capstan-session"));
         this.#settings.create = false; // Otherwise, the next poll would undo kv consumer delete.
         return poll;
       } catch (error) {
@@ -193,10 +195,10 @@ class Instance<K, V> {
     }
   }
 
-  async #post(action: string, json: object, waitMs = 0, signal?: AbortSignal): Promise<unknown> {
+  #post(action: string, json: object, waitMs = 0, signal?: AbortSignal): Promise<Reply> {
     const { cluster } = this.caller;
     const request: HttpRequest = { method: "POST", path: `${this.path}/${action}`, body: JSON.stringify(json), waitMs };
-    return (await cluster.call(request, new Deadline(cluster.timeoutMs + waitMs, signal))).body;
+    return cluster.call(request, new Deadline(cluster.timeoutMs + waitMs, signal));
   }
 
   #report(error: unknown): void {

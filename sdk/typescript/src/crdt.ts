@@ -32,7 +32,7 @@ class Route<V> {
   read(query: string, options: ReadOptions, deadline = this.caller.cluster.deadline(options)) {
     checkOptions(options, READ);
     const request = this.request("GET", query);
-    if (query && this.kind === "maps") request.expect = "bytes";
+    if (query) request.expect = "bytes";
     return this.caller.read({ keyspace: this.rows.name, request }, options, deadline);
   }
 

@@ -3,7 +3,7 @@ import type { CallOptions } from "./options.js";
 /** A failed call. Invalid arguments throw `TypeError` or `RangeError` instead. */
 export class CapstanError extends Error {
   override name = "CapstanError";
-  /** A code from the manual's error reference, or `CONDITION_FAILED`, `LOCK_LOST` or `CODEC`. */
+  /** A code from the manual's error reference, or `CONDITION_FAILED`, `LOCK_HELD`, `LOCK_LOST` or `CODEC`. */
   readonly code: string;
 
   constructor(code: string, message: string, options?: ErrorOptions) {
@@ -28,14 +28,17 @@ export class LockLostError extends CapstanError {
   }
 }
 
-/** A write that may have been applied, or may still be. Settle it instead of calling again. */
+/**
+ * A write that may have been applied, or may still be. Settle it instead of calling again.
+ * Its `cause` is the last attempt's error, or the reason of the abort.
+ */
 export class OutcomeUnknownError<T = unknown> extends CapstanError {
   override name = "OutcomeUnknownError";
   readonly #settle: (options?: CallOptions) => Promise<T>;
 
   /** @internal */
-  constructor(code: string, message: string, cause: unknown, settle: (options?: CallOptions) => Promise<T>) {
-    super(code, message, { cause });
+  constructor(message: string, cause: unknown, settle: (options?: CallOptions) => Promise<T>) {
+    super("OUTCOME_UNKNOWN", message, { cause });
     this.#settle = settle;
   }
 
@@ -59,7 +62,7 @@ export function hasCode(error: unknown, ...codes: string[]): boolean {
 
 /** @internal Returns true if the cluster could not serve a call, but may do so later. */
 export function isOutage(error: unknown): boolean {
-  return hasCode(error, "UNAVAILABLE", "OVERLOADED", "DEADLINE_EXCEEDED");
+  return hasCode(error, "UNAVAILABLE", "OVERLOADED");
 }
 
 /** @internal */

@@ -63,8 +63,11 @@ export class Hold implements AsyncDisposable {
     this.#released = true;
   }
 
+  /** Releases the lock, but only logs a failure, which would make the block's finished work look failed. */
   [Symbol.asyncDispose](): Promise<void> {
-    return this.release();
+    return this.release().catch((error: unknown) => {
+      console.error(`Capstan: ${this.lock.name} was not released, and will expire after its TTL:`, error);
+    });
   }
 
   /** @internal Returns the step that fails once the lock has been released or taken over. */

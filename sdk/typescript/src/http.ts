@@ -20,8 +20,8 @@ export interface HttpRequest {
   waitMs?: number;
   /** A second attempt could apply the write twice. */
   once?: boolean;
-  /** The wall-clock time after which an attempt could apply the write again. */
-  resendUntil?: number;
+  /** Returns true once the cluster may have forgotten the write, and could apply it again. */
+  forgotten?: () => boolean;
 }
 
 /** The error of one attempt, as a node reports it. */

@@ -24,7 +24,7 @@ import {
   type ReadOptions,
   type RequestOptions,
 } from "./options.js";
-import { deleteRange, type ScanOptions, scan } from "./ranges.js";
+import { RangeDeletion, type ScanOptions, scan } from "./ranges.js";
 import { date, keyQuery, type Row, type RowJson, type Rows } from "./rows.js";
 import type { Deadline } from "./time.js";
 import { type WatchEvent, type WatchOptions, watch } from "./watch.js";
@@ -207,15 +207,15 @@ export class Keyspace<K = string, V = string> {
 
   /**
    * Deletes the rows with a prefix, or between `start` and `end`, and returns their number. It works in
-   * steps, each with its own deadline, and is not atomic.
+   * steps, each with its own deadline, and is not atomic. If it stops midway, settling its error finishes it.
    */
-  deleteRange(options: Range<K> & RequestOptions): Promise<number> {
-    return deleteRange(this.caller, this.rows, options);
+  async deleteRange(options: Range<K> & RequestOptions): Promise<number> {
+    return new RangeDeletion(this.caller, this.rows, options).run(options);
   }
 
   /** Returns changes as they happen, and resumes at any node after a failure. It starts when iterated. */
   watch(options: WatchOptions<K> = {}): AsyncGenerator<WatchEvent<K, V>, void> {
-    return watch(this.caller.cluster, this.rows, options);
+    return watch(this.caller, this.rows, options);
   }
 
   /** Returns a lock in a STRONG keyspace without history. */

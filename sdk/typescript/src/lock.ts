@@ -2,7 +2,7 @@ import { type Binary, base64, type Data, field, fromBinary, toBinary, toBytes, v
 import { Caller } from "./caller.js";
 import type { Cluster, Description } from "./cluster.js";
 import { encode, text } from "./codec.js";
-import { ignore, isOutage, messageOf, OutcomeUnknownError, RefusedError } from "./errors.js";
+import { ignore, isOutage, OutcomeUnknownError, RefusedError } from "./errors.js";
 import { Hold, tokenOf } from "./hold.js";
 import { randomId } from "./ids.js";
 import { refusal } from "./nodes.js";
@@ -37,8 +37,8 @@ export class LockRows {
       throw new TypeError(`the name of the ${kind} must be nonempty text without }`);
     }
     const prefix = toBinary(encode(text, `{${name}}${kind}/`, "name"));
-    this.holder = `${prefix}holder`;
-    this.alive = `${prefix}alive`;
+    this.holder = `${prefix}capstan.holder`;
+    this.alive = `${prefix}capstan.alive`;
     this.ttlMs = positive("ttlMs", options.ttlMs ?? 10_000, TIMER_MAX);
     if (this.ttlMs < 1000) throw new RangeError(`ttlMs must be at least 1000, not ${this.ttlMs}`);
   }
@@ -68,23 +68,23 @@ export class LockRows {
     checkOptions(options, CALL);
     const { timeoutMs, signal } = options;
     const end = performance.now() + (timeoutMs === undefined ? Infinity : positive("timeoutMs", timeoutMs));
-    let outage = "";
+    let outage: unknown;
     for (let round = 0; round === 0 || performance.now() < end; round++) {
-      const limit = Math.max(1, Math.min(this.cluster.timeoutMs, end - performance.now()));
+      // The last attempt gets a second, so that a taken lock is not reported as an outage.
+      const limit = Math.min(this.cluster.timeoutMs, Math.max(1000, end - performance.now()));
       try {
         const hold = await this.tryAcquire(value, { timeoutMs: limit, signal });
         if (hold) return hold;
-        outage = "";
+        outage = undefined;
       } catch (error) {
         // If no node has ever answered, the URLs may be wrong, and waiting forever would hide that.
         if (!isOutage(error) || (end === Infinity && !this.cluster.known(this.keyspace))) throw error;
-        outage = `: ${messageOf(error)}`;
+        outage = error;
       }
       await sleep(Math.min(jitter(25, round, 250), end - performance.now()), signal);
     }
     signal?.throwIfAborted();
-    const message = `the ${this.kind} ${this.name} was not acquired within ${timeoutMs} ms${outage}`;
-    throw new RefusedError("DEADLINE_EXCEEDED", message);
+    throw outage ?? new RefusedError("LOCK_HELD", `the ${this.kind} ${this.name} was not free within ${timeoutMs} ms`);
   }
 
   async tryAcquire(value: Data, options: CallOptions): Promise<Hold | undefined> {
@@ -106,7 +106,7 @@ export class LockRows {
       this.#abandon(error as OutcomeUnknownError<Hold | undefined>);
       options.signal?.throwIfAborted();
       const message = `the ${this.kind} ${this.name} was not acquired, because no node confirmed it in time`;
-      throw new RefusedError(isOutage(error) ? error.code : "UNAVAILABLE", message, { cause: error });
+      throw new RefusedError("UNAVAILABLE", message, { cause: error });
     }
   }
 
@@ -136,7 +136,7 @@ export class Lock {
     this.#rows = new LockRows(cluster, keyspace, "lock", name, options);
   }
 
-  /** Waits for the lock, also through outages. With `timeoutMs`, it then throws `DEADLINE_EXCEEDED`. */
+  /** Waits for the lock, also through outages. With `timeoutMs`, it then throws `LOCK_HELD`. */
   acquire(options: CallOptions = {}): Promise<Hold> {
     return this.#rows.acquire("", options);
   }

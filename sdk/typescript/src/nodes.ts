@@ -1,4 +1,4 @@
-import { RefusedError } from "./errors.js";
+import { CapstanError, RefusedError } from "./errors.js";
 import { exchange, type Failure, type Fetch, type HttpRequest, type Reply } from "./http.js";
 import type { Deadline } from "./time.js";
 
@@ -38,7 +38,7 @@ export class Nodes {
     let unknown = false;
     let misconfigured = 0;
     for (let attempt = 0; !deadline.signal?.aborted && deadline.remaining() >= 1; attempt++) {
-      if (unknown && Date.now() > (request.resendUntil ?? Infinity)) break;
+      if (unknown && request.forgotten?.()) break;
       const index = (first + attempt) % count;
       const round = Math.floor(attempt / count);
       const node = this.#nodes[index] as Node;
@@ -117,7 +117,15 @@ function expired(deadline: Deadline): Failure {
 /** Returns the error of a request that had no effect. */
 export function refusal(failure: Failure, deadline?: Deadline): unknown {
   if (deadline?.signal?.aborted) return deadline.signal.reason;
-  const error = new RefusedError(failure.code, failure.message, failure.cause ? { cause: failure.cause } : {});
+  // The error reference reserves some codes for unknown outcomes, which a read cannot have.
+  const code = failure.outcome === "unknown" || failure.code === "DEADLINE_EXCEEDED" ? "UNAVAILABLE" : failure.code;
+  const error = new RefusedError(code, failure.message, failure.cause ? { cause: failure.cause } : {});
   error.index = failure.index;
   return error;
+}
+
+/** Returns the cause of an unknown outcome. */
+export function causeOf(failure: Failure, { signal }: Deadline): unknown {
+  if (signal?.aborted) return signal.reason;
+  return new CapstanError(failure.code, failure.message, failure.cause ? { cause: failure.cause } : {});
 }

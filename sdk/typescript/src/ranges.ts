@@ -1,7 +1,7 @@
 import { field, keyOf } from "./bytes.js";
-import type { Caller } from "./caller.js";
+import type { Caller, Write } from "./caller.js";
 import type { Description } from "./cluster.js";
-import { CapstanError, messageOf, OutcomeUnknownError } from "./errors.js";
+import { messageOf, OutcomeUnknownError } from "./errors.js";
 import type { HttpRequest } from "./http.js";
 import {
   type CallOptions,
@@ -17,6 +17,7 @@ import {
   type RequestOptions,
 } from "./options.js";
 import { boundsQuery, type RowJson, type Rows } from "./rows.js";
+import { Turns } from "./time.js";
 
 export interface ScanOptions<K> extends Range<K>, ReadOptions {
   reverse?: boolean | undefined;
@@ -65,62 +66,62 @@ export async function* scan<K, V, T>(
   }
 }
 
-interface Step {
-  deleted: number;
-  cursor?: string;
-}
+/** @internal A range deletion, which continues from its last step when it is settled. */
+export class RangeDeletion<K, V> {
+  readonly #range: string;
+  readonly #turns = new Turns();
+  #bound: Description | undefined;
+  #deleted = 0;
+  /** Empty before the first step, and undefined after the last. */
+  #cursor: string | undefined = "";
+  #unknownStep: OutcomeUnknownError | undefined;
 
-/** @internal */
-export async function deleteRange<K, V>(
-  caller: Caller,
-  rows: Rows<K, V>,
-  options: Range<K> & RequestOptions,
-): Promise<number> {
-  checkOptions(options, [...REQUEST, ...RANGE]);
-  const range = boundsQuery(rows.bounds(options));
-  let bound: Description | undefined;
+  constructor(
+    readonly caller: Caller,
+    readonly rows: Rows<K, V>,
+    readonly options: Range<K> & RequestOptions,
+  ) {
+    checkOptions(options, [...REQUEST, ...RANGE]);
+    this.#range = boundsQuery(rows.bounds(options));
+  }
 
-  const send = async (before: Step, limits: CallOptions): Promise<Step> => {
-    const deadline = caller.cluster.deadline(limits);
-    const query = range + parameter("cursor", before.cursor);
-    const request: HttpRequest = { method: "DELETE", path: `${rows.path}/keys`, query };
-    // A keyspace with siblings takes no idempotency key for this route.
-    request.once = (bound ?? (await caller.cluster.describe(rows.name, deadline))).siblings;
-    const done = (step: Step) => ({ deleted: before.deleted + step.deleted, cursor: step.cursor });
-    return caller.write({ keyspace: rows.name, request, bound, rows: [[rows.name]], done }, options, deadline);
-  };
-
-  // Settling a step continues with the remaining ones, so that it returns the call's result.
-  const finish = async (first: Promise<Step>, limits: CallOptions): Promise<number> => {
-    let step: Step | undefined;
+  async run(limits: CallOptions = {}): Promise<number> {
     try {
-      step = await first;
-      bound ??= caller.cluster.known(rows.name);
-      while (step.cursor) step = await send(step, limits);
-      return step.deleted;
+      await this.#turns.run("", this.caller.cluster.deadline(limits), async () => {
+        while (this.#cursor !== undefined) await this.#step(limits);
+      });
+      return this.#deleted;
     } catch (error) {
-      if (error instanceof OutcomeUnknownError) throw resumable(error as OutcomeUnknownError<Step>);
-      if (!step) throw error;
-      const message = `the deletion stopped after ${step.deleted} rows; repeat it: ${messageOf(error)}`;
-      throw new CapstanError(error instanceof CapstanError ? error.code : "INTERRUPTED", message, { cause: error });
+      if (this.#cursor === "" && !this.#unknownStep) throw error;
+      const message = `the deletion stopped after at least ${this.#deleted} rows: ${messageOf(error)}`;
+      const cause = error instanceof OutcomeUnknownError ? error.cause : error;
+      throw new OutcomeUnknownError(message, cause, (again) => this.run(again));
     }
-  };
+  }
 
-  const resumable = (error: OutcomeUnknownError<Step>) => {
-    let rest: Promise<number> | undefined;
-    const settle = async (limits: CallOptions = {}): Promise<number> => {
-      const step = await error.settle(limits).catch((again: unknown) => {
-        throw again instanceof OutcomeUnknownError ? wrap(again) : again;
-      });
-      rest ??= finish(Promise.resolve(step), limits);
-      return rest.catch((later: unknown) => {
-        if (later instanceof OutcomeUnknownError) return later.settle(limits) as Promise<number>;
-        throw later;
-      });
+  async #step({ timeoutMs, signal }: CallOptions): Promise<void> {
+    try {
+      await (this.#unknownStep?.settle({ timeoutMs, signal }) ?? this.#send({ timeoutMs, signal }));
+      this.#unknownStep = undefined;
+    } catch (error) {
+      if (error instanceof OutcomeUnknownError) this.#unknownStep = error;
+      throw error;
+    }
+  }
+
+  async #send(limits: CallOptions): Promise<void> {
+    const { caller, rows } = this;
+    const deadline = caller.cluster.deadline(limits);
+    const query = this.#range + parameter("cursor", this.#cursor || undefined);
+    // A keyspace with siblings takes no idempotency key for this route.
+    const once = (this.#bound ?? (await caller.cluster.describe(rows.name, deadline))).siblings;
+    const request: HttpRequest = { method: "DELETE", path: `${rows.path}/keys`, query, once };
+    const done = (step: { deleted: number; cursor?: string }, description: Description) => {
+      this.#deleted += step.deleted;
+      this.#cursor = step.cursor;
+      this.#bound = description;
     };
-    const wrap = ({ code, message, cause }: CapstanError) => new OutcomeUnknownError(code, message, cause, settle);
-    return wrap(error);
-  };
-
-  return finish(send({ deleted: 0 }, options), options);
+    const write: Write<void> = { keyspace: rows.name, request, bound: this.#bound, rows: [[rows.name]], done };
+    return caller.write(write, this.options, deadline);
+  }
 }

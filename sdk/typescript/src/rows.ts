@@ -22,7 +22,7 @@ export interface RowJson {
 export type Bounds = Record<"prefix" | "start" | "end", Binary>;
 
 // Locks, elections, queues and rate limiters keep their rows among the application's.
-const RESERVED = /^\{[^}]+\}(rate\/buckets|(lock|election)\/(holder|alive))$/;
+const RESERVED = /^\{[^}]+\}(rate\/buckets|(lock|election)\/capstan\.(holder|alive))$/;
 const RECIPE = /^\{[^}]+\}(rate|queue|(lock|election|queue)\/.*)$/s;
 
 /** @internal A keyspace's name and codecs. */
@@ -50,7 +50,10 @@ export class Rows<K, V> {
 
   bounds(range: Range<K>): Bounds {
     const bound = (key: unknown) => (key === undefined ? "" : this.key(key as K));
-    return { prefix: bound(range.prefix), start: bound(range.start), end: bound(range.end) };
+    const end = bound(range.end);
+    // A node takes an empty end for no bound, which is the opposite of a range that ends before every key.
+    if (end === "" && range.end !== undefined) throw new RangeError("end is empty; omit it for a range without an end");
+    return { prefix: bound(range.prefix), start: bound(range.start), end };
   }
 
   decodeKey(key: Binary): K {

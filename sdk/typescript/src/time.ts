@@ -26,7 +26,7 @@ export class Deadline {
     return new Promise((resolve, reject) => {
       const cancel = onTimeoutOrAbort(this.remaining(), this.signal, () => {
         const message = `${this.totalMs} ms passed while waiting for ${what}; the call had no effect`;
-        reject(this.signal?.aborted ? this.signal.reason : new RefusedError("DEADLINE_EXCEEDED", message));
+        reject(this.signal?.aborted ? this.signal.reason : new RefusedError("UNAVAILABLE", message));
       });
       work.then(resolve, reject).finally(cancel);
     });
@@ -102,4 +102,10 @@ export class Turns {
       finish();
     }
   }
+}
+
+/** Returns a test of whether the time has passed. A wall clock can go back, and a monotonic one can be suspended. */
+export function timeLimit(millis: number): () => boolean {
+  const [wall, monotonic] = [Date.now() + millis, performance.now() + millis];
+  return () => Date.now() > wall || performance.now() > monotonic;
 }

@@ -5,6 +5,7 @@ import type { Deadline } from "./time.js";
 
 /** Above this size, one shared merge request is cheaper than sending the tokens with every call. */
 const HEADER_CHEAP = 4096;
+const HELD_MAX = 256;
 const MERGE_BODY_MAX = 250_000;
 
 /**
@@ -52,6 +53,12 @@ export class Tokens {
     }
     this.#held.add(received);
     this.#idle.add(received);
+  }
+
+  /** Adds a token that no request of the session asked for. An idle session would otherwise collect them forever. */
+  add(token: string, covered: string | undefined): void {
+    this.replace(covered && covered !== token ? [covered] : [], token);
+    if (this.#held.size > HELD_MAX && !this.#merging) this.merged(this.cluster.deadline()).catch(ignore);
   }
 
   /** Returns at most one token, which covers all that are held now. Concurrent callers share the work. */

@@ -1,5 +1,5 @@
 import { field, keyOf } from "./bytes.js";
-import type { Cluster } from "./cluster.js";
+import type { Caller } from "./caller.js";
 import { ignore, isOutage } from "./errors.js";
 import type { Failure, HttpRequest } from "./http.js";
 import { refusal } from "./nodes.js";
@@ -62,11 +62,12 @@ export function decodeChange<K, V>(rows: Rows<K, V>, json: ChangeJson): Change<K
 
 /** @internal */
 export async function* watch<K, V>(
-  cluster: Cluster,
+  caller: Caller,
   rows: Rows<K, V>,
   options: WatchOptions<K>,
 ): AsyncGenerator<WatchEvent<K, V>, void> {
   checkOptions(options, [...CALL, "key", "prefix", "start", "after"]);
+  const { cluster } = caller;
   const { signal } = options;
   const query =
     ("key" in options ? keyQuery(rows.key(options.key as K)) : "") +
@@ -79,6 +80,7 @@ export async function* watch<K, V>(
       const resumed = query + parameter("after", bookmark || undefined);
       const request: HttpRequest = { method: "GET", path: `${rows.path}/watch`, query: resumed, expect: "stream" };
       const { body } = await cluster.call(request, cluster.deadline(options));
+      let token: string | undefined;
       for await (const { event, data, id } of serverEvents(body as ReadableStream<Uint8Array>, signal)) {
         if (event === "failure") {
           const { error } = JSON.parse(data) as { error: Failure };
@@ -86,7 +88,9 @@ export async function* watch<K, V>(
           throw refusal(error);
         }
         if (event !== "ready") failures = 0;
-        const changes = event === "change" ? (JSON.parse(data) as { changes: ChangeJson[] }).changes : [];
+        const { changes = [], session } = JSON.parse(data || "{}") as { changes?: ChangeJson[]; session?: string };
+        caller.observe(session, token);
+        token = session ?? token;
         for (const json of changes) {
           signal?.throwIfAborted();
           const change = decodeChange(rows, json);

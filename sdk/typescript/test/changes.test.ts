@@ -92,3 +92,23 @@ test("a listener sends heartbeats while its handler runs, and stops on a permane
     { name: "RefusedError" },
   );
 });
+
+test("a session covers the changes that it has been given, and a lost lock ends a consumer", async () => {
+  const name = await create(FEED);
+  await db.keyspace(name).put("a", "v");
+  const empty = await db.session().text();
+  const watcher = db.session();
+  for await (const event of watcher.keyspace(name).watch({ start: "oldest" })) if (event.type === "put") break;
+  assert.notEqual(await watcher.text(), empty);
+
+  const hold = await db.keyspace("strong").lock(unique()).acquire();
+  await hold.release();
+  const worker = db.session();
+  let seen = empty;
+  const running = worker.consumer(unique(), worker.keyspace(name), { start: "oldest" }).transact(async (tx) => {
+    seen = await worker.text();
+    tx.require(hold);
+  });
+  await assert.rejects(running, { name: "LockLostError" });
+  assert.notEqual(seen, empty);
+});

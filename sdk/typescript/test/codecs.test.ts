@@ -54,6 +54,7 @@ test("bad input is rejected before any request", async () => {
   await assert.rejects(documents.put(["a"], { x: Promise.resolve() }), /await it first/);
   await assert.rejects(documents.get([1.5]), /new Double/);
   await assert.rejects(documents.deleteRange({ prefix: ["a", undefined] }), /cannot contain undefined/);
+  await assert.rejects(rows.deleteRange({ prefix: "a", end: "" }), /end is empty/);
   await assert.rejects(rows.increment("a", 2 ** 53), /safe integer/);
   await assert.rejects(rows.put("a", "v", { ifVersion: undefined }), /ifExists: false/);
   await assert.rejects(rows.put("a", "v", { ttlMs: 0 }), /ttlMs must be/);

@@ -2,8 +2,11 @@ import assert from "node:assert/strict";
 import { execFile } from "node:child_process";
 import { readFileSync } from "node:fs";
 import { promisify } from "node:util";
-import { OutcomeUnknownError } from "@capstan/client";
-import { client, create, db, FaultyProxy, isWrite, replace, test, token, unique, url } from "./support.js";
+import { type CapstanError, OutcomeUnknownError } from "@capstan/client";
+import { client, create, db, FaultyProxy, isWrite, replace, test, times, token, unique, url } from "./support.js";
+
+const unknownBecause = (code: string) => (error: CapstanError) =>
+  error.code === "OUTCOME_UNKNOWN" && (error.cause as CapstanError).code === code;
 
 test("a write whose responses are lost is applied once", async (t) => {
   const proxy = await FaultyProxy.start(t);
@@ -53,7 +56,32 @@ test("settling reports a failed condition, finishes a range deletion, and ends b
   const late = await proxy.unknown((signal) => rows.increment(key, 1, { signal }));
   const later = Date.now() + 3_600_000;
   t.mock.method(Date, "now", () => later);
-  await assert.rejects(late.settle(), { name: "OutcomeUnknownError", code: "DUPLICATE_EXPIRED" });
+  await assert.rejects(late.settle(), unknownBecause("DUPLICATE_EXPIRED"));
+  t.mock.restoreAll();
+  const monotonic = performance.now() + 3_600_000;
+  t.mock.method(performance, "now", () => monotonic);
+  await assert.rejects(late.settle(), unknownBecause("DUPLICATE_EXPIRED"));
+});
+
+test("a read that times out is refused as unavailable", async (t) => {
+  const proxy = await FaultyProxy.start(t);
+  proxy.fault = () => "hang";
+  await assert.rejects(client(proxy.url).keyspace("strong").get("a", { timeoutMs: 50 }), {
+    name: "RefusedError",
+    code: "UNAVAILABLE",
+  });
+});
+
+test("a range deletion that stops between two steps is unknown, and settling finishes it", async () => {
+  const [rows, prefix, controller] = [db.keyspace("eventual"), unique(), new AbortController()];
+  await times(10, async (i) => {
+    for (let j = 0; j < 26; j++) await rows.put(`${prefix}/${i}/${j}`, "v");
+  });
+  const error = await rows
+    .deleteRange({ prefix, signal: controller.signal, onReceipt: () => controller.abort() })
+    .catch((thrown) => thrown);
+  assert.equal(error.code, "OUTCOME_UNKNOWN");
+  assert.deepEqual(await Promise.all([error.settle(), error.settle()]), [260, 260]);
 });
 
 test("a retry never reaches a keyspace that has replaced the first attempt's", async (t) => {
@@ -61,7 +89,7 @@ test("a retry never reaches a keyspace that has replaced the first attempt's", a
   const rows = client(proxy.url).keyspace(name);
   const error = await proxy.unknown((signal) => rows.increment("n", 1, { signal }));
   await replace(name);
-  await assert.rejects(error.settle(), { name: "OutcomeUnknownError", code: "KEYSPACE_GONE" });
+  await assert.rejects(error.settle(), unknownBecause("KEYSPACE_GONE"));
   assert.equal(await rows.increment("n", 10), 10n);
 });
 

@@ -14,7 +14,7 @@ test("a lock excludes others, and guards transactions until it is released", asy
   const [lock, key] = [db.keyspace("strong").lock(unique(), LONG), unique()];
   const first = await lock.acquire();
   assert.equal(await lock.tryAcquire(), undefined);
-  await assert.rejects(lock.acquire({ timeoutMs: 100 }), { name: "RefusedError", code: "DEADLINE_EXCEEDED" });
+  await assert.rejects(lock.acquire({ timeoutMs: 1500 }), { name: "RefusedError", code: "LOCK_HELD" });
   const waiting = lock.acquire();
   await guarded(db, first, key);
   await first.release();
@@ -30,7 +30,7 @@ test("a holder renews, and once it is cut off, a successor fences it", async (t)
   const [proxy, name, key] = [await FaultyProxy.start(t), unique(), unique()];
   const session = client(proxy.url);
   const hold = await session.keyspace("strong").lock(name, { ttlMs: 6000 }).acquire();
-  const alive = () => db.keyspace("strong").getRow(`{${name}}lock/alive`, { level: "strong" });
+  const alive = () => db.keyspace("strong").getRow(`{${name}}lock/capstan.alive`, { level: "strong" });
   const acquired = await alive();
   await until(async () => (await alive())?.version !== acquired?.version);
   assert.equal((await alive())?.value, acquired?.value);
@@ -59,6 +59,16 @@ test("an acquisition of unknown outcome is settled, and released if its caller h
   await assert.rejects(lock.acquire({ signal: controller.signal }), { name: "AbortError" });
   await (await lock.acquire()).release();
   assert.ok(proxy.requests.filter(isWrite).length >= 8);
+});
+
+test("a failed release at the end of a block is logged, not thrown", async (t) => {
+  const proxy = await FaultyProxy.start(t);
+  const log = t.mock.method(console, "error", () => {});
+  {
+    await using _hold = await client(proxy.url).keyspace("strong").lock(unique(), LONG).acquire();
+    proxy.fault = () => "redirect";
+  }
+  assert.match(String(log.mock.calls.at(-1)?.arguments[0]), /was not released/);
 });
 
 test("a lock is lost with its keyspace", async () => {
