@@ -21,9 +21,7 @@ final class LibraryJudge {
   static Judgement judgeBanks(History history) {
     List<Operation> operations = history.operations();
     Verdict balances = RangeJudge.checkBalances(operations, RangeRequests.READ_ACCOUNTS);
-    Coverage spanning =
-        new Coverage(operations).require("transfers between shards", LibraryJudge::spansShards);
-    return TransactionJudge.judgeBanks(history, spanning::qualify)
+    return TransactionJudge.judgeBanks(history)
         .and(only(Guarantee.NO_LOST_WRITES, retried("transfers", operations).qualify(balances)));
   }
 
@@ -59,7 +57,9 @@ final class LibraryJudge {
         new Coverage(operations)
             .requireAcknowledged(
                 List.of(LibraryRequests.READ_SESSION, LibraryRequests.READ_RESUMED))
-            .require("concurrent writes to several shards", LibraryJudge::spansShards)
+            .require(
+                "concurrent writes to several shards",
+                one -> one.end().receipt().startsWith(TransactionRequests.CROSS_SHARD))
             .require("reads at another node", one -> followsWriteElsewhere(one, writes));
     return only(Guarantee.READ_YOUR_WRITES, coverage.qualify(reads.verdict()));
   }
@@ -88,10 +88,6 @@ final class LibraryJudge {
     return only(
         Guarantee.MUTUAL_EXCLUSION,
         Verdict.worst(List.of(coverage.qualify(guards.check()), tokens)));
-  }
-
-  private static boolean spansShards(Operation write) {
-    return write.end().receipt().startsWith(TransactionRequests.CROSS_SHARD);
   }
 
   private static Judgement only(Guarantee guarantee, Verdict verdict) {

@@ -15,7 +15,6 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 
 /** The checks of the transactional workloads. */
@@ -30,16 +29,11 @@ final class TransactionJudge {
   private TransactionJudge() {}
 
   static Judgement judgeBanks(History history) {
-    return judgeBanks(history, verdict -> requireCrossShard(verdict, history));
-  }
-
-  /** Checks the totals. {@code qualify} makes a verdict UNKNOWN if it has too little evidence. */
-  static Judgement judgeBanks(History history, UnaryOperator<Verdict> qualify) {
     long total = (long) TransactionRequests.OPENING_BALANCE * TransactionRequests.ROWS.size();
     TransactionFindings found =
         new BankChecker(Optional.of(BigInteger.valueOf(total)), false).check(history);
     return new Judgement(
-        Map.of(Guarantee.CONSTANT_TOTAL, qualify.apply(found.verdict())),
+        Map.of(Guarantee.CONSTANT_TOTAL, requireCrossShard(found.verdict(), history)),
         List.of(),
         Optional.empty(),
         found.anomalies());
@@ -108,7 +102,7 @@ final class TransactionJudge {
     }
     long commits =
         acknowledged(history)
-            .filter(end -> end.receipt().equals(TransactionRequests.CROSS_SHARD))
+            .filter(end -> end.receipt().startsWith(TransactionRequests.CROSS_SHARD))
             .count();
     return commits < CROSS_SHARD_MIN
         ? new Verdict(

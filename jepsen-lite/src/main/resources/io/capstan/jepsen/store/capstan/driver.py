@@ -213,7 +213,7 @@ def failure(error: Exception) -> dict[str, object]:
         return {"type": "fail", "error": f"LOCK_LOST: {error}"}
     if isinstance(error, capstan.CapstanError):
         kind = "info" if isinstance(error, capstan.OutcomeUnknownError) else "fail"
-        return {"type": kind, "error": str(error)}  # The text starts with the code.
+        return {"type": kind, "error": f"{error.code}: {error}"}
     return {"type": "crash", "error": "".join(traceback.format_exception(error))}
 
 
