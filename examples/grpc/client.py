@@ -1,7 +1,14 @@
 """Usage: client.py 127.0.0.1:7400 127.0.0.1:7401 ...    (stubs: see docs/clients/grpc.md)"""
-import itertools, sys, time, uuid
+
+import itertools
+import sys
+import time
+import uuid
+
 import grpc
-from capstan.v1 import keyvalue_pb2 as kv, keyvalue_pb2_grpc as rpc
+
+from capstan.v1 import keyvalue_pb2 as kv
+from capstan.v1 import keyvalue_pb2_grpc as rpc
 
 RETRY = {"UNAVAILABLE", "UNKNOWN", "DEADLINE_EXCEEDED", "RESOURCE_EXHAUSTED"}
 addresses = sys.argv[1:] or ["127.0.0.1:7400"]

@@ -8,7 +8,7 @@ measure_by_jetcd() {
   measure "$1" put:64,get:64,put:1 --prop "endpoints=$2"
 }
 
-run_etcd() {
+start_etcd() {
   local i url=http://127.0.0.1
   require_free_ports {1,2,3}23{79,80}
   for i in 1 2 3; do
@@ -21,5 +21,10 @@ run_etcd() {
       --auto-compaction-mode revision --auto-compaction-retention 100000
   done
   await all_logged 'published local member'
+}
+
+run_etcd() {
+  local url=http://127.0.0.1
+  start_etcd
   measure_by_jetcd etcd "$url:12379,$url:22379,$url:32379"
 }
