@@ -64,10 +64,11 @@ def test_a_watch_fails_rather_than_skip_changes(db, ks, node):
             list(islice(watch, 1))
 
 
-def test_a_consumer_counts_each_change_once_despite_failures(connect, proxy, db, ks):
-    far, totals = connect(proxy.url), db.keyspace("strong", codec=capstan.JSON)
+def test_a_consumer_counts_each_change_once_despite_failures(connect, proxy, ks):
+    far = connect(proxy.url)
+    source, totals = (far.keyspace(name, codec=capstan.JSON) for name in (ks.name, "strong"))
     ks.batch(capstan.Put(f"k{i}", 10**i) for i in range(4))
-    consumer, failures = far.consumer(ks.name, ks, start="scan"), [ValueError("not yet")] * 2
+    consumer, failures = far.consumer(ks.name, source, start="scan"), [ValueError("not yet")] * 2
 
     def handle(tx, change):
         if change.key == "k2" and failures:
@@ -85,6 +86,27 @@ def test_a_consumer_counts_each_change_once_despite_failures(connect, proxy, db,
             consumer.stop()
         running.result()
     assert totals.get(ks.name, level="strong") == 11111 and not failures
+
+
+def test_a_lost_lock_ends_a_consumer(db, ks):
+    with ks.lock("billing").acquire() as hold:
+        ks.put("a", 1)
+    with pytest.raises(capstan.LockLostError):
+        db.consumer("guarded", ks, start="scan").transact(lambda tx, change: tx.require(hold))
+
+
+def test_the_session_covers_the_changes_that_were_delivered(db, ks):
+    watching, consuming = db.session(), db.session()
+    empty = watching.text()
+    with watching.keyspace(ks.name).watch() as watch:
+        for i in range(3):
+            ks.put("a", i)
+            before = watching.text()
+            next(watch)
+            assert watching.text() != before
+    texts, consumer = [], consuming.consumer("reader", consuming.keyspace(ks.name), start="scan")
+    consumer.listen(lambda change: (texts.append(consuming.text()), consumer.stop()))
+    assert len(texts[0]) > len(empty)
 
 
 def test_a_consumer_continues_from_its_stored_bookmark(db, ks, node):

@@ -90,6 +90,36 @@ def test_nested_dataclasses_keep_their_types():
         capstan.json_of(Line).encode(Line(Decimal(1), note=5))
 
 
+@dataclass
+class Cash:
+    amount: int
+
+
+@dataclass
+class Card:
+    amount: int
+    number: str = ""
+
+
+@dataclass
+class Voucher(Cash):
+    pass
+
+
+@dataclass
+class Payment:
+    means: Cash | Card | Voucher
+
+
+def test_a_union_never_loses_fields_or_changes_its_member():
+    codec = capstan.json_of(Payment)
+    for means in (Cash(1), Card(1, "4111"), Card(1)):
+        assert codec.decode(codec.encode(Payment(means))).means == means
+    assert codec.decode(b'{"means":{"amount":1,"number":"4","added_later":0}}').means == Card(1, "4")
+    with pytest.raises(TypeError, match="read back"):
+        codec.encode(Payment(Voucher(1)))
+
+
 def test_pydantic_models_are_validated():
     class User(pydantic.BaseModel):
         user_name: str = pydantic.Field(alias="userName")

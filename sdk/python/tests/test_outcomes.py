@@ -4,7 +4,9 @@ import pickle
 import signal
 import socket
 import threading
+import time
 from concurrent.futures import ThreadPoolExecutor
+from types import SimpleNamespace
 
 import pytest
 import urllib3
@@ -54,11 +56,38 @@ def test_a_write_is_not_resent_once_the_cluster_may_have_forgotten_it(far, proxy
     proxy.next_writes = [Exchange.lose, disk_full]
     with pytest.raises(OutcomeUnknownError) as unknown:
         far.keyspace(name).increment("n")
-    monkeypatch.setattr("capstan._call._RESEND_SECONDS_MAX", 0)
+    monkeypatch.setattr("capstan._nodes._RESEND_SECONDS_MAX", 0)
     with pytest.raises(OutcomeUnknownError, match="would not recognize"):
         unknown.value.settle()
     assert len(proxy.keys()) == 2
     assert pickle.loads(pickle.dumps(unknown.value)).code == "OUTCOME_UNKNOWN"
+
+
+@pytest.mark.parametrize("clock", ["time", "monotonic"])
+def test_the_retry_loop_stops_when_either_clock_says_that_the_key_is_forgotten(
+    connect, proxy, name, monkeypatch, clock
+):
+    def lose_for_an_hour(exchange):
+        monkeypatch.setattr(f"capstan._nodes.{clock}", lambda: getattr(time, clock)() + 3600)
+        exchange.lose()
+
+    proxy.next_writes = [lose_for_an_hour]
+    with pytest.raises(OutcomeUnknownError, match="would not recognize"):
+        connect(proxy.url, timeout=86400).keyspace(name).increment("n")
+    assert len(proxy.keys()) == 1
+
+
+def test_keys_ascend_unless_the_clock_was_set_back_by_much(monkeypatch):
+    now, keys = time.time_ns(), []
+    for seconds in (3600, 3600, 3598, 0):
+        monkeypatch.setattr("capstan._call.time", SimpleNamespace(time_ns=lambda s=seconds: now + s * 10**9))
+        keys.append(capstan._call.new_key())
+    assert keys[3] < keys[0] < keys[1] < keys[2]
+
+
+def test_a_failing_receipt_function_does_not_hide_a_write(ks, caplog):
+    assert ks.with_options(on_receipt=lambda receipt: 1 / 0).increment("n") == 1
+    assert "ZeroDivisionError" in caplog.text
 
 
 def test_a_retry_stays_out_of_a_replaced_keyspace(far, proxy, node, name):

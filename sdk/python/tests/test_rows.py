@@ -38,10 +38,12 @@ def test_expiry_is_set_kept_and_removed(ks):
     expiry = ks.get_row("a").expires_at
     assert expiry > datetime.now(timezone.utc) + timedelta(hours=1)
     ks.put("a", 2, keep_expiry=True)
-    assert ks.update("a", lambda value: value + 1) == 3
+    assert ks.update("a", lambda value: value + 1, ttl=5) == 3
     assert ks.get_row("a").expires_at == expiry
     assert ks.touch("a", None) and not ks.touch("absent", 5)
-    assert ks.get_row("a").expires_at is None
+    ks.update("a", lambda value: 0, ttl=3600)
+    ks.update("new", lambda value: 0, ttl=3600)
+    assert ks.get_row("a").expires_at is None and ks.get_row("new").expires_at is not None
 
 
 def test_increments_are_exact_in_64_bits(ks):
@@ -55,8 +57,9 @@ def test_concurrent_updates_all_count(connect, node, name):
     with ThreadPoolExecutor(8) as pool:
         sums = pool.map(lambda i: views[i % 2].update("n", lambda n: (n or 0) + 1), range(16))
         assert sorted(sums) == list(range(1, 17))
-    assert views[0].update("n", lambda n: None) is None
-    assert views[0].get("n") is None
+    with pytest.raises(TypeError, match="returned None"):
+        views[0].update("n", lambda n: None)
+    assert views[0].get("n") == 16
 
 
 def test_a_batch_is_atomic(ks):

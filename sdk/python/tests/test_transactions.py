@@ -119,6 +119,41 @@ def test_a_failed_body_writes_nothing(db, ks):
     assert ks.get("a") is None
 
 
+def test_a_body_that_ignores_a_failed_read_does_not_commit(db, ks):
+    def body(tx):
+        with refused("KEYSPACE_UNKNOWN"):
+            tx.get(db.keyspace("missing"), "a")
+        tx.put(ks, "a", 1)
+
+    with pytest.raises(RuntimeError, match="ignored"):
+        db.transact(body)
+
+
+def test_keyspaces_and_holds_of_other_clients_and_sessions_are_rejected(connect, node, db, ks):
+    stranger = connect(node.url).keyspace(ks.name)
+    for foreign in (stranger, db.session().keyspace(ks.name)):
+        for body in (
+            lambda tx, f=foreign: tx.get(f, "a"),
+            lambda tx, f=foreign: tx.scan(f),
+            lambda tx, f=foreign: tx.put(f, "a", "1"),
+        ):
+            with pytest.raises(TypeError, match=r"same client|another session"):
+                db.transact(body)
+        with pytest.raises(TypeError):
+            db.consumer("mailer", foreign)
+    with stranger.lock("billing").acquire() as hold, pytest.raises(TypeError, match="same client"):
+        db.transact(lambda tx: tx.require(hold))
+    db.session().transact(lambda tx: tx.put(ks, "a", 1))
+
+
+def test_a_hold_whose_release_failed_cannot_be_required(connect, proxy, name):
+    far = connect(proxy.url)
+    with far.keyspace(name).lock("billing", ttl=60).acquire() as hold:
+        proxy.next_writes = [disk_full]
+    with pytest.raises(capstan.LockLostError):
+        far.transact(lambda tx: tx.require(hold))
+
+
 def test_every_increment_respects_its_bounds(db, ks):
     ks.batch([capstan.Put("stock", 1), capstan.Put("text", "x")])
     with refused("OUT_OF_BOUNDS"):
@@ -157,14 +192,16 @@ def test_a_lock_excludes_others_and_guards_transactions(db, ks):
     assert ks.get("a") == 1
 
 
-def test_a_holder_that_cannot_renew_is_replaced_and_fenced(connect, proxy, db, ks):
-    cut_off = connect(proxy.url).keyspace(ks.name).lock("billing", ttl=1).acquire()
+def test_a_holder_that_cannot_renew_is_replaced_and_fenced(connect, proxy, ks):
+    far = connect(proxy.url)
+    cut_off = far.keyspace(ks.name).lock("billing", ttl=1).acquire()
     proxy.later_writes = disk_full
     with ks.lock("billing", ttl=60).acquire():
         assert cut_off.wait_lost(TIMEOUT)
-        for body in (lambda tx: tx.require(cut_off), lambda tx: (tx.require(cut_off), tx.put(ks, "a", 1))):
+        proxy.later_writes, its = None, far.keyspace(ks.name)
+        for body in (lambda tx: tx.require(cut_off), lambda tx: (tx.require(cut_off), tx.put(its, "a", "1"))):
             with pytest.raises(capstan.LockLostError):
-                db.transact(body)
+                far.transact(body)
     assert ks.get("a") is None
 
 
@@ -173,8 +210,8 @@ def test_lost_responses_cost_neither_the_acquisition_nor_a_renewal(connect, prox
     proxy.next_writes = [Exchange.lose, Exchange.forward, Exchange.lose]
     with far.keyspace(ks.name).lock("billing", ttl=9).acquire(timeout=0) as hold:
         alive = far.keyspace(ks.name).with_options(level="strong")
-        version = alive.get_row("{billing}lock/alive").version
-        while len(proxy.keys()) < 4 or alive.get_row("{billing}lock/alive").version == version:
+        version = alive.get_row("{billing}lock/capstan.alive").version
+        while len(proxy.keys()) < 4 or alive.get_row("{billing}lock/capstan.alive").version == version:
             assert not hold.wait_lost(0.2)
         far.transact(lambda tx: tx.require(hold))
 
@@ -188,8 +225,8 @@ def test_a_lock_is_lost_with_its_keyspace(db, ks, node):
 
 def test_an_election_publishes_its_leader(ks):
     election = ks.election("scheduler", ttl=60)
-    with election.campaign({"host": "a"}):
-        assert election.leader() == {"host": "a"}
+    with election.campaign({"host": "a"}) as hold:
+        assert election.leader() == capstan.Leader({"host": "a"}, hold.token)
     assert election.leader() is None
 
 

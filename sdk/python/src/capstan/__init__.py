@@ -22,7 +22,7 @@ from ._errors import (
     RefusedError,
 )
 from ._tuples import Instant, tuple_keys
-from ._values import Bounded, Change, Delete, Increment, Level, Put, Quorum, Row, Written
+from ._values import Bounded, Change, Delete, Increment, Leader, Level, Put, Quorum, Row, Written
 
 __all__ = [
     "BYTES",
@@ -43,6 +43,7 @@ __all__ = [
     "Increment",
     "Instant",
     "Keyspace",
+    "Leader",
     "Level",
     "Lock",
     "LockLostError",

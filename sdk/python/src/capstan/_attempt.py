@@ -44,8 +44,8 @@ class Attempt:
     """The state of one run of a body. Reads are repeatable, and the commit validates them."""
 
     def __init__(self, cluster: Cluster, tokens: Tokens, deadline: float) -> None:
-        self._cluster = cluster
-        self._tokens = tokens
+        self.cluster = cluster
+        self.tokens = tokens
         self._deadline = deadline
         self.keyspaces: dict[str, Description] = {}
         self._fetched: dict[RowId | PageId, tuple[Json, object]] = {}
@@ -182,11 +182,11 @@ class Attempt:
                 raise (_conflict(failed) if lost is None else lock_lost(lost)) from None
 
         name = steps[0]["keyspace"]
-        scope = Scope(self._cluster, self._tokens, name, path_of(name), self._cluster.timeout)
+        scope = Scope(self.cluster, self.tokens, name, path_of(name), self.cluster.timeout)
         call = Call(scope, "POST", "/transact?", finish_response, to_json({"steps": sent}))
         call.writes = call.keyed = writes
         call.level = "strong"
-        call.pinned = self.keyspaces.get(name) or await self._cluster.describe(name, self._deadline)
+        call.pinned = self.keyspaces.get(name) or await self.cluster.describe(name, self._deadline)
         call.rows = list(self.writes) if writes else ()
         return await call.run(self._deadline)
 
@@ -196,7 +196,7 @@ class Attempt:
             return {name: field for name, field in step.items() if name != "keyspace"}
         name = step["keyspace"]
         if name not in self.keyspaces:
-            self.keyspaces.setdefault(name, await self._cluster.describe_transactional(name, self._deadline))
+            self.keyspaces.setdefault(name, await self.cluster.describe_transactional(name, self._deadline))
         incarnation = self.keyspaces[name].incarnation
         return step if incarnation is None else {"incarnation": incarnation, **step}
 

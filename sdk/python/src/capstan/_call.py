@@ -12,13 +12,13 @@ from typing import Any, Generic, NoReturn
 
 from ._cluster import Cluster, Description, enter
 from ._errors import CapstanError, ConditionFailedError, OutcomeUnknownError, RefusedError
-from ._io import Response, backoff, mutex
+from ._io import Response, backoff, log, mutex
 from ._nodes import Failure, Request
 from ._tokens import Tokens
 from ._values import Bounded, Duration, Json, Level, Quorum, T, duration_text, seconds
 
-# A shard remembers an idempotency key for an hour, after which a retry would be applied again.
-_RESEND_SECONDS_MAX = 55 * 60
+_TICKS_PER_MILLI = 4096
+_CLOCK_STEP_TICKS = 5000 * _TICKS_PER_MILLI
 
 _last_tick = 0
 
@@ -27,7 +27,9 @@ def new_key() -> str:
     """Returns a UUIDv7 above all earlier ones of this process. In an EVENTUAL keyspace, it is the stamp."""
     global _last_tick
     with mutex:
-        tick = _last_tick = max(_last_tick + 1, time.time_ns() * 4096 // 1_000_000)
+        now = time.time_ns() * _TICKS_PER_MILLI // 1_000_000
+        # After the clock was set back by much, nodes would refuse keys that continue from the old time.
+        tick = _last_tick = _last_tick + 1 if now <= _last_tick < now + _CLOCK_STEP_TICKS else now
     t, r = f"{tick:015x}", os.urandom(8).hex()
     return f"{t[:8]}-{t[8:12]}-7{t[12:]}-8{r[:3]}-{r[3:15]}"
 
@@ -119,7 +121,6 @@ class Call(Generic[T]):
     """False if the last failure of a write of unknown outcome will not pass with time."""
     _request: Request
     _sent: list[str]
-    _started: tuple[float, float]
     _result: Callable[[], T] | None = None
 
     def __init__(
@@ -199,7 +200,10 @@ class Call(Generic[T]):
         if takes_turns and "Capstan-Incarnation" in outcome.headers:
             cluster.note_upgrade()
         if scope.on_receipt is not None and (receipt := outcome.headers.get("Capstan-Receipt")):
-            scope.on_receipt(json.loads(receipt))
+            try:
+                scope.on_receipt(json.loads(receipt))
+            except Exception:  # The call itself has its result.
+                log.exception("The function on_receipt has failed")
         return outcome
 
     def _depends_on_session(self) -> bool:
@@ -221,7 +225,7 @@ class Call(Generic[T]):
             if self.keyed:
                 headers["Idempotency-Key"] = new_key()
             request.repeatable = "Idempotency-Key" in headers
-            self._started = monotonic(), time.time()
+            request.started = monotonic(), time.time()
 
     def _carry(self, sent: list[str]) -> None:
         self._sent = sent
@@ -261,19 +265,11 @@ class Call(Generic[T]):
         limit = self._scope.timeout if timeout is None else seconds("timeout", timeout)
         return self._scope.cluster.io.expose(self.settle(monotonic() + limit))
 
-    def _resend_seconds(self) -> float:
-        """Returns how much longer a retry is safe. The monotonic clock may stop while a machine sleeps."""
-        age = max(monotonic() - self._started[0], time.time() - self._started[1])
-        return _RESEND_SECONDS_MAX - age if self._request.repeatable else 0
-
     async def settle(self, deadline: float) -> T:
         """Continues a write of unknown outcome. A final result is computed once, and then repeated."""
         if self._result is None:
-            if self._resend_seconds() <= 0:
-                self.may_settle = False
-                raise self._unknown("the cluster would not recognize a retry")
             try:
-                response = await self._exchange(min(deadline, monotonic() + self._resend_seconds()), first=False)
+                response = await self._exchange(deadline, first=False)
             except RefusedError as e:
                 raise self._unknown(str(e)) from e
             with mutex:

@@ -13,7 +13,7 @@ from ._codecs import TEXT, Codec, Format
 from ._consumer import Consumer
 from ._errors import OutcomeUnknownError
 from ._io import Io, Response
-from ._keyspace import Keyspace, View
+from ._keyspace import Keyspace, View, check_owner
 from ._nodes import Failure, Nodes, Request
 from ._tokens import Tokens
 from ._transaction import Transaction, transact
@@ -68,6 +68,7 @@ class Session:
         stored_in: str | None = None,
         instance_timeout: Duration = 10,
     ) -> Consumer[K, V]:
+        check_owner(keyspace, self._cluster, self._tokens)
         scope = Scope(self._cluster, self._tokens, keyspace.name, keyspace._scope.path, keyspace._scope.timeout)
         return Consumer(scope, keyspace._format, name, prefix, start, stored_in, instance_timeout)
 
@@ -129,4 +130,4 @@ def new_client(
     if tls is not None and not all(url.startswith("https:") for url in nodes.urls):
         raise ValueError("with tls, every URL must start with https://")
     cluster = Cluster(nodes, seconds("timeout", timeout))
-    return Client(cluster, Tokens(cluster))
+    return Client(cluster, Tokens(cluster, is_default=True))

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import contextlib
 import dataclasses
 import json
 import re
@@ -61,6 +62,10 @@ def _plain(value: Any) -> Any:
     raise TypeError(f"a {type(value).__name__} has no JSON form; convert it, or use a Pydantic model")
 
 
+def _labeled(value: Any) -> Any:
+    return [type(value).__name__ if dataclasses.is_dataclass(value) else "", _plain(value)]
+
+
 def _json(value: Any, default: Callable[[Any], Any] | None = None) -> bytes:
     text = json.dumps(value, separators=(",", ":"), ensure_ascii=False, allow_nan=False, default=default)
     return text.encode()
@@ -86,7 +91,12 @@ def json_of(model: type[T]) -> Codec[T]:
         if pydantic:
             return str(typing.cast(Any, value).model_dump_json(by_alias=True, round_trip=True)).encode()
         data = _json(value, _plain)
-        decode(data)  # Dataclasses do not check their fields, and the row must be readable.
+        # Dataclasses do not check their fields, and JSON does not name the member of a union.
+        if _json(decode(data), _labeled) != _json(value, _labeled):
+            raise TypeError(
+                f"this {model.__name__} would be read back as another value; give each field its annotated type,"
+                " and each member of a union different fields or a Literal field"
+            )
         return data
 
     return _Functions(encode, decode)
@@ -95,7 +105,29 @@ def json_of(model: type[T]) -> Codec[T]:
 @cache
 def _field_types(model: Any) -> dict[str, Any]:
     hints = typing.get_type_hints(model)
-    return {field.name: hints[field.name] for field in dataclasses.fields(model) if field.init}
+    return {field.name: hints[field.name] for field in dataclasses.fields(model)}
+
+
+def _instance(model: Any, value: Json) -> Any:
+    hints = _field_types(model)
+    fields = {name: _typed(hints[name], each) for name, each in value.items() if name in hints}
+    later = {field.name for field in dataclasses.fields(model) if not field.init}
+    instance = model(**{name: each for name, each in fields.items() if name not in later})
+    for name in later & fields.keys():
+        object.__setattr__(instance, name, fields[name])
+    return instance
+
+
+def _distance(stored: Any, converted: Any) -> tuple[int, bool]:
+    """Ranks a member of a union by the stored fields that it drops, and then by whether it is exact."""
+
+    def dropped(before: Any, after: Any) -> int:
+        if isinstance(before, dict) and isinstance(after, dict):
+            return sum(dropped(each, after[name]) if name in after else 1 for name, each in before.items())
+        return sum(map(dropped, before, after)) if isinstance(before, list) and isinstance(after, list) else 0
+
+    again = json.loads(_json(converted, _plain))
+    return dropped(stored, again), again != stored
 
 
 def _typed(hint: Any, value: Any) -> Any:
@@ -105,14 +137,14 @@ def _typed(hint: Any, value: Any) -> Any:
     if hint is Any or (origin is typing.Literal and value in arguments):
         return value
     if origin in (typing.Union, types.UnionType):
+        members = []
         for option in arguments:
-            try:
-                return _typed(option, value)
-            except (TypeError, ValueError):
-                continue
+            with contextlib.suppress(TypeError, ValueError, ArithmeticError):
+                members.append(_typed(option, value))
+        if members:
+            return members[0] if len(members) == 1 else min(members, key=lambda each: _distance(value, each))
     elif dataclasses.is_dataclass(origin) and isinstance(value, dict):
-        fields = _field_types(hint)
-        return hint(**{name: _typed(fields[name], each) for name, each in value.items() if name in fields})
+        return _instance(origin, value)
     elif origin is tuple and isinstance(value, list) and arguments and arguments[-1] is not ...:
         return tuple(_typed(kind, each) for kind, each in zip(arguments, value, strict=True))
     elif origin in (list, tuple) and isinstance(value, list):
@@ -179,7 +211,7 @@ class Format(Generic[K, V]):
         recipe = _RECIPE.fullmatch(key)
         if recipe is None:
             return True
-        if recipe[1] in _RESERVED:
+        if _RESERVED.fullmatch(recipe[1]):
             return False
         try:
             self.key(key)
@@ -190,4 +222,4 @@ class Format(Generic[K, V]):
         return True
 
 
-_RESERVED = (b"rate/buckets", b"lock/holder", b"lock/alive", b"election/holder", b"election/alive")
+_RESERVED = re.compile(rb"rate/buckets|(lock|election)/capstan\.(holder|alive)")

@@ -10,13 +10,14 @@ from time import monotonic
 from typing import Any, Generic
 
 from ._call import Scope, level_query, result_of
-from ._cluster import enter
+from ._cluster import Cluster, enter
 from ._codecs import Format
 from ._crdts import Counter, Map, Set
 from ._errors import ConditionFailedError, RefusedError
 from ._io import Response, backoff
 from ._locks import Election, Lock
 from ._ranges import Pages, Range, RangeDeletion
+from ._tokens import Tokens
 from ._values import (
     Delete,
     Duration,
@@ -134,13 +135,7 @@ class Keyspace(View[K, V]):
         route = f"/{operation}/-?key_base64={b64(self._format.keys.encode(key))}&"
         return route if ttl is None else f"{route}ttl={duration_text('ttl', ttl)}&"
 
-    async def update(
-        self,
-        key: K,
-        change: Callable[[V | None], V | Awaitable[V | None] | None],
-        *,
-        ttl: Duration | None = None,
-    ) -> V | None:
+    async def update(self, key: K, change: Callable[[V | None], V | Awaitable[V]], *, ttl: Duration | None = None) -> V:
         deadline = self._scope.deadline()
         # Updates of one row take turns within a client, because all but one of them would conflict.
         turn = self._scope.cluster.row_gate(self.name, self._format.keys.encode(key))
@@ -150,15 +145,15 @@ class Keyspace(View[K, V]):
         finally:
             turn.release()
 
-    async def _update(
-        self, key: K, change: Callable[[V | None], object], ttl: Duration | None, deadline: float
-    ) -> V | None:
+    async def _update(self, key: K, change: Callable[[V | None], object], ttl: Duration | None, deadline: float) -> V:
         io = self._scope.cluster.io
         conflicts = 0
         while True:
             started = monotonic()
             row = await self._row(key, "strong", deadline)
             value: V | None = await io.resolve(change(None if row is None else row.value))
+            if value is None:
+                raise TypeError("the function returned None, so nothing was written; return the new value")
             try:
                 return await self._replace(key, row, value, ttl, deadline)
             except ConditionFailedError:
@@ -170,21 +165,14 @@ class Keyspace(View[K, V]):
             conflicts += 1
             await io.sleep(pause)
 
-    async def _replace(
-        self, key: K, row: Row[K, V] | None, value: V | None, ttl: Duration | None, deadline: float
-    ) -> V | None:
-        def finish(response: Response) -> V | None:
+    async def _replace(self, key: K, row: Row[K, V] | None, value: V, ttl: Duration | None, deadline: float) -> V:
+        def finish(response: Response) -> V:
             result_of(response)
             return value
 
-        if value is not None:
-            keep = ttl is None and row is not None and row.expires_at is not None
-            route = self._route("keys", key, ttl) + "keep_expiry&" * keep
-            call = self._scope.write("PUT", route, finish, self._format.values.encode(value))
-        elif row is not None:
-            call = self._scope.write("DELETE", self._route("keys", key), finish)
-        else:
-            return None
+        keep = row is not None and row.expires_at is not None
+        route = self._route("keys", key, ttl if row is None else None) + "keep_expiry&" * keep
+        call = self._scope.write("PUT", route, finish, self._format.values.encode(value))
         call.headers = _condition_headers(None, False) if row is None else _condition_headers(row.version, None)
         return await call.run(deadline)
 
@@ -282,6 +270,14 @@ class Keyspace(View[K, V]):
 
     def map(self, key: K) -> Map[V]:
         return Map(self._scope, self._format, self._route("maps", key))
+
+
+def check_owner(keyspace: View[K, V], cluster: Cluster, tokens: Tokens) -> None:
+    """Raises unless the keyspace is of the session, or of its client's default session."""
+    if not isinstance(keyspace, View) or keyspace._scope.cluster is not cluster:
+        raise TypeError("expected a keyspace of the same client")
+    if keyspace._scope.tokens is not tokens and not keyspace._scope.tokens.is_default:
+        raise TypeError(f"the keyspace '{keyspace.name}' belongs to another session; make this call on that session")
 
 
 def encode_keys(form: Format[K, V], keys: Iterable[K]) -> list[bytes]:

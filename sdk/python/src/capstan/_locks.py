@@ -20,10 +20,14 @@ from ._codecs import Format
 from ._errors import CapstanError, ConditionFailedError, OutcomeUnknownError, RefusedError
 from ._io import Response, backoff, log
 from ._nodes import OUTAGES
-from ._values import Duration, Json, T, V, b64, duration_text, field_bytes, seconds, to_json
+from ._values import Duration, Json, Leader, T, V, b64, duration_text, field_bytes, seconds, to_json
 
 _ID_LENGTH = 32
 _GONE = ("KEYSPACE_GONE", "KEYSPACE_UNKNOWN")
+
+
+def _token(version: str) -> int:
+    return int(version[2:18], 16) << 10 | int(version[18:], 16)
 
 
 class _Rows:
@@ -37,8 +41,8 @@ class _Rows:
         self.ttl = seconds("ttl", ttl)
         if self.ttl < 1:
             raise ValueError(f"the ttl of the {kind} must be at least a second, not {ttl!r}")
-        self.holder = {"key": f"{{{name}}}{kind}/holder"}
-        self.alive = {"key": f"{{{name}}}{kind}/alive"}
+        self.holder = {"key": f"{{{name}}}{kind}/capstan.holder"}
+        self.alive = {"key": f"{{{name}}}{kind}/capstan.alive"}
 
     def put_alive(self, holder_id: str) -> Json:
         return {"op": "put", **self.alive, "value": holder_id, "ttl": duration_text("ttl", self.ttl)}
@@ -136,7 +140,7 @@ class Hold:
 
     @property
     def token(self) -> int:
-        return int(self._version[2:18], 16) << 10 | int(self._version[18:], 16)
+        return _token(self._version)
 
     @property
     def held(self) -> bool:
@@ -242,7 +246,7 @@ class Election(Generic[V]):
     def campaign(self, value: V, timeout: Duration | None = None) -> Acquisition:
         return Acquisition(self._rows.acquire(self._format.values.encode(value), timeout))
 
-    async def leader(self) -> V | None:
+    async def leader(self) -> Leader[V] | None:
         rows = self._rows
         body = to_json({"steps": [{"op": "get", **rows.holder}, {"op": "get", **rows.alive}]})
         call = Call(rows.scope, "POST", "/transact?", result_of, body)
@@ -251,4 +255,4 @@ class Election(Generic[V]):
         stored = field_bytes(holder, "value")
         if stored is None or not alive["found"]:
             return None
-        return self._format.value(rows.holder["key"].encode(), stored[_ID_LENGTH:])
+        return Leader(self._format.value(rows.holder["key"].encode(), stored[_ID_LENGTH:]), _token(holder["version"]))

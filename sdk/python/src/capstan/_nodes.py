@@ -5,7 +5,7 @@ from __future__ import annotations
 import json
 import re
 from collections.abc import Sequence
-from time import monotonic
+from time import monotonic, time
 from typing import NamedTuple
 from urllib.parse import urlsplit
 
@@ -14,6 +14,8 @@ from ._io import Io, NetworkError, Response, backoff
 
 _ATTEMPT_SECONDS_MAX = 2.0
 _ATTEMPT_SECONDS_MIN = 0.005
+# A shard remembers an idempotency key for an hour, after which a retry would be applied again.
+_RESEND_SECONDS_MAX = 55 * 60
 
 # A shard stores these results under the idempotency key, so they also settle earlier attempts.
 _RESULTS = frozenset({"CONDITION_FAILED", "ROW_ABSENT", "NOT_A_NUMBER", "NUMBER_OVERFLOW"})
@@ -52,7 +54,7 @@ class Failure(NamedTuple):
 class Request:
     """An HTTP request that may be sent several times. `target` ends with ? or &, if it takes a timeout."""
 
-    __slots__ = ("body", "headers", "in_doubt", "method", "repeatable", "target", "wait")
+    __slots__ = ("body", "headers", "in_doubt", "method", "repeatable", "started", "target", "wait")
 
     def __init__(self, method: str, target: str, headers: dict[str, str], body: bytes | None = None) -> None:
         self.method = method
@@ -64,6 +66,15 @@ class Request:
         """The time for which the node may deliberately delay its response."""
         self.in_doubt = False
         """True while an attempt is in flight, and from the first attempt of unknown outcome on."""
+        self.started: tuple[float, float] | None = None
+        """The monotonic and the wall-clock time of a write's first attempt."""
+
+    def may_be_applied_twice(self) -> bool:
+        """Uses both clocks, because the monotonic one may stop while a machine sleeps."""
+        if not self.in_doubt or self.started is None:
+            return False
+        age = max(monotonic() - self.started[0], time() - self.started[1])
+        return not self.repeatable or age >= _RESEND_SECONDS_MAX
 
 
 class Nodes:
@@ -104,6 +115,8 @@ class Nodes:
         timeout = deadline - now - request.wait
         failure = None
         while deadline - now > _ATTEMPT_SECONDS_MIN and not self.closed:
+            if request.may_be_applied_twice():
+                return Failure("OUTCOME_UNKNOWN", "the cluster would not recognize a retry", False, False)
             limit = max(self.attempt_limit(timeout, timeouts), _ATTEMPT_SECONDS_MIN)
             total = min(limit + request.wait, deadline - now) if request.repeatable else deadline - now
             outcome, retry_after = await self._attempt(request, self.urls[node], min(limit, total), total)

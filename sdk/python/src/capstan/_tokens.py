@@ -56,8 +56,9 @@ def _fitting(texts: Iterable[str], limit: int = _HEADER_BYTES_MAX) -> list[str]:
 class Tokens:
     """The tokens of one session, and the rows of its transactions of unknown outcome. Thread-safe."""
 
-    def __init__(self, cluster: Cluster, text: str | None = None) -> None:
+    def __init__(self, cluster: Cluster, text: str | None = None, *, is_default: bool = False) -> None:
         self._cluster = cluster
+        self.is_default = is_default
         self._held: dict[str, _Token] = {}
         self._idle: dict[str, None] = {}
         self._doubts: dict[tuple[str, int], int] = {}

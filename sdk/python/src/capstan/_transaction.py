@@ -11,7 +11,7 @@ from ._attempt import Attempt, Conflict, RowId, lock_lost
 from ._cluster import Cluster
 from ._errors import CapstanError, LockLostError, OutcomeUnknownError, RefusedError
 from ._io import backoff
-from ._keyspace import View, encode_keys
+from ._keyspace import View, check_owner, encode_keys
 from ._locks import Hold
 from ._nodes import OUTAGES
 from ._ranges import Range, row_limit
@@ -38,12 +38,12 @@ class Buffering:
         keep_expiry: bool = False,
     ) -> None:
         """Writes a row at the commit. With `keep_expiry`, `ttl` applies only if the row is new."""
-        with self._required():
+        with self._call(keyspace):
             self._write(keyspace, key, Replace(keyspace._format.values.encode(value), _ttl(ttl), keep_expiry))
 
     def delete(self, keyspace: View[K, V], key: K) -> None:
         """Deletes a row at the commit, if it exists."""
-        with self._required():
+        with self._call(keyspace):
             self._write(keyspace, key, Replace(None))
 
     def increment(
@@ -61,15 +61,17 @@ class Buffering:
         An absent row counts as 0, and gets the `ttl`. If the sum is not within `min` and `max`, the
         transaction raises RefusedError with the code OUT_OF_BOUNDS.
         """
-        with self._required():
+        with self._call(keyspace):
             if int64("min", min) > int64("max", max):
                 raise ValueError(f"min is {min}, which exceeds max, {max}")
             self._write(keyspace, key, Add(int64("by", by), min, max, _ttl(ttl)))
 
     def _require(self, hold: Hold) -> None:
-        with self._required():
+        with self._call():
             if not isinstance(hold, Hold):
                 raise TypeError(f"expected the hold that acquire() returned, not {type(hold).__name__}")
+            if hold._rows.scope.cluster is not self._attempt.cluster:
+                raise TypeError("expected a hold of the same client")
             if hold._released:
                 raise lock_lost(hold)
             holds = self._attempt.holds
@@ -84,10 +86,12 @@ class Buffering:
         self._attempt.writes.setdefault(row, []).append(write)
 
     @contextlib.contextmanager
-    def _required(self) -> Iterator[None]:
-        """Prevents a commit of only some writes, if the body catches the exception of another."""
+    def _call(self, *keyspaces: View[Any, Any]) -> Iterator[None]:
+        """Checks a call's keyspace, and prevents the commit if the call fails, even if the body catches that."""
         self._attempt.require_open()
         try:
+            for keyspace in keyspaces:
+                check_owner(keyspace, self._attempt.cluster, self._attempt.tokens)
             yield
         except BaseException as e:
             self._attempt.failed_call = e
@@ -101,12 +105,13 @@ class Transaction(Buffering):
         return (await self.get_many(keyspace, [key]))[0]
 
     async def get_many(self, keyspace: View[K, V], keys: Iterable[K]) -> list[V | None]:
-        form = keyspace._format
-        ids = [RowId(keyspace.name, key) for key in encode_keys(form, keys)]
-        return [
-            None if row is None else form.value(each.key, field_bytes(row, "value") or b"")
-            for each, row in zip(ids, await self._attempt.rows(ids), strict=True)
-        ]
+        with self._call(keyspace):
+            form = keyspace._format
+            ids = [RowId(keyspace.name, key) for key in encode_keys(form, keys)]
+            return [
+                None if row is None else form.value(each.key, field_bytes(row, "value") or b"")
+                for each, row in zip(ids, await self._attempt.rows(ids), strict=True)
+            ]
 
     async def scan(
         self,
@@ -118,10 +123,11 @@ class Transaction(Buffering):
         limit: int | None = None,
         reverse: bool = False,
     ) -> list[Row[K, V]]:
-        form = keyspace._format
-        bounds = Range.of(form.keys, prefix, start, end)
-        rows = await self._attempt.scan(keyspace.name, bounds, row_limit(limit), reverse, form.is_visible)
-        return [form.row(row) for row in rows]
+        with self._call(keyspace):
+            form = keyspace._format
+            bounds = Range.of(form.keys, prefix, start, end)
+            rows = await self._attempt.scan(keyspace.name, bounds, row_limit(limit), reverse, form.is_visible)
+            return [form.row(row) for row in rows]
 
     def require(self, hold: Hold) -> None:
         self._require(hold)

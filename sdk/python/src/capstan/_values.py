@@ -67,6 +67,14 @@ class Change(Generic[K, V]):
 
 
 @dataclass(frozen=True)
+class Leader(Generic[V]):
+    """The leader of an election: the value that it published, and the token of its hold."""
+
+    value: V
+    token: int
+
+
+@dataclass(frozen=True)
 class Put(Generic[K, V]):
     """A put in a batch, with the options of `Keyspace.put`."""
 

@@ -63,6 +63,8 @@ class Watch(Generic[K, V]):
         self._headers = dict(scope.cluster.nodes.headers)
         self._stream: Stream | None = None
         self._buffer = bytearray()
+        self._token: list[str] = []
+        """The session token of this connection's last event, if any. Each covers those before it."""
         self._node = 0
         self._started = False
         self._closed = scope.cluster.io.flag()
@@ -143,6 +145,7 @@ class Watch(Generic[K, V]):
         url, target = nodes.urls[self._node], f"{self._target}{position}&timeout={int(limit * 900) + 1}ms"
         stream = self._stream = await cluster.io.stream(url, target, self._headers, limit, _SILENCE_SECONDS_MAX)
         self._buffer.clear()
+        self._token = []
         if self._closed.is_set():
             self._disconnect()
         if stream.status != 200:
@@ -168,7 +171,11 @@ class Watch(Generic[K, V]):
         if kind == "failure":
             raise _Interrupted(Failure.of("the node", 500, event["data"].encode()))
         if kind == "change":
-            self._changes.extend(filter(self._format.is_visible, json.loads(event["data"])["changes"]))
+            data = json.loads(event["data"])
+            if "session" in data and self._scope.cluster.merges_tokens:
+                self._scope.tokens.replace(self._token, data["session"])
+                self._token = [data["session"]]
+            self._changes.extend(filter(self._format.is_visible, data["changes"]))
         elif kind == "scanned" and self._on_scanned is not None:
             await self._scope.cluster.io.resolve(self._on_scanned())
         self._started = True

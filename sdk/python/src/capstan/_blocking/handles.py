@@ -6,7 +6,7 @@ from typing import Generic
 
 from .. import _crdts, _locks, _watch
 from .._io import run
-from .._values import Change, Duration, K, Level, V
+from .._values import Change, Duration, K, Leader, Level, V
 
 
 class Watch(Generic[K, V]):
@@ -93,8 +93,8 @@ class Election(Generic[V]):
         """Waits to become the leader, like `Lock.acquire`."""
         return Hold(run(self._core.campaign(value, timeout)))
 
-    def leader(self) -> V | None:
-        """Returns the leader's value, or None if there is no leader."""
+    def leader(self) -> Leader[V] | None:
+        """Returns the leader's value and token, or None if there is no leader."""
         return run(self._core.leader())
 
 

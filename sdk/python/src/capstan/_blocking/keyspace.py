@@ -73,10 +73,10 @@ class Keyspace(_keyspace.View[K, V]):
         """Sets a row's time to live, or removes it with None. Returns false if there is no row."""
         return run(self._core.touch(key, ttl))
 
-    def update(self, key: K, change: Callable[[V | None], V | None], *, ttl: Duration | None = None) -> V | None:
-        """Replaces a value with `change(value)` atomically, and returns the result. None is an absent row.
+    def update(self, key: K, change: Callable[[V | None], V], *, ttl: Duration | None = None) -> V:
+        """Replaces a value with `change(value)` atomically, and returns the result. An absent row is None.
 
-        After a conflict, `change` runs again. Without a `ttl`, the row keeps its expiry.
+        After a conflict, `change` runs again. The row keeps its expiry, and `ttl` applies only to a new row.
         """
         return run(self._core.update(key, change, ttl=ttl))
 
