@@ -26,7 +26,7 @@ def test_tls_with_a_token(connect, secure):
         db.keyspace("eventual").put("a", "1")
     with refused("UNAUTHENTICATED"):
         connect(url, tls=tls).keyspace("strong").get("a")
-    with refused("UNAVAILABLE") as untrusted:
+    with refused("CERTIFICATE_UNTRUSTED") as untrusted:
         connect(url, token=token).keyspace("strong").put("a", "2")
     assert "CERTIFICATE_VERIFY_FAILED" in str(untrusted.value)
 

@@ -108,7 +108,7 @@ class AsyncIo:
 
 def _network_error(error: Exception) -> NetworkError:
     unsent = isinstance(error, aiohttp.ClientConnectorError | aiohttp.ConnectionTimeoutError)
-    return NetworkError(error, sent=not unsent)
+    return NetworkError(error, sent=not unsent, untrusted=isinstance(error, aiohttp.ClientConnectorCertificateError))
 
 
 class _Stream:

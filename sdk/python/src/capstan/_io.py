@@ -34,9 +34,10 @@ class Response(NamedTuple):
 class NetworkError(Exception):
     """An attempt without a response. `sent` is false only if the request cannot have reached a node."""
 
-    def __init__(self, cause: BaseException, *, sent: bool) -> None:
+    def __init__(self, cause: BaseException, *, sent: bool, untrusted: bool = False) -> None:
         super().__init__(str(cause) or "no response in time")
         self.sent = sent
+        self.untrusted = untrusted
 
 
 class Stream(Protocol):

@@ -19,6 +19,7 @@ _RESEND_SECONDS_MAX = 55 * 60
 
 # A shard stores these results under the idempotency key, so they also settle earlier attempts.
 _RESULTS = frozenset({"CONDITION_FAILED", "ROW_ABSENT", "NOT_A_NUMBER", "NUMBER_OVERFLOW"})
+_UNTRUSTED = "CERTIFICATE_UNTRUSTED"
 
 OUTAGES = frozenset(
     {"UNAVAILABLE", "OVERLOADED", "NOT_LEADER", "NOT_A_REPLICA", "NOT_CAUGHT_UP", "EPOCH_STALE", "REPLICA_FAILED"}
@@ -113,7 +114,7 @@ class Nodes:
         node, failures, timeouts = self.preferred, 0, 0
         now = monotonic()
         timeout = deadline - now - request.wait
-        failure = None
+        failure, untrusted = None, 0
         while deadline - now > _ATTEMPT_SECONDS_MIN and not self.closed:
             if request.may_be_applied_twice():
                 return Failure("OUTCOME_UNKNOWN", "the cluster would not recognize a retry", False, False)
@@ -130,6 +131,9 @@ class Nodes:
             node = self.avoid(node)
             if request.in_doubt and not request.repeatable:
                 return failure
+            untrusted = untrusted + 1 if failure.code == _UNTRUSTED else 0
+            if untrusted == len(self.urls):
+                return failure._replace(transient=False)
             failures += 1
             timeouts += monotonic() - now > total * 0.75
             if failures % len(self.urls) == 0:
@@ -156,6 +160,8 @@ class Nodes:
             )
         except NetworkError as e:
             request.in_doubt = earlier or e.sent
+            if e.untrusted:
+                return Failure(_UNTRUSTED, f"{url}: {e}; pass the cluster's CA in tls", True, True), 0
             return Failure("UNAVAILABLE", f"{url}: {e}", not e.sent, True), 0
         if 200 <= response.status < 300:
             return response, 0

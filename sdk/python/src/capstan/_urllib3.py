@@ -99,7 +99,7 @@ class BlockingIo:
 def _network_error(error: Exception) -> NetworkError:
     # ConnectTimeoutError includes refused connections and unknown host names.
     untrusted = any(isinstance(cause, ssl.SSLCertVerificationError) for cause in error.args)
-    return NetworkError(error, sent=not (untrusted or isinstance(error, ConnectTimeoutError)))
+    return NetworkError(error, sent=not (untrusted or isinstance(error, ConnectTimeoutError)), untrusted=untrusted)
 
 
 class _Stream:
