@@ -126,7 +126,13 @@
               <goal>test-jar</goal>
             </goals>
             <configuration>
-              <includes>io/capstan/server/testing/**</includes>
+              <includes>
+                <include>io/capstan/server/testing/**</include>
+                <!-- The HTTP test client stays beside the routes, against which it checks responses. -->
+                <include>**/rest/ApiClient*</include>
+                <include>**/rest/OpenApi.class</include>
+                <include>**/rest/PollingInstance*</include>
+              </includes>
               <!-- Other modules resolve this jar even with -Dmaven.test.skip, when it is empty. -->
               <skip>false</skip>
             </configuration>
