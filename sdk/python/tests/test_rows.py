@@ -120,6 +120,10 @@ def test_crdts(db, name):
         wishes.add(element)
         cart.put(element, "1", ttl=3600)
     wishes.remove("c")
+    with pytest.raises(capstan.RefusedError, match="cannot be scanned"):
+        list(ks.scan())
+    with pytest.raises(TypeError, match="not a codec"):
+        db.keyspace(name, codec="json")
     cart.remove("c")
     cart.put("a+b &", "2")
     assert wishes.elements() == ["a+b &"] and wishes.contains("a+b &") and not wishes.contains("c")

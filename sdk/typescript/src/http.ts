@@ -112,7 +112,8 @@ function broken(error: unknown): Failure {
   const cause = ((error as Error | undefined)?.cause ?? error) as { code?: unknown; syscall?: unknown };
   const code = String(cause?.code);
   const untrusted = UNTRUSTED.test(code);
-  const advice = untrusted ? "; trust the cluster's CA with NODE_EXTRA_CA_CERTS or the option fetch" : "";
+  let advice = untrusted ? "; trust the cluster's CA with NODE_EXTRA_CA_CERTS or the option fetch" : "";
+  if (/HTTP\/1\.1 protocol/.test(messageOf(cause))) advice = "; use the node's HTTP port, by default 7600";
   return {
     code: "UNAVAILABLE",
     message: (messageOf(cause) || code) + advice,

@@ -94,7 +94,8 @@ export class Keyspace<K = string, V = string> {
   /** Returns the values of up to 512 keys, in order. At level STRONG, they are read at one instant. */
   async getMany(keys: readonly K[], options: ReadOptions = {}): Promise<(V | undefined)[]> {
     checkOptions(options, READ);
-    const encoded = keys.map((key) => this.rows.key(key));
+    if (!Array.isArray(keys)) throw new TypeError("getMany needs an array of keys");
+    const encoded = keys.map((key: K) => this.rows.key(key));
     if (encoded.length === 0) return [];
     const body = JSON.stringify({ gets: [...new Set(encoded)].map((key) => ({ key_base64: base64(key) })) });
     const request: HttpRequest = { method: "POST", path: `${this.rows.path}/batch`, body };

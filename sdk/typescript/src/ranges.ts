@@ -1,7 +1,7 @@
 import { field, keyOf } from "./bytes.js";
 import type { Caller, Write } from "./caller.js";
 import type { Description } from "./cluster.js";
-import { messageOf, OutcomeUnknownError } from "./errors.js";
+import { messageOf, OutcomeUnknownError, RefusedError } from "./errors.js";
 import type { HttpRequest } from "./http.js";
 import {
   type CallOptions,
@@ -54,6 +54,10 @@ export async function* scan<K, V, T>(
     const deadline = caller.cluster.deadline(options);
     const reply = await caller.read({ keyspace: rows.name, request, bound }, options, deadline);
     bound = reply.description;
+    if (bound.siblings) {
+      const message = `the keyspace ${rows.name} stores siblings, so it cannot be scanned; read its counters, sets and maps by name`;
+      throw new RefusedError("OPERATION_UNSUPPORTED", message);
+    }
     const page = reply.body as { rows: RowJson[]; cursor?: string };
     for (const row of page.rows) {
       options.signal?.throwIfAborted();

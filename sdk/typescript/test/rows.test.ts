@@ -107,6 +107,7 @@ test("counters, sets and maps", async () => {
   for (const value of ["1", "2", ""]) await map.put("f&", value);
   await map.put("g", "3", { ttlMs: 3_600_000 });
   await map.delete("g");
+  await assert.rejects(rows.scan().next(), { code: "OPERATION_UNSUPPORTED" });
   assert.deepEqual(
     [await map.get("f&"), await map.get("g"), await map.entries()],
     ["", undefined, new Map([["f&", ""]])],

@@ -170,6 +170,9 @@ class Format(Generic[K, V]):
     """The codecs of a keyspace's keys and values."""
 
     def __init__(self, keys: Codec[K], values: Codec[V]) -> None:
+        for codec in (keys, values):
+            if not (hasattr(codec, "encode") and hasattr(codec, "decode")):
+                raise TypeError(f"{codec!r} is not a codec; use one such as capstan.JSON or capstan.json_of(Order)")
         self.keys = keys
         self.values = values
 

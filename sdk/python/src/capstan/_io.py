@@ -35,7 +35,10 @@ class NetworkError(Exception):
     """An attempt without a response. `sent` is false only if the request cannot have reached a node."""
 
     def __init__(self, cause: BaseException, *, sent: bool, untrusted: bool = False) -> None:
-        super().__init__(str(cause) or "no response in time")
+        message = str(cause) or "no response in time"
+        if "badstatusline" in message.lower().replace(" ", ""):
+            message = "the response is not HTTP; use the node's HTTP port, by default 7600"
+        super().__init__(message)
         self.sent = sent
         self.untrusted = untrusted
 

@@ -76,6 +76,9 @@ class Pages(Generic[K, V]):
         call = self._scope.read(route, result_of, self._level, None)
         call.pinned = self._pinned
         page = await call.run()
+        if call.description is not None and call.description.siblings:
+            advice = "read its counters, sets and maps by name"
+            raise RefusedError("OPERATION_UNSUPPORTED", f"a keyspace with siblings cannot be scanned; {advice}")
         rows = [row for row in page["rows"] if self._form.is_visible(row)]
         self._pinned = call.description
         self._position = f"cursor={page.get('cursor')}&"
