@@ -1,9 +1,9 @@
 // The TypeScript half of deploy/bench/clients.
-// Usage: node bench.mjs CAPSTAN_URL ETCD_PORT WARM_UP_SECONDS ROUNDS SECONDS
+// Usage: node bench.mjs CAPSTAN_URL ETCD_PORT ROUNDS SECONDS
 import { connect } from "@capstan/client";
 import { Etcd3 } from "etcd3";
 
-const [url, etcdPort, warmUp, rounds, seconds] = process.argv.slice(2);
+const [url, etcdPort, rounds, seconds] = process.argv.slice(2);
 const IN_FLIGHT = 64;
 const KEYS = 1000;
 const VALUE = "v".repeat(100);
@@ -51,8 +51,7 @@ async function rate(call, duration) {
 const median = (values) => values.toSorted((a, b) => a - b)[values.length >> 1];
 
 for (const [name, calls] of Object.entries(work)) {
-  const share = name === "put" ? 1 / 3 : 1 / 8;
-  for (const [index, call] of calls.entries()) await rate(call, index < 2 ? warmUp * share : seconds);
+  for (const call of calls) await rate(call, 3 * seconds);
   const rates = calls.map(() => []);
   for (let round = 0; round < rounds; round++) {
     for (const index of round % 2 ? [2, 1, 0] : [0, 1, 2]) {
