@@ -52,7 +52,9 @@ public class Together {
 
   /** Writes two orders of three bells, as the shop does. */
   private static void placeOrders(Capstan client) {
-    client.keyspaces().ensure(KeyspaceSpec.strong("shop-orders").hashTags().feed(Duration.ofDays(1)));
+    client
+        .keyspaces()
+        .ensure(KeyspaceSpec.strong("shop-orders").hashTags().feed(Duration.ofDays(1)));
     Keyspace<Key, String> orders = client.keyspace("shop-orders", Codec.tuple(1), Codec.utf8());
     String order = "{\"lines\":[{\"product\":{\"id\":\"bell\"},\"quantity\":3}]}";
     for (String customer : List.of("ann", "Zoë #2")) {
