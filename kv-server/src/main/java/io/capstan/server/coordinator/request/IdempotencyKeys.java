@@ -118,7 +118,7 @@ public final class IdempotencyKeys {
     if (keyspace.getSiblings()) {
       throw CapstanException.of(
           Failure.OPERATION_UNSUPPORTED,
-          "keyspace '%s' stores siblings, so write its rows as counters, sets or maps (docs/guide/data-types.md). To delete a range in it, omit the key that makes the request idempotent"
+          "keyspace '%s' stores siblings, so write its rows as counters, sets or maps, or with the Java client (docs/guide/data-types.md). To delete a range in it, omit the key that makes the request idempotent"
               .formatted(keyspace.getName()));
     }
     return stamp(keyspace, write.header().getIdempotencyKey(), write.operation());

@@ -150,7 +150,7 @@ class TransactRouteTest {
       textBlock =
           """
           ``                                                                  | 400 | is empty
-          {'key':'k'}                                                         | 400 | check or get
+          {'key':'k'}                                                         | 400 | check, get or advance
           {'op':'increment','key':'k','min':2,'max':1}                        | 400 | max cannot be
           {'op':'scan','key':'k'}                                             | 400 | does not take [key]
           {'op':'scan','limit':0}                                             | 400 | limit cannot be
