@@ -178,7 +178,7 @@ public class UnknownOutcome {
 
   /** A TCP relay to a local port that always delivers requests, but can delay the responses. */
   private static final class Relay {
-    private final InetAddress host = InetAddress.getByName("127.0.0.1");
+    private final InetAddress host = InetAddress.getAllByName("127.0.0.1")[0];
     private final ServerSocket listener = new ServerSocket(0, 50, host);
     private boolean holding;
 

@@ -520,7 +520,10 @@ public final class CapstanTarget implements Target {
     if (etcdApi != null) {
       etcdApi.close();
     }
-    drivers.values().forEach(Driver::close);
+    // A method reference would link Driver, whose JSON library capstan-test does not ship.
+    for (Driver driver : drivers.values()) {
+      driver.close();
+    }
     adminClient.close();
     sharedClients.values().forEach(ClientPool::close);
     channelsBeside.values().forEach(ChannelFactory::close);
