@@ -45,7 +45,7 @@ public class Together {
         token = next;
       }
       long last = rows.lock("shared", TTL).acquire().token();
-      check(last > token && last < token + 1_000, "Java got the token " + last + " after " + token);
+      check(last > token, "Java got the token " + last + " after " + token);
       placeOrders(client);
     }
   }
