@@ -11,6 +11,7 @@ import io.capstan.server.config.ServerConfig;
 import io.capstan.server.coordinator.admission.InFlight;
 import io.capstan.server.coordinator.admission.RequestRates;
 import io.capstan.server.coordinator.admission.SliceLoad;
+import io.capstan.server.coordinator.admission.SlowRequests;
 import io.capstan.server.eventual.slice.Decisions;
 import io.capstan.server.eventual.slice.MetadataDecisions;
 import io.capstan.server.eventual.slice.SliceExports;
@@ -71,6 +72,7 @@ final class NodeComponents {
   final SliceLoad load;
   final RequestRates rates;
   final RecentRequests requests;
+  final SlowRequests slowRequests;
   final Access access;
   final Readiness readiness;
   final LivenessCheck liveness;
@@ -158,6 +160,7 @@ final class NodeComponents {
     load = new SliceLoad(view, seams.ticker());
     rates = new RequestRates(limits.keyRate(), limits.keyspaceRates(), seams.ticker(), load::count);
     requests = new RecentRequests(metrics::requests, seams.ticker());
+    slowRequests = new SlowRequests(config.log().slowRequests(), eventual.replicaTimes()::longest);
     liveness = new LivenessCheck(seams.ticker());
     access = new Access(view, seams.clock(), Audit.writer());
     // These come last, because they read the other fields.

@@ -7,7 +7,6 @@ import io.capstan.error.Failure;
 import io.capstan.server.config.ServerConfig;
 import io.capstan.server.coordinator.Coordinator;
 import io.capstan.server.coordinator.admission.RequestAccounting;
-import io.capstan.server.coordinator.admission.SlowRequests;
 import io.capstan.server.coordinator.gateway.Dispatcher;
 import io.capstan.server.coordinator.gateway.Gateway;
 import io.capstan.server.coordinator.gateway.MergeReads;
@@ -153,9 +152,7 @@ record RequestPath(
             components.inFlight,
             components.rates,
             components.metrics,
-            new SlowRequests(
-                components.config.log().slowRequests(),
-                components.eventual.replicaTimes()::longest),
+            components.slowRequests,
             components.tracing,
             components.runtime.ticker()),
         components.transactions.operations(),

@@ -93,6 +93,16 @@ public final class Access {
     }
   }
 
+  /** Returns whether {@link #check} would pass, without counting or auditing a refusal. */
+  public boolean permits(Caller caller, Need need) {
+    try {
+      checkNow(caller, need);
+      return true;
+    } catch (CapstanException refusal) {
+      return false;
+    }
+  }
+
   /**
    * Runs the work if {@link #check} permits it. If the requirement names an action, the audit log
    * records the action before the work starts, and its outcome before the returned stage completes.

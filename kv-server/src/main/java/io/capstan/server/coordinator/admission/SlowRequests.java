@@ -21,7 +21,7 @@ public final class SlowRequests {
   private static final long SECOND = Duration.ofSeconds(1).toNanos();
   private static final int PER_SECOND_MAX = 10;
 
-  private final long slowNanos;
+  private volatile long slowNanos;
   private final Supplier<Map<String, Duration>> replicas;
   private final AtomicLong second = new AtomicLong();
   private final AtomicLong inSecond = new AtomicLong();
@@ -33,8 +33,13 @@ public final class SlowRequests {
    * @param replicas supplies the recent response times of EVENTUAL replicas, by node
    */
   public SlowRequests(Duration slow, Supplier<Map<String, Duration>> replicas) {
-    this.slowNanos = slow.isZero() ? Long.MAX_VALUE : slow.toNanos();
     this.replicas = replicas;
+    setThreshold(slow);
+  }
+
+  /** Sets the latency at which a request is slow. Zero disables the log. */
+  public void setThreshold(Duration slow) {
+    slowNanos = slow.isZero() ? Long.MAX_VALUE : slow.toNanos();
   }
 
   /** Logs a completed request if it was slow. Both times must come from the same ticker. */
