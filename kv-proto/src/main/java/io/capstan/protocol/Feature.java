@@ -172,6 +172,10 @@ public enum Feature {
       11,
       "a provisional snapshot",
       "A call that takes a snapshot and times out can leave it held until its lifetime ends, or until `kv admin snapshot release`."),
+  KEYSPACE_LIMITS(
+      11,
+      "a limit on a keyspace's size or rate",
+      "The keyspace options `--max-bytes` and `--max-rate` are refused."),
   HTTP_CLIENT_LIBRARIES(
       11,
       "merging session tokens, naming an incarnation or running a consumer over HTTP",

@@ -149,7 +149,24 @@ public enum KeyspaceOption {
           .labels("", "up to %s per shard")
           .help(
               "Size of the change feed beyond which a shard discards its oldest changes:"
-                  + " 1KiB to 1024GiB; default: 1GiB."));
+                  + " 1KiB to 1024GiB; default: 1GiB.")),
+  MAX_BYTES(
+      alterable("max_bytes", OptionType.SIZE)
+          .upTo(1L << 50)
+          .needs(Feature.KEYSPACE_LIMITS, "size limit")
+          .labels("limit %s", "size limit of %s")
+          .help(
+              "Size of the keys and values, in one copy, beyond which writes that add data are"
+                  + " refused until the keyspace is below nine tenths of it. Reads and deletes"
+                  + " continue. 0 (default) is no limit.")),
+  MAX_RATE(
+      alterable("max_rate", OptionType.COUNT)
+          .upTo(10_000_000)
+          .needs(Feature.KEYSPACE_LIMITS, "rate limit")
+          .labels("%s/s per node", "up to %s requests per second per node")
+          .help(
+              "Requests per second that each node admits, reads included. The limit is per"
+                  + " node, so the cluster can serve more. 0 (default) is no limit."));
 
   /** The message in which a keyspace stores an option. */
   public enum Place {

@@ -35,7 +35,8 @@ class KeyspaceOptionTest {
         "options",
         "load",
         "feed",
-        "replacing_epoch");
+        "replacing_epoch",
+        "over_limit");
     assertOtherFields(KeyspaceOptions.getDescriptor());
     assertOtherFields(FeedSettings.getDescriptor(), "id", "version");
     assertOtherFields(CREATE, "name", "options");

@@ -57,8 +57,10 @@ final class PackingRules {
           Keyspace.LINEARIZABLE_REGISTER_FIELD_NUMBER,
           Keyspace.HISTORY_FIELD_NUMBER,
           Keyspace.PINNED_FIELD_NUMBER,
-          Keyspace.FEED_FIELD_NUMBER);
+          Keyspace.FEED_FIELD_NUMBER,
+          Keyspace.OVER_LIMIT_FIELD_NUMBER);
 
+  /** Omits {@code over_limit}, because only the single path refuses writes for it. */
   private static final AllowedFields KEYSPACE_FOR_PUTS =
       new AllowedFields(
           Keyspace.getDescriptor(),
@@ -79,7 +81,9 @@ final class PackingRules {
           KeyspaceOptions.READ_QUORUM_FIELD_NUMBER,
           KeyspaceOptions.WRITE_QUORUM_FIELD_NUMBER,
           KeyspaceOptions.MIN_WRITE_FIELD_NUMBER,
-          KeyspaceOptions.SYNC_INTERVAL_MILLIS_FIELD_NUMBER);
+          KeyspaceOptions.SYNC_INTERVAL_MILLIS_FIELD_NUMBER,
+          KeyspaceOptions.MAX_BYTES_FIELD_NUMBER,
+          KeyspaceOptions.MAX_RATE_FIELD_NUMBER);
 
   private PackingRules() {}
 

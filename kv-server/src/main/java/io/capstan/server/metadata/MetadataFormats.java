@@ -38,6 +38,9 @@ final class MetadataFormats {
     if (command.hasReplaceKeyspaces()) {
       return Feature.FENCED_REPLACEMENT;
     }
+    if (command.hasSetOverLimit()) {
+      return Feature.KEYSPACE_LIMITS;
+    }
     if (command.hasChangeShards()) {
       return Feature.RESHARDING;
     }
@@ -74,6 +77,7 @@ final class MetadataFormats {
       case ALLOW_REJOIN, REJOIN_NODE -> Feature.REJOIN;
       case PLAN_RECOVERY, FINISH_RECOVERY -> Feature.SHARD_RECOVERY;
       case SET_LEADER_REGIONS -> Feature.REGIONS;
+      case SET_OVER_LIMIT -> Feature.KEYSPACE_LIMITS;
       case CHANGE_LOAD -> Feature.LOADS;
       case CHANGE_SHARDS -> Feature.RESHARDING;
       case BOOTSTRAP -> command.getBootstrap().getFormat() == 0 ? null : Feature.CLUSTER_FORMAT;

@@ -86,6 +86,7 @@ public final class MetadataTransition {
       case CHANGE_SHARDS -> ShardTransition.apply(state, command.getChangeShards());
       case SET_LEADER_REGIONS ->
           LeaderRegionsTransition.apply(state, command.getSetLeaderRegions().getRegionsList());
+      case SET_OVER_LIMIT -> SizeLimitTransition.apply(state, command.getSetOverLimit());
       case KIND_NOT_SET ->
           refused(
               state,
@@ -249,6 +250,7 @@ public final class MetadataTransition {
     }
     Keyspace.Builder altered = state.getKeyspaces(index).toBuilder().setOptions(options);
     altered.setPinned(altered.getPinned() || request.getPin());
+    altered.setOverLimit(SizeLimitTransition.staysOver(state.getKeyspaces(index), options));
     FeedTransition.apply(altered, request, state.getEpoch() + 1);
     ClusterMetadata after = nextEpoch(state).setKeyspaces(index, altered).build();
     return MetadataResult.newBuilder().setMetadata(after).setKeyspace(altered).build();

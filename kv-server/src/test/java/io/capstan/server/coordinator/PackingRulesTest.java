@@ -73,7 +73,8 @@ class PackingRulesTest {
             "pinned",
             "load",
             "feed",
-            "replacing_epoch"),
+            "replacing_epoch",
+            "over_limit"),
         deferredFields(
             PLAIN, keyspace -> PackingRules.allowsPuts((Keyspace) keyspace, HEADER, PUTS)));
   }
@@ -94,7 +95,13 @@ class PackingRulesTest {
             HEADER,
             header -> PackingRules.allowsStrongPuts(strong, (OperationHeader) header, PUTS)));
     assertEquals(
-        Set.of("linearizable_register", "siblings", "history", "load", "replacing_epoch"),
+        Set.of(
+            "linearizable_register",
+            "siblings",
+            "history",
+            "load",
+            "replacing_epoch",
+            "over_limit"),
         deferredFields(
             strong, keyspace -> PackingRules.allowsStrongPuts((Keyspace) keyspace, HEADER, PUTS)));
   }

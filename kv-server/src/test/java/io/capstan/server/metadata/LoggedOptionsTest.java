@@ -39,6 +39,9 @@ class LoggedOptionsTest {
           alter_keyspace {feed_retention_millis: 0} | 10 | CHANGE_FEEDS
           alter_keyspace {feed_max_bytes: 0} | 10 | CHANGE_FEEDS
           alter_keyspace {feed_max_bytes: 0 feed_at_least: true} | 11 | FEED_MINIMUMS
+          alter_keyspace {max_bytes: 0} | 11 | KEYSPACE_LIMITS
+          alter_keyspace {max_rate: 0} | 11 | KEYSPACE_LIMITS
+          set_over_limit {} | 11 | KEYSPACE_LIMITS
           """)
   void anEntryHasTheFormatOfItsNewestOption(String text, byte format, @Nullable Feature feature)
       throws ParseException {
@@ -64,6 +67,7 @@ class LoggedOptionsTest {
           8 | alter_keyspace {pin: true} | alter_keyspace {}
           9 | alter_keyspace {feed_retention_millis: 0 feed_max_bytes: 0} | alter_keyspace {}
           10 | alter_keyspace {feed_at_least: true} | alter_keyspace {}
+          10 | alter_keyspace {max_bytes: 1 max_rate: 1} | alter_keyspace {}
           """)
   void anOlderEntryLosesTheOptionsThatItsReleaseIgnored(byte format, String logged, String applied)
       throws ParseException {

@@ -63,6 +63,7 @@ final class Proposals {
           PLAN_RECOVERY,
           FINISH_RECOVERY,
           FINISH_REPLACEMENT,
+          SET_OVER_LIMIT,
           ALTER_KEYSPACE,
           DROP_KEYSPACE,
           REPORT_VOTERS,
