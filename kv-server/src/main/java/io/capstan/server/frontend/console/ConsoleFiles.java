@@ -7,62 +7,57 @@ import java.io.InputStream;
 import java.io.UncheckedIOException;
 import java.util.Map;
 import java.util.Optional;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 
 /** The static files of the web console, loaded from the class path. */
 final class ConsoleFiles {
   record File(String contentType, String text) {}
 
-  private static final String ROOT = "/console";
-  private static final String SCRIPT = "text/javascript; charset=utf-8";
-  private static final String STYLE = "text/css; charset=utf-8";
+  private static final Pattern PATH = Pattern.compile("/console/((?:[a-z]+/)?[a-z-]+\\.([a-z]+))");
+
+  /** A line of the page that stands for the markup of one view. */
+  private static final Pattern INCLUDE = Pattern.compile("<!-- include \"\\./(\\S+)\" -->");
+
   private static final Map<String, String> TYPES =
-      Map.ofEntries(
-          Map.entry("console.html", "text/html; charset=utf-8"),
-          Map.entry("console.css", STYLE),
-          Map.entry("keys.css", STYLE),
-          Map.entry("icon.svg", "image/svg+xml"),
-          Map.entry("api.js", SCRIPT),
-          Map.entry("bytes.js", SCRIPT),
-          Map.entry("charts.js", SCRIPT),
-          Map.entry("console.js", SCRIPT),
-          Map.entry("data.js", SCRIPT),
-          Map.entry("dom.js", SCRIPT),
-          Map.entry("json.js", SCRIPT),
-          Map.entry("keys.js", SCRIPT),
-          Map.entry("keyspaces.js", SCRIPT),
-          Map.entry("links.js", SCRIPT),
-          Map.entry("overview.js", SCRIPT),
-          Map.entry("picture.js", SCRIPT),
-          Map.entry("playground.js", SCRIPT),
-          Map.entry("ring.js", SCRIPT),
-          Map.entry("tables.js", SCRIPT),
-          Map.entry("traffic.js", SCRIPT),
-          Map.entry("value.js", SCRIPT),
-          Map.entry("words.js", SCRIPT));
+      Map.of(
+          "html", "text/html; charset=utf-8",
+          "css", "text/css; charset=utf-8",
+          "js", "text/javascript; charset=utf-8",
+          "svg", "image/svg+xml");
 
   private ConsoleFiles() {}
 
   static File page() {
-    return read("console.html");
+    File frame = required("console.html");
+    return new File(
+        frame.contentType(),
+        INCLUDE
+            .matcher(frame.text())
+            .replaceAll(line -> Matcher.quoteReplacement(required(line.group(1)).text())));
   }
 
   static Optional<File> at(String path) {
-    if (path.equals(ROOT)) {
-      return Optional.of(page());
-    }
-    return path.startsWith(ROOT + "/")
-        ? Optional.of(path.substring(ROOT.length() + 1))
-            .filter(TYPES::containsKey)
-            .map(ConsoleFiles::read)
-        : Optional.empty();
+    return path.equals("/console") || path.equals("/console/console.html")
+        ? Optional.of(page())
+        : file(path);
   }
 
-  private static File read(String name) {
-    try (InputStream file = ConsoleFiles.class.getResourceAsStream("page/" + name)) {
-      if (file == null) {
-        throw new IllegalStateException("missing class path resource console/" + name);
-      }
-      return new File(String.valueOf(TYPES.get(name)), new String(file.readAllBytes(), UTF_8));
+  private static File required(String name) {
+    return file("/console/" + name)
+        .orElseThrow(() -> new IllegalStateException("the console lacks the file " + name));
+  }
+
+  private static Optional<File> file(String path) {
+    Matcher name = PATH.matcher(path);
+    String type = name.matches() ? TYPES.get(name.group(2)) : null;
+    if (type == null) {
+      return Optional.empty();
+    }
+    try (InputStream file = ConsoleFiles.class.getResourceAsStream("page/" + name.group(1))) {
+      return file == null
+          ? Optional.empty()
+          : Optional.of(new File(type, new String(file.readAllBytes(), UTF_8)));
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }

@@ -1,82 +1,89 @@
 package io.capstan.server.frontend.console;
 
+import static java.util.stream.Collectors.toCollection;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import java.io.IOException;
+import java.net.URI;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.ArrayDeque;
 import java.util.Deque;
+import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 class ConsoleFilesTest {
-  private static final Pattern REFERENCE = Pattern.compile("[\"'](?:/console/|\\./)([a-z.]+)[\"']");
-
-  private static final Set<String> FILES =
-      Set.of(
-          "api.js",
-          "bytes.js",
-          "charts.js",
-          "console.css",
-          "console.html",
-          "console.js",
-          "data.js",
-          "dom.js",
-          "icon.svg",
-          "json.js",
-          "keys.css",
-          "keys.js",
-          "keyspaces.js",
-          "links.js",
-          "overview.js",
-          "picture.js",
-          "playground.js",
-          "ring.js",
-          "tables.js",
-          "traffic.js",
-          "value.js",
-          "words.js");
+  private static final Path SOURCES =
+      Path.of("src/main/resources/io/capstan/server/frontend/console/page");
+  private static final Pattern REFERENCE =
+      Pattern.compile("[\"']((?:/console|\\.\\.?)/[A-Za-z./-]+)[\"']");
 
   @Test
-  void everyFileThatThePageNeedsIsServedAndNoOther() {
+  void everyFileThatThePageNeedsIsServedAndNoOther() throws IOException {
     Set<String> found = new TreeSet<>();
-    Deque<String> open = new ArrayDeque<>(Set.of("console.html"));
+    Deque<String> open = new ArrayDeque<>(Set.of("/console/console.html"));
     while (!open.isEmpty()) {
-      String name = open.remove();
-      if (found.add(name)) {
-        REFERENCE.matcher(text(name)).results().forEach(match -> open.add(match.group(1)));
+      String path = open.remove();
+      if (found.add(path)) {
+        String served = text(path);
+        REFERENCE
+            .matcher(path.contains("/uplot/") ? served : Files.readString(source(path)))
+            .results()
+            .forEach(match -> open.add(URI.create(path).resolve(match.group(1)).getPath()));
       }
     }
-    assertEquals(FILES, found);
-    for (String path : new String[] {"/console/", "/console/../AdminHttp.class", "/consoled"}) {
+    found.removeIf(path -> path.contains("/uplot/"));
+    assertEquals(paths(), found);
+    for (String path :
+        List.of("/console/", "/console/../AdminHttp.class", "/consoled", "/console/absent.js")) {
       assertEquals(Optional.empty(), ConsoleFiles.at(path), path);
     }
   }
 
+  @Test
+  void thePageIncludesItsViews() {
+    assertTrue(text("/console").contains("<section id=\"overview\""));
+    assertFalse(text("/console").contains("<!-- include"));
+  }
+
   /** Rejects content that the Content-Security-Policy blocks, and APIs that parse markup. */
   @Test
-  void filesUseNoInlineCodeExternalUrlsOrMarkupApis() {
-    String page = text("console.html");
+  void filesUseNoInlineCodeExternalUrlsOrMarkupApis() throws IOException {
+    String page = text("/console");
     assertFalse(Pattern.compile("<script>|<style|\\son[a-z]+=|\\sstyle=").matcher(page).find());
-    for (String name : new String[] {"console.html", "console.css", "keys.css"}) {
-      assertFalse(text(name).contains("://"), name);
-    }
-    for (String name : FILES) {
-      String script = text(name);
-      assertFalse(
-          Pattern.compile("innerHTML|outerHTML|insertAdjacentHTML|eval\\(|document\\.write")
-              .matcher(script)
-              .find(),
-          name);
+    Pattern markup =
+        Pattern.compile("innerHTML|outerHTML|insertAdjacentHTML|eval\\(|document\\.write");
+    for (String path : paths()) {
+      assertFalse(markup.matcher(text(path)).find(), path);
+      if (path.endsWith(".html") || path.endsWith(".css")) {
+        assertFalse(text(path).contains("://"), path);
+      }
     }
   }
 
-  private static String text(String name) {
-    Optional<ConsoleFiles.File> file = ConsoleFiles.at("/console/" + name);
-    assertTrue(file.isPresent(), name);
+  private static Set<String> paths() throws IOException {
+    try (Stream<Path> files = Files.walk(SOURCES)) {
+      return files
+          .filter(Files::isRegularFile)
+          .map(file -> "/console/" + SOURCES.relativize(file))
+          .collect(toCollection(TreeSet::new));
+    }
+  }
+
+  private static Path source(String path) {
+    return SOURCES.resolve(path.substring("/console/".length()));
+  }
+
+  private static String text(String path) {
+    Optional<ConsoleFiles.File> file = ConsoleFiles.at(path);
+    assertTrue(file.isPresent(), path);
     return file.get().text();
   }
 }

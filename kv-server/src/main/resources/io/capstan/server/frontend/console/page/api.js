@@ -13,13 +13,22 @@ const DEADLINE = '3s';
 /** Bounds the requests that one scan spends on pages that hold only deleted or expired rows. */
 const EMPTY_PAGES_MAX = 20;
 
+/** Returns the API's error as an exception. The shell shows those with a `code`, and reports others as bugs. */
+export function failure({code, message}) {
+  return Object.assign(new Error(message), {code});
+}
+
 /** Fetches a status document that needs no token. Throws on failure. */
 export async function getJson(path) {
-  const response = await fetch(path, {signal: AbortSignal.timeout(STATUS_TIMEOUT_MILLIS)});
-  if (!response.ok) {
-    throw new Error(`${path}: ${response.status}`);
+  try {
+    const response = await fetch(path, {signal: AbortSignal.timeout(STATUS_TIMEOUT_MILLIS)});
+    if (!response.ok) {
+      throw new Error(`HTTP ${response.status}`);
+    }
+    return await response.json();
+  } catch (cause) {
+    throw failure({code: 'UNAVAILABLE', message: `The request for ${path} failed: ${cause.message}`});
   }
-  return response.json();
 }
 
 /** The requests made on the user's behalf. A failure is returned as `error`, in the API's format. */
@@ -68,6 +77,11 @@ export class Api {
     return this.#json(`${PLAYGROUND}/links`, {
       method: 'POST', headers: {'Content-Type': 'application/json'}, body: JSON.stringify({action, node}),
     });
+  }
+
+  /** Fetches a JSON document with the user's token. */
+  get(path) {
+    return this.#json(path);
   }
 
   async #json(path, request = {}) {

@@ -1,104 +1,196 @@
-// Polls the node for the cluster's status and updates each section of the page.
+// The shell: shows the view that the address names, and polls the node for it.
 
-import {getJson} from './api.js';
-import {Chart} from './charts.js';
-import {DataSections} from './data.js';
-import {Colors, each, html, show, showName} from './dom.js';
-import {KeyspaceTable} from './keyspaces.js';
-import {showDisconnected, showOverview} from './overview.js';
-import {Ring} from './ring.js';
-import {showNodes, showRegions, showShards} from './tables.js';
-import {Traffic} from './traffic.js';
+import {App} from './app.js';
+import {html, set, show} from './dom.js';
+import {clock} from './format.js';
+import {healthOf, isMinority, reachOf} from './health.js';
+import {currentRoute, link} from './routes.js';
+import {VIEWS} from './views.js';
 
 const PAUSE_MILLIS = 1500;
 
-const find = selector => document.querySelector(selector);
-const seconds = () => performance.now() / 1000;
+const SETTINGS = {api: 'http-api=true or playground=true', on: 'playground=true'};
 
-const nodeColors = new Colors(false);
-const keyspaceColors = new Colors(true);
-const ring = new Ring(find('#ring'), find('#slice'), find('#holders'), nodeColors);
-const throughput = new Chart(find('#throughput'), 'Requests per second', rate);
-const latency = new Chart(find('#latency'), 'Latency, 99th percentile', duration);
-const keyspaceTable = new KeyspaceTable(find('#keyspaces'), keyspaceColors);
-const traffic = new Traffic();
-const data = new DataSections(nodeColors);
-let lastResponse = new Date();
-let caughtUp = false;
+const find = selector => document.querySelector(selector);
+
+const app = new App();
+const instances = new Map();
+const refreshing = new Set();
+let lastResponse = Date.now();
+let signInRequested = false;
+
+/** The view that is visible and has been opened with the current address, or null. */
+let opened = null;
 
 async function poll() {
   if (document.hidden) {
-    caughtUp = false;
     document.addEventListener('visibilitychange', poll, {once: true});
     return;
   }
+  await update().finally(() => setTimeout(poll, PAUSE_MILLIS));
+}
+
+async function update() {
   try {
-    if (!caughtUp) {
-      recordTraffic((await getJson('/api/requests')).nodes);
-      caughtUp = true;
-    }
-    const cluster = await getJson('/api/cluster');
-    update(cluster);
-    lastResponse = new Date();
-    find('main').classList.remove('stale');
-    await Promise.all([data.refresh(cluster), keyspaceTable.refresh(cluster.epoch)]);
-    showTraffic(traffic.series(seconds()).filter(({name}) => keyspaceTable.titleOf(name)));
+    await app.refresh();
   } catch (failure) {
     console.warn(failure);
-    showDisconnected(find('#overview'), lastResponse);
+    showHealth({tone: 'bad', title: 'Disconnected', detail: ''});
+    showConnection('bad', `This node has not responded since ${clock(lastResponse)}. The data shown is out of date.`
+      + ' Every other node serves this console too.');
     find('main').classList.add('stale');
+    return;
   }
-  setTimeout(poll, PAUSE_MILLIS);
-}
-
-function recordTraffic(nodes) {
-  nodes.forEach(node => traffic.add(node.id, node.requests ?? [], seconds()));
-}
-
-function update(cluster) {
-  document.title = cluster.alarms.length === 0
-    ? `${cluster.cluster_id} – Capstan`
-    : `(${cluster.alarms.length}) ${cluster.cluster_id} – Capstan`;
-  show(find('#cluster'), `Cluster ${cluster.cluster_id}, epoch ${cluster.epoch}.`);
-  show(find('#summary'), `Cluster as seen by ${cluster.answered_by}`);
-  cluster.nodes.forEach(node => nodeColors.of(node.id));
-  showOverview(find('#overview'), cluster, nodeColors);
-  showRegions(find('#regions'), cluster.region_links ?? []);
-  ring.update(cluster.slices, cluster.nodes, cluster.moves_left);
-  showNodes(find('#members tbody'), cluster.nodes, nodeColors);
-  showShards(find('#shards tbody'), cluster, nodeColors);
-  recordTraffic(cluster.nodes);
-}
-
-function showTraffic(keyspaces) {
-  const lines = values => keyspaces.map(keyspace => (
-    {color: keyspaceColors.of(keyspace.name), values: keyspace[values]}));
-  throughput.update(lines('rates'));
-  latency.update(lines('percentiles'));
-  each(find('#traffic tbody'), keyspaces, keyspaceRow, (line, keyspace) => {
-    const [name, requests, percentile] = line.children;
-    showName(name, keyspaceTable.titleOf(keyspace.name), keyspaceColors.of(keyspace.name));
-    show(requests, rate(keyspace.rates.at(-1)));
-    show(percentile, duration(keyspace.percentiles.at(-1)));
-  });
-}
-
-function keyspaceRow() {
-  const name = html('th');
-  name.scope = 'row';
-  return html('tr', '', name, html('td'), html('td'));
-}
-
-function rate(value) {
-  return value.toLocaleString('en', {maximumSignificantDigits: value < 100 ? 2 : 3});
-}
-
-function duration(value) {
-  if (value === null) {
-    return '–';
+  lastResponse = Date.now();
+  const {cluster} = app;
+  find('main').classList.remove('stale');
+  showHealth(healthOf(cluster));
+  showConnection(isMinority(cluster) ? 'bad' : 'warning', reachOf(cluster));
+  show(find('#cluster'), `Cluster ${cluster.cluster_id}, epoch ${cluster.epoch}`);
+  const paused = opened && isSelecting();
+  show(find('#summary'), paused ? 'Paused while text is selected' : `As seen by ${cluster.answered_by}`);
+  if (!paused) {
+    showView();
   }
-  const millis = value * 1000;
-  return millis < 1000 ? `${Number(millis.toPrecision(2))} ms` : `${Number(value.toPrecision(2))} s`;
 }
 
+function isSelecting() {
+  const selection = getSelection();
+  return !selection.isCollapsed && selection.containsNode(find(`#${opened.id}`), true);
+}
+
+function showHealth({tone, title, detail}) {
+  set(find('#health'), {class: `badge ${tone}`, title: detail, hidden: null});
+  show(find('#health'), title);
+}
+
+function showConnection(tone, text) {
+  set(find('#connection'), {class: `notice ${tone}`});
+  show(find('#connection'), text);
+}
+
+const isEnabled = view => !view.needs || Boolean(app.features[view.needs]);
+
+function showView() {
+  if (!app.cluster) {
+    return;
+  }
+  const route = currentRoute();
+  const view = VIEWS.find(({id}) => id === route.view);
+  const needsToken = Boolean(view?.token) && isEnabled(view) && app.locked;
+  const visible = view && isEnabled(view) && !needsToken ? view : null;
+  showFrame(view, visible);
+  find('#sign-in').hidden = !(needsToken || (signInRequested && app.locked));
+  find('#sign-in-open').hidden = !app.locked || needsToken;
+  find('#sign-out').hidden = !app.api.token;
+  if (visible) {
+    refresh(visible, route.parameters);
+  } else {
+    opened = null;
+  }
+}
+
+function showFrame(view, visible) {
+  const title = view?.title ?? 'Not found';
+  const {alarms, cluster_id: id} = app.cluster;
+  show(find('#title'), title);
+  document.title = `${alarms.length > 0 ? `(${alarms.length}) ` : ''}${title} – ${id} – Capstan`;
+  for (const each of VIEWS) {
+    find(`#${each.id}`).hidden = each !== visible;
+    set(find(`nav [href="${link(each.id)}"]`), {hidden: isEnabled(each) ? null : '', 'aria-current': each === view ? 'page' : null});
+  }
+  const disabled = view && !isEnabled(view) ? `This view needs a node that was started with ${SETTINGS[view.needs]}.` : '';
+  show(find('#unavailable'), view ? disabled : 'The console has no view at this address.');
+}
+
+/** Opens the view if necessary, and refreshes it unless its last refresh is still running. */
+async function refresh(view, parameters) {
+  if (!instances.has(view)) {
+    instances.set(view, new view.View(find(`#${view.id}`), app));
+  }
+  if (opened !== view) {
+    opened = view;
+    instances.get(view).open?.(parameters);
+  }
+  if (refreshing.has(view)) {
+    return;
+  }
+  refreshing.add(view);
+  try {
+    await instances.get(view).refresh(app.cluster);
+    showProblem(view, '');
+  } catch (failure) {
+    if (failure.code === 'UNAUTHENTICATED' && app.api.token) {
+      signOut();
+    }
+    showProblem(view, `This view could not be updated. ${failure.message}`);
+    if (!failure.code) {
+      reportError(failure);
+    }
+  } finally {
+    refreshing.delete(view);
+  }
+}
+
+function showProblem(view, text) {
+  if (view === opened) {
+    show(find('#problem'), text);
+  }
+}
+
+/** Reloads the page, which discards the token together with everything that was read with it. */
+function signOut() {
+  location.reload();
+}
+
+function buildNavigation() {
+  for (const group of new Set(VIEWS.map(view => view.group))) {
+    const links = VIEWS.filter(view => view.group === group).map(view => {
+      const anchor = html('a', '', view.title);
+      set(anchor, {href: link(view.id), hidden: view.needs ? '' : null});
+      return anchor;
+    });
+    find('nav').append(html('p', '', group), ...links);
+  }
+}
+
+addEventListener('hashchange', () => {
+  const moved = currentRoute().view !== opened?.id;
+  opened = null;
+  show(find('#problem'), '');
+  showView();
+  if (moved) {
+    find('#title').focus();
+    scrollTo(0, 0);
+    find('nav [aria-current]')?.scrollIntoView({block: 'nearest', inline: 'center'});
+  }
+});
+
+find('#skip').addEventListener('click', event => {
+  event.preventDefault();
+  find('#title').focus();
+});
+
+find('#sign-in-open').addEventListener('click', () => {
+  signInRequested = !signInRequested;
+  showView();
+  find('[name=token]').focus();
+});
+
+find('#sign-in').addEventListener('submit', async event => {
+  event.preventDefault();
+  const token = event.target.elements.token.value.trim();
+  event.target.reset();
+  const error = await app.signIn(token);
+  show(find('#access-error'), error ? `${error.code}: ${error.message}` : '');
+  if (!error) {
+    opened = null;
+    showView();
+    find('#title').focus();
+  }
+});
+
+find('#sign-out').addEventListener('click', signOut);
+
+buildNavigation();
 poll();

@@ -1,8 +1,7 @@
 // DOM helpers. Data from the cluster is always inserted as text, never as markup.
 
 const SVG = 'http://www.w3.org/2000/svg';
-const COLORS = 30;
-const BACKWARDS_FROM = 9;
+const COLORS = 16;
 
 /** Creates an HTML element with the given class and children. */
 export function html(tag, className, ...content) {
@@ -76,19 +75,12 @@ export function showOptions(select, choices) {
 /** An assignment of colors to names that is stable while the page is open. */
 export class Colors {
   #given = new Map();
-  #backwards;
 
-  constructor(backwards) {
-    this.#backwards = backwards;
-  }
-
-  /** Returns the CSS class of the name's color. */
+  /** Returns the CSS class that sets `--color` to the name's color. */
   of(name) {
     if (!this.#given.has(name)) {
       this.#given.set(name, this.#given.size % COLORS);
     }
-    const number = this.#given.get(name);
-    const backwards = this.#backwards && number <= BACKWARDS_FROM;
-    return `color-${backwards ? BACKWARDS_FROM - number : number}`;
+    return `color-${this.#given.get(name)}`;
   }
 }

@@ -9,7 +9,7 @@ const LISTED_LENGTH_MAX = 160;
 
 export class KeyBrowser {
   #section;
-  #api;
+  #app;
   #fields;
   #value;
   #keyspaces = [];
@@ -24,9 +24,9 @@ export class KeyBrowser {
   /** Identifies the latest request. Responses to earlier ones are discarded. */
   #latest = 0;
 
-  constructor(section, api) {
+  constructor(section, app) {
     this.#section = section;
-    this.#api = api;
+    this.#app = app;
     this.#fields = this.#find('form').elements;
     this.#value = new ValueView(this.#find('#value'));
     this.#find('form').addEventListener('submit', event => {
@@ -43,8 +43,9 @@ export class KeyBrowser {
     return this.#section.querySelector(selector);
   }
 
-  /** Offers these keyspaces, and lists the first one unless the current one is among them. */
-  update(keyspaces) {
+  /** Offers the keyspaces, and lists the first one unless the current one is among them. */
+  async refresh() {
+    const keyspaces = await this.#app.readableKeyspaces();
     this.#keyspaces = keyspaces;
     showOptions(this.#fields.keyspace, keyspaces.map(({name}) => [name, name]));
     this.#find('fieldset').disabled = keyspaces.length === 0;
@@ -57,9 +58,9 @@ export class KeyBrowser {
     }
   }
 
-  /** Lists the current page again if it belongs to this keyspace. */
-  reload(keyspace) {
-    if (this.#query?.keyspace === keyspace) {
+  /** Lists the current page again when the user returns to the view. */
+  open() {
+    if (this.#query) {
       this.#list(this.#pages);
     }
   }
@@ -79,7 +80,7 @@ export class KeyBrowser {
   /** Scans, and passes the page to `consumer` unless a newer request has started. */
   async #scan(parameters, consumer) {
     const request = ++this.#latest;
-    const page = await this.#api.scan({...this.#query, ...parameters});
+    const page = await this.#app.api.scan({...this.#query, ...parameters});
     if (request === this.#latest) {
       consumer(page);
     }

@@ -2,15 +2,14 @@
 
 import {getJson} from './api.js';
 import {each, show, showName} from './dom.js';
-import {bytes, row, titlesOf} from './tables.js';
+import {bytes, count, period} from './format.js';
+import {row, titlesOf} from './tables.js';
 
 const REFRESH_MILLIS = 10_000;
 const TIME_UNITS = [['d', 86_400_000], ['h', 3_600_000], ['min', 60_000], ['s', 1000], ['ms', 1]];
 
-const count = number => number.toLocaleString('en');
-
 // The formats of the types of options. Other types are shown as they are.
-const FORMATS = {count, bytes, size: bytes, millis: duration, period: duration};
+const FORMATS = {count, bytes, size: bytes, millis: period, period};
 
 export class KeyspaceTable {
   #section;
@@ -19,13 +18,13 @@ export class KeyspaceTable {
   #epoch = null;
   #fetched = 0;
 
-  constructor(section, colors) {
+  constructor(section, {colors}) {
     this.#section = section;
     this.#colors = colors;
   }
 
   /** Reloads the table if the metadata has changed or the sizes are old. */
-  async refresh(epoch) {
+  async refresh({epoch}) {
     if (epoch === this.#epoch && performance.now() - this.#fetched < REFRESH_MILLIS) {
       return;
     }
@@ -53,7 +52,7 @@ export class KeyspaceTable {
     keyspaces.sort((a, b) => a.name.localeCompare(b.name, 'en'));
     each(body, keyspaces, () => row(titles), (line, keyspace) => {
       const [name, mode, level, options, size, reclaimable] = line.children;
-      showName(name, keyspace.name, this.#colors.of(keyspace.name));
+      show(name, keyspace.name);
       show(mode, keyspace.mode.toUpperCase());
       show(level, keyspace.default_level);
       show(options, optionsOf(keyspace));

@@ -21,18 +21,18 @@ export class Playground {
   #picture;
   #form;
   #api;
-  #onWrite;
+  #app;
   #links;
   #features = null;
   #nodes = [];
   #session = '';
   #answers = [];
 
-  /** Creates the playground, which calls `onWrite` with the keyspace after each put or delete. */
-  constructor(section, api, colors, onWrite) {
+  constructor(section, app) {
+    const {api, colors} = app;
     this.#section = section;
     this.#api = api;
-    this.#onWrite = onWrite;
+    this.#app = app;
     this.#links = new Links(this.#find('#links'), this.#find('#situation'), api, colors);
     this.#colors = colors;
     this.#picture = new Picture(this.#find('#picture'), colors);
@@ -58,17 +58,11 @@ export class Playground {
     return this.#section.querySelector(selector);
   }
 
-  /** Applies the response of /api/playground. `locked` means that the user has yet to sign in. */
-  async refresh(features, nodes, locked) {
-    this.#features = features;
-    this.#nodes = nodes;
+  async refresh(cluster) {
+    this.#features = this.#app.features;
+    this.#nodes = cluster.nodes.map(node => node.id);
     this.#showChoices();
-    this.#form.firstElementChild.disabled = locked;
-    if (locked) {
-      show(this.#find('#situation'), 'Sign in above to use the playground.');
-    } else {
-      await this.#links.refresh(features, nodes);
-    }
+    await this.#links.refresh(this.#features, this.#nodes);
   }
 
   #showChoices() {
@@ -114,9 +108,6 @@ export class Playground {
       this.#add(answer);
     }
     set(this.#section, {'aria-busy': null});
-    if (verb !== 'get') {
-      this.#onWrite(request.keyspace);
-    }
   }
 
   /** Queries each node without advancing the session, which would make lagging nodes reject reads. */

@@ -19,11 +19,10 @@ export class Ring {
   #chosen = -1;
   #node = null;
 
-  /** Takes the elements for the ring, the description of the selected slice, and the legend. */
-  constructor(parent, readout, holders, colors) {
-    this.#colors = colors;
-    this.#readout = readout;
-    this.#holders = holders;
+  constructor(section, app) {
+    this.#colors = app.colors;
+    this.#readout = section.querySelector('#slice');
+    this.#holders = section.querySelector('#holders');
     this.middle = svg('text', {class: 'middle', y: -2});
     this.below = svg('text', {class: 'below', y: 14});
     this.#svg.append(this.middle, this.below);
@@ -36,10 +35,10 @@ export class Ring {
         }
       });
     }
-    parent.append(this.#svg);
+    section.querySelector('#circle').append(this.#svg);
   }
 
-  update(slices, nodes, movesLeft) {
+  refresh({slices, nodes, moves_left: movesLeft}) {
     if (this.#slices.length !== slices.length) {
       this.#build(slices.length);
     }

@@ -1,8 +1,7 @@
 // The tables of nodes and of shards.
 
 import {each, html, set, show, showName} from './dom.js';
-
-const UNITS = ['bytes', 'KiB', 'MiB', 'GiB', 'TiB', 'PiB'];
+import {bytes} from './format.js';
 
 /** Renders one row per node. */
 export function showNodes(body, nodes, colors) {
@@ -139,14 +138,4 @@ export function row(titles) {
     return cell;
   });
   return html('tr', '', ...cells);
-}
-
-/** Formats a size in human-readable units. */
-export function bytes(count) {
-  if (count === 1) {
-    return '1 byte';
-  }
-  const unit = count < 1 ? 0 : Math.min(UNITS.length - 1, Math.floor(Math.log2(count) / 10));
-  const value = count / 1024 ** unit;
-  return `${value.toFixed(unit === 0 || value >= 100 ? 0 : 1)} ${UNITS[unit]}`;
 }

@@ -2,8 +2,8 @@
 
 import {decode, escapeBytes, hexDump, truncate} from './bytes.js';
 import {html, set, show} from './dom.js';
+import {bytes} from './format.js';
 import {formatJson} from './json.js';
-import {bytes} from './tables.js';
 
 /** Laying out a whole large value would freeze the page. */
 const PREVIEW_BYTES = 16 * 1024;
