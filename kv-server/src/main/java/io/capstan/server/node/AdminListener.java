@@ -10,6 +10,7 @@ import io.capstan.server.frontend.console.AdminHttp;
 import io.capstan.server.frontend.console.AdminPages;
 import io.capstan.server.frontend.console.CanStopRoute;
 import io.capstan.server.frontend.console.ConsoleApi;
+import io.capstan.server.frontend.console.RingApi;
 import io.capstan.server.frontend.console.playground.Playground;
 import io.capstan.server.frontend.grpc.ClusterDiscovery;
 import io.capstan.server.frontend.grpc.KeyspaceChanges;
@@ -20,10 +21,12 @@ import io.capstan.server.security.UserAccounts;
 import io.capstan.stopping.StopSurvey;
 import io.capstan.v1.GetClusterResponse;
 import io.capstan.v1.GetNodeStatusRequest;
+import io.capstan.v1.GetNodeStatusResponse;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -76,6 +79,7 @@ record AdminListener(AdminHttp http) implements AutoCloseable {
         components.liveness::notLive,
         components.management.health()::notReady,
         new CanStopRoute(components.self.getId(), stopSurvey(components)::check),
+        new RingApi(components.self.getId(), components.view, probe(components), workers, ticker),
         new ConsoleApi(
             components.self.getId(),
             components.view,
@@ -105,9 +109,7 @@ record AdminListener(AdminHttp http) implements AutoCloseable {
   /** Uses this node's own metadata, because a read through the leader would write to its log. */
   private static StopSurvey stopSurvey(NodeComponents components) {
     String self = components.self.getId();
-    NodeStatus local = components.management.status();
     Executor workers = components.threads.workers();
-    var probe = GetNodeStatusRequest.newBuilder().setProbe(true).build();
     Supplier<CompletionStage<GetClusterResponse>> cluster =
         () ->
             supplyAsync(
@@ -115,14 +117,17 @@ record AdminListener(AdminHttp http) implements AutoCloseable {
                     ClusterDiscovery.describe(
                         self, components.view.get(), shard -> "", node -> node),
                 workers);
-    return new StopSurvey(
-        cluster,
-        cluster,
-        node ->
-            node.equals(self)
-                ? local.probe(probe, workers)
-                : components.cluster.peers().nodeStatus(node, probe),
-        components.seams.timers());
+    return new StopSurvey(cluster, cluster, probe(components), components.seams.timers());
+  }
+
+  private static Function<String, CompletionStage<GetNodeStatusResponse>> probe(
+      NodeComponents components) {
+    NodeStatus local = components.management.status();
+    var probe = GetNodeStatusRequest.newBuilder().setProbe(true).build();
+    return node ->
+        node.equals(components.self.getId())
+            ? local.probe(probe, components.threads.workers())
+            : components.cluster.peers().nodeStatus(node, probe);
   }
 
   /** Waits for the HTTP requests in flight, which may need the gRPC port to complete. */

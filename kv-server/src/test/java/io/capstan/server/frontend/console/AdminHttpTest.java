@@ -52,6 +52,7 @@ class AdminHttpTest {
           () -> notLive,
           () -> notReady,
           new CanStopRoute("n1", nodes -> new CompletableFuture<>()),
+          ring(),
           console(),
           Playgrounds.on(),
           new Playgrounds().api());
@@ -137,6 +138,7 @@ class AdminHttpTest {
             Optional::empty,
             Optional::empty,
             new CanStopRoute("n1", nodes -> new CompletableFuture<>()),
+            ring(),
             console(),
             Playgrounds.off(),
             new Playgrounds().api());
@@ -200,6 +202,7 @@ class AdminHttpTest {
             Optional::empty,
             Optional::empty,
             new CanStopRoute("n1", nodes -> new CompletableFuture<>()),
+            ring(),
             console(),
             Playgrounds.on(),
             new Playgrounds().api());
@@ -242,6 +245,12 @@ class AdminHttpTest {
             .build();
     String body = client.send(post, BodyHandlers.ofString()).body();
     assertTrue(body.contains("more than 65536 bytes"), body);
+  }
+
+  private static RingApi ring() {
+    var unformed = new ClusterState(ClusterMetadata.getDefaultInstance());
+    return new RingApi(
+        "n1", () -> unformed, node -> new CompletableFuture<>(), Runnable::run, () -> 0);
   }
 
   private ConsoleApi console() {

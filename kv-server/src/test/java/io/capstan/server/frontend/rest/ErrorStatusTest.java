@@ -21,6 +21,7 @@ import io.capstan.server.frontend.console.AdminHttp;
 import io.capstan.server.frontend.console.AdminPages;
 import io.capstan.server.frontend.console.CanStopRoute;
 import io.capstan.server.frontend.console.ConsoleApi;
+import io.capstan.server.frontend.console.RingApi;
 import io.capstan.server.frontend.console.playground.Playgrounds;
 import io.capstan.server.frontend.rest.ApiClient.Reply;
 import io.capstan.server.frontend.rest.call.Backend;
@@ -258,6 +259,8 @@ class ErrorStatusTest implements LocalOperations {
             Optional::empty,
             Optional::empty,
             new CanStopRoute("n1", nodes -> new CompletableFuture<>()),
+            new RingApi(
+                "n1", backend.cluster(), node -> new CompletableFuture<>(), Runnable::run, () -> 0),
             console,
             Playgrounds.off(),
             new RestApi(config, backend, new LeaderlessMetadata()));
