@@ -22,6 +22,7 @@ import org.junit.jupiter.api.Test;
 class ArchitectureTest extends ModuleRules {
   private static final String[] PURE = {
     "io.capstan.ring",
+    "io.capstan.diagnosis",
     "io.capstan.version",
     "io.capstan.watch",
     "io.capstan.consumer",

@@ -42,7 +42,7 @@ public final class PeerClocks implements AutoCloseable {
   private static final long AGREEMENT_MILLIS = 100;
 
   /** The time after which a member counts as silent: an idle interval and a lost poll. */
-  private static final long SILENCE_MILLIS = 7_000;
+  public static final long SILENCE_MILLIS = 7_000;
 
   /**
    * The round trip above which a first poll is repeated in the next round, because it includes the
@@ -129,9 +129,15 @@ public final class PeerClocks implements AutoCloseable {
 
   /** Returns true if a member has answered a poll in the last few seconds. */
   public boolean isResponding(String node) {
+    return silenceMillis(node).orElse(Long.MAX_VALUE) < SILENCE_MILLIS;
+  }
+
+  /** Returns the time since a member last answered a poll, or empty if it never has. */
+  public OptionalLong silenceMillis(String node) {
     Reading reading = readings.get(node);
-    return reading != null
-        && TimeUnit.NANOSECONDS.toMillis(ticker.nanos() - reading.answeredNanos) < SILENCE_MILLIS;
+    return reading == null
+        ? OptionalLong.empty()
+        : OptionalLong.of(TimeUnit.NANOSECONDS.toMillis(ticker.nanos() - reading.answeredNanos));
   }
 
   /** Sets the listener that is called when a member's clock becomes known. It must not block. */
@@ -214,6 +220,11 @@ public final class PeerClocks implements AutoCloseable {
   /** Returns the local time and its offset from the majority of clocks. */
   public Compared compared() {
     recordUse();
+    return peek();
+  }
+
+  /** Like {@link #compared}, but does not make the polls more frequent. */
+  public Compared peek() {
     Now now = new Now(ticker.nanos(), clock.millis(), ticker.nanos());
     List<Long> nearestFirst = new ArrayList<>();
     long readAgo = 0;

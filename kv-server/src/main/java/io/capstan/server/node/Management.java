@@ -50,6 +50,7 @@ record Management(HealthChecks health, NodeStatus status, NodeAdministration adm
             health,
             replicas(components),
             usage,
+            components.monitoring.activity(),
             regions(components),
             components.bulk.operations(),
             components.resharding.policy()::status,

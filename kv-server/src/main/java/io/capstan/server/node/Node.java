@@ -114,6 +114,7 @@ public final class Node implements AutoCloseable {
             components.requests::sampleIfDue,
             components.connections::refresh)
         .forEach(components.threads.membership()::execute);
+    components.threads.readiness().execute(components.monitoring::sample);
     components.threads.purging().execute(components.strong.purges()::run);
     components
         .threads

@@ -76,6 +76,7 @@ final class NodeComponents {
   final Access access;
   final Readiness readiness;
   final LivenessCheck liveness;
+  final Monitoring monitoring;
   final Management management;
 
   /**
@@ -166,6 +167,7 @@ final class NodeComponents {
     // These come last, because they read the other fields.
     loads = Loads.of(this);
     recovery = OnlineRecovery.of(this);
+    monitoring = new Monitoring(this);
     management = Management.of(this);
     watch();
   }

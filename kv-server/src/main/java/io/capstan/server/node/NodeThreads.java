@@ -22,7 +22,8 @@ import java.util.concurrent.TimeUnit;
  * @param timer runs short tasks only
  * @param diskSpace measures the free space, which can hang with the disk
  * @param membership applies metadata changes and runs housekeeping, one task at a time
- * @param readiness publishes readiness, also while housekeeping waits for the disk
+ * @param readiness publishes readiness and takes samples, also while housekeeping waits for the
+ *     disk
  * @param purging truncates Raft logs
  * @param compacting reclaims disk space in the row stores
  * @param moving moves shard replicas and leaders

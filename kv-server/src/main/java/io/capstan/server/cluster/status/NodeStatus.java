@@ -25,6 +25,7 @@ public final class NodeStatus implements LocalNode {
   private final HealthChecks health;
   private final ReplicaReport replicas;
   private final UsageReport usage;
+  private final RecentActivity activity;
   private final RegionReport regions;
   private final LongOperations operations;
   private final Supplier<String> shardPolicy;
@@ -40,6 +41,7 @@ public final class NodeStatus implements LocalNode {
       HealthChecks health,
       ReplicaReport replicas,
       UsageReport usage,
+      RecentActivity activity,
       RegionReport regions,
       LongOperations operations,
       Supplier<String> shardPolicy,
@@ -52,6 +54,7 @@ public final class NodeStatus implements LocalNode {
     this.health = health;
     this.replicas = replicas;
     this.usage = usage;
+    this.activity = activity;
     this.regions = regions;
     this.operations = operations;
     this.shardPolicy = shardPolicy;
@@ -101,6 +104,7 @@ public final class NodeStatus implements LocalNode {
     health.addTo(status);
     usage.addTo(status, request);
     replicas.addTo(status, request.getProbe());
+    activity.addTo(status, request);
     regions.addTo(status);
     return status.build();
   }

@@ -169,6 +169,7 @@ public final class RequestAccounting {
       metrics.requestsDone(
           SnapshotRequests.reportedKind(request.operation()),
           request.header().getLevel(),
+          request.header().getQuorum(),
           label,
           nowNanos - beganNanos,
           count);

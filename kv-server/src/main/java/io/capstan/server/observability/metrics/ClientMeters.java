@@ -69,7 +69,7 @@ public final class ClientMeters {
     ClientOutcome outcome = ClientOutcome.of(frontEnd, header, failure);
     counter(frontEnd, labels.of(keyspace), outcome, failure).increment(count);
     if (failure != null && outcome != ClientOutcome.REDIRECTED) {
-      operations.of(operation, header.getLevel(), keyspace).failed(failure, count);
+      operations.of(operation, header.getLevel(), keyspace).failed(failure, outcome, count);
     }
   }
 

@@ -622,6 +622,28 @@ public enum Metric {
       Labels.BUILD,
       "always 1; the labels identify the build that the node runs"),
 
+  PROCESS_CPU(
+      "capstan_process_cpu_seconds_total",
+      Kind.COUNTER,
+      Labels.NONE,
+      "CPU time that the node has used"),
+  PROCESS_CPUS(
+      "capstan_process_available_cpus", Kind.GAUGE, Labels.NONE, "CPUs that the node may use"),
+  PROCESS_RESIDENT(
+      "capstan_process_resident_bytes",
+      Kind.GAUGE,
+      Labels.NONE,
+      "resident memory of the node, including RocksDB's; NaN except on Linux"),
+  MACHINE_CPU(
+      "capstan_machine_cpu_ratio",
+      Kind.GAUGE,
+      Labels.NONE,
+      "share of the machine's CPUs, or of the container's quota, that all processes used in the last 5 s"),
+  HEAP_LIVE(
+      "capstan_jvm_heap_live_bytes",
+      Kind.GAUGE,
+      Labels.NONE,
+      "heap memory that was still in use after the latest garbage collection"),
   JVM_HEAP_USED("capstan_jvm_heap_used_bytes", Kind.GAUGE, Labels.NONE, "used heap memory"),
   JVM_HEAP_MAX("capstan_jvm_heap_max_bytes", Kind.GAUGE, Labels.NONE, "maximum heap size"),
   JVM_DIRECT_USED(

@@ -1,9 +1,11 @@
 package io.capstan.server.observability.metrics;
 
 import io.capstan.runtime.BuildInfo;
+import io.capstan.runtime.Ticker;
 import io.capstan.server.observability.metrics.Metric.Kind;
 import io.capstan.v1.Level;
 import io.capstan.v1.Operation.KindCase;
+import io.capstan.v1.Quorum;
 import io.capstan.v1.RequestTotals;
 import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.DistributionSummary;
@@ -77,11 +79,18 @@ public final class Metrics implements AutoCloseable {
    * @param keyspace an existing keyspace, or empty if the operation has none
    */
   public void requestsDone(
-      KindCase operation, Level level, String keyspace, long elapsedNanos, int count) {
-    RequestMeters.OfRequest meters = requests.of(operation, level, keyspace);
-    for (int i = 0; i < count; i++) {
-      meters.done(elapsedNanos);
-    }
+      KindCase operation,
+      Level level,
+      Quorum quorum,
+      String keyspace,
+      long elapsedNanos,
+      int count) {
+    requests.done(new RequestKind(operation, level, quorum, keyspace), elapsedNanos, count);
+  }
+
+  /** Creates the window of recent latencies. Call once, because it consumes the counts. */
+  public LatencyWindow newLatencyWindow(Ticker ticker) {
+    return new LatencyWindow(requests, ticker);
   }
 
   /** Creates the counters of client requests, which label only the keyspaces that exist. */
@@ -114,6 +123,14 @@ public final class Metrics implements AutoCloseable {
 
   public void storeSynced(long nanos) {
     storeSyncs.record(nanos, TimeUnit.NANOSECONDS);
+  }
+
+  public SyncTotals raftSyncs() {
+    return SyncTotals.of(raftSyncs);
+  }
+
+  public SyncTotals storeSyncs() {
+    return SyncTotals.of(storeSyncs);
   }
 
   public void peerHelloFailed() {

@@ -3,6 +3,7 @@ package io.capstan.server.observability.metrics;
 import io.capstan.error.Failure;
 import io.capstan.v1.Level;
 import io.capstan.v1.Operation.KindCase;
+import io.capstan.v1.OperationLatency;
 import io.capstan.v1.RequestTotals;
 import io.capstan.v1.RequestsWithin;
 import io.micrometer.core.instrument.Counter;
@@ -12,12 +13,14 @@ import io.micrometer.core.instrument.Timer;
 import io.micrometer.core.instrument.distribution.CountAtBucket;
 import io.micrometer.core.instrument.distribution.HistogramSnapshot;
 import java.time.Duration;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.LongAdder;
 
 /** The request meters, by operation, level and keyspace, created on first use. Thread-safe. */
 final class RequestMeters {
@@ -46,9 +49,13 @@ final class RequestMeters {
     }
   }
 
+  /** The shared meters of one kind of request, and its own recent latencies. */
+  private record Series(OfRequest meters, LatencyHistogram recent) {}
+
   private final MeterRegistry registry;
   private final KeyspaceLabels labels;
   private final Map<Request, OfRequest> meters = new ConcurrentHashMap<>();
+  private final Map<RequestKind, Series> active = new ConcurrentHashMap<>();
 
   RequestMeters(MeterRegistry registry, KeyspaceLabels labels) {
     this.registry = registry;
@@ -59,6 +66,37 @@ final class RequestMeters {
     Request request = new Request(operation, level, labels.of(keyspace));
     OfRequest existing = meters.get(request);
     return existing == null ? meters.computeIfAbsent(request, this::register) : existing;
+  }
+
+  /** Records {@code count} requests that took the same time. */
+  void done(RequestKind kind, long elapsedNanos, int count) {
+    Series series = active.get(kind);
+    if (series == null) {
+      OfRequest shared = of(kind.operation(), kind.level(), kind.keyspace());
+      series = active.computeIfAbsent(kind, unused -> new Series(shared, new LatencyHistogram()));
+    }
+    series.recent().add(elapsedNanos, count);
+    for (int i = 0; i < count; i++) {
+      series.meters().done(elapsedNanos);
+    }
+  }
+
+  /**
+   * Returns the latencies since they were last cleared. Clearing also forgets the idle kinds. A
+   * request that races with that is missing from the latencies, but not from the metrics.
+   */
+  Map<RequestKind, OperationLatency> latencies(boolean clear) {
+    Map<RequestKind, OperationLatency> latencies = new HashMap<>();
+    active.forEach(
+        (kind, series) -> {
+          OperationLatency latency = series.recent().read(clear);
+          if (latency.getRequestsCount() > 0) {
+            latencies.put(kind, latency);
+          } else if (clear) {
+            active.remove(kind);
+          }
+        });
+    return latencies;
   }
 
   /** Returns the totals so far, by keyspace. */
@@ -82,6 +120,7 @@ final class RequestMeters {
     private final Timer duration;
     private final Counter refused;
     private final Counter unknown;
+    private final LongAdder errors = new LongAdder();
 
     private OfRequest(MeterRegistry registry, Tags tags) {
       duration =
@@ -94,17 +133,21 @@ final class RequestMeters {
       unknown = counter(registry, Metric.REQUEST_UNKNOWN, tags);
     }
 
-    void done(long elapsedNanos) {
+    private void done(long elapsedNanos) {
       duration.record(elapsedNanos, TimeUnit.NANOSECONDS);
     }
 
-    void failed(Failure failure, int count) {
+    void failed(Failure failure, ClientOutcome outcome, int count) {
+      if (outcome == ClientOutcome.FAILED) {
+        errors.add(count);
+      }
       (failure.definite() ? refused : unknown).increment(count);
     }
 
     private void addTo(RequestTotals.Builder totals) {
       HistogramSnapshot counted = duration.takeSnapshot();
       totals.setRequests(totals.getRequests() + counted.count());
+      totals.setErrors(totals.getErrors() + errors.sum());
       CountAtBucket[] buckets = counted.histogramCounts();
       for (int i = 0; i < buckets.length; i++) {
         if (totals.getWithinCount() == i) {
@@ -123,7 +166,7 @@ final class RequestMeters {
     }
   }
 
-  private static String labelOf(KindCase operation) {
+  static String labelOf(KindCase operation) {
     return operation == KindCase.KIND_NOT_SET ? NONE : operation.name().toLowerCase(Locale.ROOT);
   }
 

@@ -12,6 +12,7 @@ import io.capstan.server.observability.metrics.Metric.Kind;
 import io.capstan.v1.Level;
 import io.capstan.v1.Operation.KindCase;
 import io.capstan.v1.OperationHeader;
+import io.capstan.v1.Quorum;
 import io.capstan.v1.ReadStaleness;
 import io.capstan.v1.RequestTotals;
 import io.capstan.v1.RequestsWithin;
@@ -89,8 +90,10 @@ class MetricsTest {
 
   @Test
   void requestsAreCountedAndTimedByTheirLabels() {
-    metrics.requestsDone(KindCase.GET, Level.LEVEL_SESSION, "orders", 3_000_000, 1);
-    metrics.requestsDone(KindCase.GET, Level.LEVEL_SESSION, "orders", 3_000_000, 1);
+    metrics.requestsDone(
+        KindCase.GET, Level.LEVEL_SESSION, Quorum.QUORUM_UNSPECIFIED, "orders", 3_000_000, 1);
+    metrics.requestsDone(
+        KindCase.GET, Level.LEVEL_SESSION, Quorum.QUORUM_UNSPECIFIED, "orders", 3_000_000, 1);
     String labels = "{keyspace=\"orders\",level=\"session\",operation=\"get\"}";
     assertScraped("capstan_request_duration_seconds_count" + labels + " 2");
     assertScraped("capstan_request_duration_seconds_sum" + labels + " 0.006");
@@ -100,9 +103,12 @@ class MetricsTest {
 
   @Test
   void requestTotalsAreAggregatedByKeyspace() {
-    metrics.requestsDone(KindCase.GET, Level.LEVEL_SESSION, "orders", 3_000_000, 1);
-    metrics.requestsDone(KindCase.PUT, Level.LEVEL_UNSPECIFIED, "orders", 700_000_000, 1);
-    metrics.requestsDone(KindCase.PUT, Level.LEVEL_UNSPECIFIED, "", 60_000_000_000L, 1);
+    metrics.requestsDone(
+        KindCase.GET, Level.LEVEL_SESSION, Quorum.QUORUM_UNSPECIFIED, "orders", 3_000_000, 1);
+    metrics.requestsDone(
+        KindCase.PUT, Level.LEVEL_UNSPECIFIED, Quorum.QUORUM_UNSPECIFIED, "orders", 700_000_000, 1);
+    metrics.requestsDone(
+        KindCase.PUT, Level.LEVEL_UNSPECIFIED, Quorum.QUORUM_UNSPECIFIED, "", 60_000_000_000L, 1);
     List<RequestTotals> requests = metrics.requests();
     assertEquals(
         List.of("none", "orders"), requests.stream().map(RequestTotals::getKeyspace).toList());
@@ -161,9 +167,10 @@ class MetricsTest {
   @Test
   void keyspacesBeyondTheBoundShareOneLabel() {
     for (int i = 0; i < KeyspaceLabels.KEYSPACES_MAX + 10; i++) {
-      metrics.requestsDone(KindCase.GET, Level.LEVEL_STRONG, "k" + i, 1, 1);
+      metrics.requestsDone(
+          KindCase.GET, Level.LEVEL_STRONG, Quorum.QUORUM_UNSPECIFIED, "k" + i, 1, 1);
     }
-    metrics.requestsDone(KindCase.GET, Level.LEVEL_STRONG, "k0", 1, 1);
+    metrics.requestsDone(KindCase.GET, Level.LEVEL_STRONG, Quorum.QUORUM_UNSPECIFIED, "k0", 1, 1);
     String rest = "\",level=\"strong\",operation=\"get\"} ";
     assertScraped("_count{keyspace=\"k0" + rest + "2");
     assertScraped("_count{keyspace=\"k63" + rest + "1");
@@ -173,7 +180,8 @@ class MetricsTest {
 
   @Test
   void anOperationWithoutAKeyspaceIsLabelledNone() {
-    metrics.requestsDone(KindCase.OPEN_SESSION, Level.LEVEL_UNSPECIFIED, "", 1, 1);
+    metrics.requestsDone(
+        KindCase.OPEN_SESSION, Level.LEVEL_UNSPECIFIED, Quorum.QUORUM_UNSPECIFIED, "", 1, 1);
     assertScraped("{keyspace=\"none\",level=\"none\",operation=\"open_session\"} 1");
   }
 
@@ -212,7 +220,8 @@ class MetricsTest {
   }
 
   private void failPut(Failure failure) {
-    metrics.requestsDone(KindCase.PUT, Level.LEVEL_UNSPECIFIED, "orders", 1, 1);
+    metrics.requestsDone(
+        KindCase.PUT, Level.LEVEL_UNSPECIFIED, Quorum.QUORUM_UNSPECIFIED, "orders", 1, 1);
     metrics
         .newClientMeters("orders"::equals)
         .begin(FrontEnd.GRPC, ClientRequest.Kind.SHORT)
@@ -221,7 +230,8 @@ class MetricsTest {
   }
 
   private void touchEverything() {
-    metrics.requestsDone(KindCase.GET, Level.LEVEL_STRONG, "orders", 1_000, 1);
+    metrics.requestsDone(
+        KindCase.GET, Level.LEVEL_STRONG, Quorum.QUORUM_UNSPECIFIED, "orders", 1_000, 1);
     failPut(Failure.OVERLOADED);
     metrics.batchSubmitted(3, 1_000);
     metrics.readRoundDone(2);
@@ -230,6 +240,7 @@ class MetricsTest {
     metrics.count(Metric.RAFT_DIFFERENCES, () -> 1);
     metrics.count(Metric.RAFT_UNREADABLE, () -> 1);
     metrics.count(Metric.ACCESS_REFUSED, () -> 1);
+    metrics.count(Metric.PROCESS_CPU, () -> 1);
     metrics.count(Metric.COPIED, () -> 1);
     metrics.count(Metric.REQUEST_OVER_RATE, () -> 1);
     metrics.count(Metric.REQUEST_FORWARDED, () -> 1);
