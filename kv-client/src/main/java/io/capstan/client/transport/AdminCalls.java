@@ -34,6 +34,8 @@ import io.capstan.v1.ListUsersRequest;
 import io.capstan.v1.ListUsersResponse;
 import io.capstan.v1.MarkRequest;
 import io.capstan.v1.MarkResponse;
+import io.capstan.v1.OverrideSettingRequest;
+import io.capstan.v1.OverrideSettingResponse;
 import io.capstan.v1.RaiseVersionsRequest;
 import io.capstan.v1.ReadMergesRequest;
 import io.capstan.v1.ReadMergesResponse;
@@ -137,6 +139,16 @@ public final class AdminCalls {
   public CompletableFuture<HeldSnapshots> releaseSnapshot(String address, long id, Duration limit) {
     ReleaseSnapshotRequest request = ReleaseSnapshotRequest.newBuilder().setId(id).build();
     return call(stub(address, limit), AdminStub::releaseSnapshot, request);
+  }
+
+  public CompletableFuture<GetNodeStatusResponse> settings(String address, Duration limit) {
+    GetNodeStatusRequest request = GetNodeStatusRequest.newBuilder().setSettings(true).build();
+    return call(stub(address, limit), AdminStub::getNodeStatus, request);
+  }
+
+  public CompletableFuture<OverrideSettingResponse> overrideSetting(
+      String address, OverrideSettingRequest request, Duration limit) {
+    return call(stub(address, limit), AdminStub::overrideSetting, request);
   }
 
   public CompletableFuture<Keyspace> createKeyspace(

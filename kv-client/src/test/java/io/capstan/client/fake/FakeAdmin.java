@@ -30,6 +30,8 @@ import io.capstan.v1.ListConflictsResponse;
 import io.capstan.v1.ListSnapshotsRequest;
 import io.capstan.v1.MarkRequest;
 import io.capstan.v1.MarkResponse;
+import io.capstan.v1.OverrideSettingRequest;
+import io.capstan.v1.OverrideSettingResponse;
 import io.capstan.v1.ReadMergesRequest;
 import io.capstan.v1.ReadMergesResponse;
 import io.capstan.v1.ReadStaleness;
@@ -66,6 +68,7 @@ final class FakeAdmin extends AdminGrpc.AdminImplBase {
   private volatile boolean describesNothing;
   private volatile Duration describedAfter = Duration.ZERO;
   volatile @Nullable List<HeldSnapshot> snapshots;
+  volatile @Nullable FakeSettings settings;
   volatile Duration statusDelay = Duration.ZERO;
   volatile String shardPolicy = "";
 
@@ -188,6 +191,10 @@ final class FakeAdmin extends AdminGrpc.AdminImplBase {
             .setReady(true)
             .addAllStaleness(staleness)
             .setShardPolicyStatus(shardPolicy);
+    FakeSettings live = settings;
+    if (live != null && request.getSettings()) {
+      status.addAllSettings(live.list());
+    }
     KeyspaceSpace size = space;
     if (size != null) {
       status.getSpaceBuilder().addKeyspaces(size);
@@ -207,6 +214,17 @@ final class FakeAdmin extends AdminGrpc.AdminImplBase {
       super.compact(request, response);
     } else {
       answer(() -> compaction(size).setRunning(true).build(), response);
+    }
+  }
+
+  @Override
+  public void overrideSetting(
+      OverrideSettingRequest request, StreamObserver<OverrideSettingResponse> response) {
+    FakeSettings live = settings;
+    if (live == null) {
+      super.overrideSetting(request, response);
+    } else {
+      answer(() -> live.override(request), response);
     }
   }
 

@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 import io.capstan.error.Failure;
 import io.capstan.session.SessionToken;
 import io.capstan.v1.Conflict;
+import io.capstan.v1.EffectiveSetting;
 import io.capstan.v1.Error;
 import io.capstan.v1.HeldSnapshot;
 import io.capstan.v1.KeyValueGrpc;
@@ -175,6 +176,11 @@ public final class FakeNode {
   /** Sets the held snapshots. Until then, the node lacks their methods, as release 4 does. */
   public void holds(HeldSnapshot... snapshots) {
     admin.snapshots = List.of(snapshots);
+  }
+
+  /** Sets the configured settings. Until then, the node reports none, as release 4 does. */
+  public void hasSettings(EffectiveSetting... settings) {
+    admin.settings = new FakeSettings(List.of(settings));
   }
 
   public void reportsShardPolicy(String status) {

@@ -5,7 +5,12 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 
-/** The validated configuration of one node, read once at startup. Immutable. */
+/**
+ * The validated configuration of one node, read once at startup. Immutable.
+ *
+ * @param values all settings with their origins, on top of which {@link LiveSettings} overrides
+ *     some
+ */
 public record ServerConfig(
     NodeConfig node,
     ClusterConfig cluster,
@@ -21,7 +26,8 @@ public record ServerConfig(
     Timeouts timeouts,
     LogConfig log,
     TraceConfig trace,
-    EtcdConfig etcd) {
+    EtcdConfig etcd,
+    Values values) {
 
   /**
    * Creates a configuration from literal flags alone, for a node that is embedded in a program. A
@@ -62,6 +68,7 @@ public record ServerConfig(
         Timeouts.of(values),
         LogConfig.of(values),
         TraceConfig.of(values),
-        EtcdConfig.of(values));
+        EtcdConfig.of(values),
+        values);
   }
 }

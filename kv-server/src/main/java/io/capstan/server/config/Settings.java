@@ -2,8 +2,11 @@ package io.capstan.server.config;
 
 import static java.util.stream.Collectors.toUnmodifiableMap;
 
+import io.capstan.util.SettingText;
+import io.capstan.util.Spelling;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.function.Function;
 import java.util.stream.Stream;
 
@@ -28,6 +31,14 @@ public final class Settings {
           TraceConfig.SECTION,
           EtcdConfig.SECTION);
 
+  /** The settings that {@link LiveSettings} can override without a restart. */
+  static final List<Setting<?>> LIVE =
+      List.of(
+          LogConfig.LEVEL,
+          LogConfig.SLOW_REQUESTS,
+          StorageConfig.BACKGROUND_RATE,
+          EventualConfig.REPAIR_RATE);
+
   private static final Map<String, Setting<?>> BY_KEY =
       all().collect(toUnmodifiableMap(Setting::key, Function.identity()));
 
@@ -39,6 +50,16 @@ public final class Settings {
 
   public static Stream<Relation<?>> relations() {
     return SECTIONS.stream().flatMap(section -> section.relations().stream());
+  }
+
+  public static boolean isLive(String name) {
+    String key = SettingText.canonicalKey(name);
+    return LIVE.stream().anyMatch(setting -> setting.key().equals(key));
+  }
+
+  /** Returns a question that names the key closest to an unknown one. */
+  static Optional<String> suggestion(String key) {
+    return Spelling.nearest(key, BY_KEY.keySet()).map(near -> "did you mean " + near + "?");
   }
 
   static Map<String, Setting<?>> byKey() {

@@ -1,7 +1,6 @@
 package io.capstan.server.config;
 
 import io.capstan.util.SettingText;
-import io.capstan.util.Spelling;
 import java.nio.file.Files;
 import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
@@ -77,10 +76,7 @@ record Sources(PathSettings paths, Consumer<String> warnings) {
     if (key.equals(FILE_KEY) || Settings.byKey().containsKey(key)) {
       return;
     }
-    String advice =
-        Spelling.nearest(key, Settings.byKey().keySet())
-            .map(near -> "did you mean " + near + "?")
-            .orElse("--help lists all settings.");
+    String advice = Settings.suggestion(key).orElse("--help lists all settings.");
     throw new ConfigException("%s: there is no setting %s; %s".formatted(origin, key, advice));
   }
 }

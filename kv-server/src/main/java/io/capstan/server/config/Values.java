@@ -2,8 +2,13 @@ package io.capstan.server.config;
 
 import static java.util.Objects.requireNonNull;
 
+import java.net.URI;
+import java.nio.file.Path;
+import java.time.Duration;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -65,6 +70,47 @@ public final class Values {
 
   String origin(Setting<?> setting) {
     return found(setting).given().origin();
+  }
+
+  /** Returns a value in the form that operators see, with its secrets masked. */
+  String canonical(Setting<?> setting) {
+    return canonical(get(setting), text(setting));
+  }
+
+  /** Formats a value, or returns its written form if that leaves no room for interpretation. */
+  static String canonical(Object value, String written) {
+    if (value instanceof Optional<?> optional) {
+      return optional.map(present -> canonical(present, written)).orElse(written.strip());
+    }
+    if (value instanceof Path path) {
+      return path.toAbsolutePath().toString();
+    }
+    if (value instanceof Duration duration) {
+      return scaled(duration.toMillis(), List.of("ms", "s", "min", "h"), 1000, 60, 60);
+    }
+    if (value instanceof Long bytes) {
+      return scaled(bytes, List.of("B", "KiB", "MiB", "GiB", "TiB"), 1024, 1024, 1024, 1024);
+    }
+    if (value instanceof Enum<?> choice) {
+      return ValueTypes.spelled(choice);
+    }
+    if (value instanceof URI url) {
+      String masked = written.replaceFirst("\\?.+", "?***");
+      return url.getRawUserInfo() == null
+          ? masked
+          : masked.replace(url.getRawUserInfo() + "@", "***@");
+    }
+    return value instanceof Boolean ? value.toString() : written;
+  }
+
+  /** Returns the amount in the largest unit that divides it. */
+  private static String scaled(long amount, List<String> units, int... steps) {
+    long number = amount;
+    int unit = 0;
+    while (number != 0 && unit < steps.length && number % steps[unit] == 0) {
+      number /= steps[unit++];
+    }
+    return number == 0 ? "0" : number + units.get(unit);
   }
 
   private Parsed found(Setting<?> setting) {

@@ -16,7 +16,8 @@ import io.capstan.server.strong.log.ReplicaRuntime;
 import java.util.List;
 
 /** The wiring of anti-entropy and of the rebuild of lost rows, which share one bandwidth limit. */
-record EventualRepair(AntiEntropy antiEntropy, Rebuild rebuild) implements AutoCloseable {
+record EventualRepair(AntiEntropy antiEntropy, Rebuild rebuild, RepairBudget budget)
+    implements AutoCloseable {
   static EventualRepair start(
       EventualConfig eventual,
       EventualReplicas replicas,
@@ -65,7 +66,7 @@ record EventualRepair(AntiEntropy antiEntropy, Rebuild rebuild) implements AutoC
             runtime.ticker(),
             replicas.threads.rebuilding(),
             runtime.timers());
-    return new EventualRepair(antiEntropy, rebuild);
+    return new EventualRepair(antiEntropy, rebuild, budget);
   }
 
   /**

@@ -167,6 +167,10 @@ final class EventualShards implements AutoCloseable {
     quorums.hints().keepFor(RegionHints.targets(replicas.view));
   }
 
+  void setRepairRate(long bytesPerSecond) {
+    repair.budget().setRate(bytesPerSecond);
+  }
+
   private boolean repair(RepairRequest request) {
     List<String> nodes = request.getNodesList();
     return repair

@@ -1,5 +1,6 @@
 package io.capstan.server.node;
 
+import io.capstan.runtime.Timers;
 import io.capstan.server.cluster.status.FeedGauges;
 import io.capstan.server.cluster.status.HealthChecks;
 import io.capstan.server.cluster.status.NodeAdministration;
@@ -13,6 +14,8 @@ import io.capstan.server.cluster.status.ReplicaUsage;
 import io.capstan.server.cluster.status.RequestedCompactions;
 import io.capstan.server.cluster.status.UsageReport;
 import io.capstan.server.cluster.upgrade.Upgrade;
+import io.capstan.server.config.LiveSettings;
+import io.capstan.server.observability.logging.Logging;
 import io.capstan.server.observability.metrics.Metric;
 import io.capstan.server.scheduling.BackgroundScans;
 import io.capstan.server.storage.files.DiskGuard;
@@ -42,6 +45,7 @@ record Management(HealthChecks health, NodeStatus status, NodeAdministration adm
             components.rates,
             components.metrics.staleness());
     HealthChecks health = health(components);
+    LiveSettings settings = settings(components);
     return new Management(
         health,
         new NodeStatus(
@@ -56,6 +60,7 @@ record Management(HealthChecks health, NodeStatus status, NodeAdministration adm
             components.resharding.policy()::status,
             upgrade,
             components.readiness,
+            settings,
             new PeerProbe(
                 () -> components.view.others(components.self.getId()),
                 components.cluster.peers()::clock,
@@ -73,7 +78,22 @@ record Management(HealthChecks health, NodeStatus status, NodeAdministration adm
                     components.bulk.operations()),
                 seams.timers()),
             compactions,
+            settings,
             upgrade));
+  }
+
+  private static LiveSettings settings(NodeComponents components) {
+    Timers timers = Timers.on(components.threads.timer());
+    return new LiveSettings(
+        components.config.values(),
+        new LiveSettings.Targets(
+            Logging::setLevel,
+            components.slowRequests::setThreshold,
+            components.storage.ioBudget()::setRate,
+            components.eventual::setRepairRate),
+        components.seams.ticker(),
+        // An expiry is logged, which may wait for the disk.
+        (delay, task) -> timers.schedule(delay, () -> components.threads.workers().execute(task)));
   }
 
   private static HealthChecks health(NodeComponents components) {

@@ -1,5 +1,6 @@
 package io.capstan.server.node;
 
+import io.capstan.runtime.Blocking;
 import io.capstan.server.config.ServerConfig;
 import io.capstan.server.eventual.hints.HintStore;
 import io.capstan.server.eventual.merkle.TreeFile;
@@ -8,9 +9,9 @@ import io.capstan.server.eventual.replica.Completeness;
 import io.capstan.server.eventual.slice.EventualRows;
 import io.capstan.server.observability.metrics.Metric;
 import io.capstan.server.observability.metrics.Metrics;
-import io.capstan.server.storage.IoBudget;
 import io.capstan.server.storage.RowStore;
 import io.capstan.server.storage.SpaceReclaimer;
+import io.capstan.server.storage.TokenBucket;
 import io.capstan.server.storage.cache.BoundedRowCache;
 import io.capstan.server.storage.cache.CachedRowStore;
 import io.capstan.server.storage.cache.RowCache;
@@ -52,7 +53,7 @@ record NodeStorage(
     TreeFile trees,
     DiskGuard disk,
     DowngradeGuard downgradeGuard,
-    IoBudget ioBudget,
+    TokenBucket ioBudget,
     StorageSizes sizes,
     SharedRocks rocks) {
   private static final Logger LOG = LoggerFactory.getLogger(NodeStorage.class);
@@ -143,7 +144,8 @@ record NodeStorage(
           trees,
           disk,
           downgradeGuard,
-          IoBudget.of(config.storage().backgroundBytesPerSecond(), seams.ticker()),
+          new TokenBucket(
+              config.storage().backgroundBytesPerSecond(), seams.ticker(), Blocking.THREAD),
           sizes,
           rocks);
     } catch (IOException | RuntimeException e) {

@@ -1,8 +1,5 @@
 package io.capstan.server.storage;
 
-import io.capstan.runtime.Ticker;
-import java.util.concurrent.TimeUnit;
-
 /**
  * The disk bandwidth that a node's background work shares: scrubs, digests, index builds,
  * snapshots, rebuilds, moves and restores. Thread-safe.
@@ -11,12 +8,6 @@ import java.util.concurrent.TimeUnit;
 public interface IoBudget {
   /** A budget that never waits. */
   IoBudget UNLIMITED = bytes -> {};
-
-  /** Returns a budget that permits a burst of one second's worth of bytes. */
-  static IoBudget of(long bytesPerSecond, Ticker ticker) {
-    TokenBucket bucket = new TokenBucket(bytesPerSecond, ticker);
-    return bytes -> TimeUnit.NANOSECONDS.sleep(bucket.reserve(bytes));
-  }
 
   /**
    * Blocks until the budget covers the bytes, which the caller is about to move or has just moved.

@@ -22,7 +22,8 @@ class ConfigurationPageTest {
       This page lists every setting of a node. Only `node-id` and `cluster-id` are required, together with `initial-nodes` for a
       new cluster or `join` for an existing one. [A first deployment](../start/first-deployment.md) shows a complete configuration.
 
-      A node reads its settings once, when it starts, so a change needs a restart. You can give a setting in three ways. If you
+      A node reads its settings once, when it starts, so a lasting change needs a restart. The settings marked *live* can also be
+      [overridden for a while](../operations/live-settings.md) without one. You can give a setting in three ways. If you
       use more than one, the first in this list wins:
 
       1. A command-line flag: `--raft-port=7500` or `--raft-port 7500`
@@ -37,6 +38,9 @@ class ConfigurationPageTest {
       means that the node derives the value from its memory, disk or other settings.
 
       """;
+
+  private static final String LIVE =
+      "[`kv admin setting`](../operations/live-settings.md) overrides it without a restart.";
 
   /** The commands and the names of settings in a description. One-word names are ordinary words. */
   private static final Pattern CODE =
@@ -98,6 +102,7 @@ class ConfigurationPageTest {
         .append(Markdown.item("Default", byDefault))
         .append(Markdown.item("Allowed", Markdown.text(setting.type().allowed())))
         .append(Markdown.item("Why this default", Markdown.text(withCode(setting.reason())) + "."))
+        .append(Settings.LIVE.contains(setting) ? Markdown.item("Live", LIVE) : "")
         .append('\n');
   }
 

@@ -28,6 +28,7 @@ import picocli.CommandLine.Command;
       "  kv admin hot           which keys get the most requests?",
       "  kv admin node drain n1 moves all replicas off n1",
       "  kv admin rebuild n2    copies n2's replicas of STRONG shards from other nodes",
+      "  kv admin setting       do the nodes' settings differ?",
       "  kv admin shard list    how large and how busy is each STRONG shard?"
     })
 public final class AdminCommand extends CommandGroup {
@@ -45,6 +46,7 @@ public final class AdminCommand extends CommandGroup {
             .addSubcommand(NodeCommand.create(terminal))
             .addSubcommand(new RebuildCommand(terminal))
             .addSubcommand(new ReplicationCommand(terminal))
+            .addSubcommand(new SettingCommand(terminal))
             .addSubcommand(ShardCommand.create(terminal))
             .addSubcommand(SnapshotCommand.create(terminal))
             .addSubcommand(new UpgradeCommand(terminal));

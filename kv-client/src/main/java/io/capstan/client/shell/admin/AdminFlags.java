@@ -4,6 +4,7 @@ import io.capstan.client.CapstanClient;
 import io.capstan.client.shell.Terminal;
 import io.capstan.client.shell.data.ConnectionFlags;
 import java.time.Duration;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
@@ -23,6 +24,11 @@ public final class AdminFlags {
 
   public Optional<String> node() {
     return connection.node();
+  }
+
+  /** See {@link ConnectionFlags#takeNodes}. */
+  List<String> takeNodes() {
+    return connection.takeNodes();
   }
 
   public boolean json() {

@@ -1,6 +1,7 @@
 package io.capstan.client.shell.admin;
 
 import io.capstan.client.CapstanClient;
+import io.capstan.client.admin.AdminRetries;
 import io.capstan.client.routing.ClusterView;
 import io.capstan.client.shell.Terminal;
 import io.capstan.client.shell.output.Bytes;
@@ -10,6 +11,7 @@ import io.capstan.runtime.Timers;
 import io.capstan.v1.GetNodeStatusResponse;
 import io.capstan.v1.Node;
 import java.time.Duration;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
@@ -44,16 +46,27 @@ public record NodeAnswers<T>(
   /** Sends the request to all nodes in parallel. */
   public static <T> CompletionStage<NodeAnswers<T>> ask(
       CapstanClient client, Function<String, CompletionStage<T>> request) {
-    return client.cluster().thenCompose(view -> ask(view, request));
+    return ask(client, List.of(), request);
+  }
+
+  /**
+   * Sends the request to the given nodes, or to all if none is given. Fails with INVALID_ARGUMENT,
+   * before sending anything, if one is not a member.
+   */
+  static <T> CompletionStage<NodeAnswers<T>> ask(
+      CapstanClient client, List<String> nodes, Function<String, CompletionStage<T>> request) {
+    return client.cluster().thenCompose(view -> ask(view, nodes, request));
   }
 
   private static <T> CompletionStage<NodeAnswers<T>> ask(
-      ClusterView view, Function<String, CompletionStage<T>> request) {
+      ClusterView view, List<String> nodes, Function<String, CompletionStage<T>> request) {
+    nodes.forEach(id -> AdminRetries.address(view, id));
     Map<String, T> responses = new ConcurrentHashMap<>();
     Map<String, Throwable> failures = new ConcurrentHashMap<>();
     CompletableFuture<?>[] calls =
         view.nodes().stream()
             .map(Node::getId)
+            .filter(id -> nodes.isEmpty() || nodes.contains(id))
             .map(
                 id ->
                     request

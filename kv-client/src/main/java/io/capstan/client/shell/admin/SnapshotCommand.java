@@ -6,13 +6,13 @@ import io.capstan.client.shell.CommandGroup;
 import io.capstan.client.shell.Exit;
 import io.capstan.client.shell.Terminal;
 import io.capstan.client.shell.output.Bytes;
+import io.capstan.client.shell.output.Durations;
 import io.capstan.client.shell.output.Table;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.util.JsonWriter;
 import io.capstan.v1.HeldSnapshot;
 import io.capstan.v1.HeldSnapshots;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HexFormat;
@@ -160,8 +160,8 @@ public final class SnapshotCommand extends CommandGroup {
             held.id(),
             orDash(String.join(",", held.snapshot.getKeyspacesList())),
             orDash(held.snapshot.getOwner()),
-            time(held.snapshot.getAgeMillis()),
-            time(held.snapshot.getLeftMillis()),
+            Durations.brief(held.snapshot.getAgeMillis()),
+            Durations.brief(held.snapshot.getLeftMillis()),
             String.join(",", held.nodes));
       }
       table.print(terminal.out());
@@ -169,16 +169,6 @@ public final class SnapshotCommand extends CommandGroup {
 
     private static String orDash(String text) {
       return text.isEmpty() ? "-" : Bytes.visible(text);
-    }
-
-    private static String time(long millis) {
-      Duration time = Duration.ofMillis(millis);
-      if (time.toHours() > 0) {
-        return "%dh%02dm".formatted(time.toHours(), time.toMinutesPart());
-      }
-      return time.toMinutes() > 0
-          ? "%dm%02ds".formatted(time.toMinutes(), time.toSecondsPart())
-          : time.toSeconds() + "s";
     }
   }
 

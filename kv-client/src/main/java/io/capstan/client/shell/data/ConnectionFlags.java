@@ -110,6 +110,18 @@ public final class ConnectionFlags {
     return Optional.ofNullable(node);
   }
 
+  /**
+   * Returns the comma-separated ids of {@code --node}, for a command that acts on those nodes. The
+   * option then no longer names a preferred node.
+   */
+  public List<String> takeNodes() {
+    String ids = node;
+    node = null;
+    return ids == null
+        ? List.of()
+        : Stream.of(ids.split(",", -1)).map(SettingText::trim).distinct().toList();
+  }
+
   /** Returns the region of the option or the environment, or an empty string. */
   public String region(Terminal terminal) {
     return (region == null ? terminal.environment().getOrDefault("KV_REGION", "") : region).strip();

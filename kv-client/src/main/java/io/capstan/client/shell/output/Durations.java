@@ -39,6 +39,17 @@ public final class Durations implements ITypeConverter<Duration> {
     return duration;
   }
 
+  /** Formats a time with its two largest units, such as {@code 9m05s}, rounding down. */
+  public static String brief(long millis) {
+    Duration time = Duration.ofMillis(millis);
+    if (time.toHours() > 0) {
+      return "%dh%02dm".formatted(time.toHours(), time.toMinutesPart());
+    }
+    return time.toMinutes() > 0
+        ? "%dm%02ds".formatted(time.toMinutes(), time.toSecondsPart())
+        : time.toSeconds() + "s";
+  }
+
   private static TypeConversionException invalid(String text, String problem) {
     return new TypeConversionException(
         "'" + text + "' " + problem + "; write for example 500ms, 5s or 2m");

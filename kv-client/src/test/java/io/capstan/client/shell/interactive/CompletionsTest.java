@@ -61,6 +61,7 @@ final class CompletionsTest {
             "node",
             "rebuild",
             "replication",
+            "setting",
             "shard",
             "snapshot",
             "upgrade"),

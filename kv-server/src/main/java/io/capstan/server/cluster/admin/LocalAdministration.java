@@ -4,6 +4,8 @@ import io.capstan.v1.Compaction;
 import io.capstan.v1.Keyspace;
 import io.capstan.v1.ListConflictsRequest;
 import io.capstan.v1.ListConflictsResponse;
+import io.capstan.v1.OverrideSettingRequest;
+import io.capstan.v1.OverrideSettingResponse;
 import io.capstan.v1.ReadMergesRequest;
 import io.capstan.v1.ReadMergesResponse;
 import io.capstan.v1.ShardDigest;
@@ -43,6 +45,9 @@ public interface LocalAdministration {
 
   /** Starts compacting a keyspace or, for null, all local data. */
   Compaction compact(@Nullable Keyspace keyspace);
+
+  /** Starts, replaces or ends the temporary override of a setting. */
+  OverrideSettingResponse overrideSetting(OverrideSettingRequest request);
 
   /** Enables the formats that earlier releases cannot read. */
   CompletionStage<Void> finishUpgrade(Collection<String> without);

@@ -5,6 +5,7 @@ import io.capstan.log.v1.RaiseVersions;
 import io.capstan.log.v1.ResetTime;
 import io.capstan.server.cluster.admin.LocalAdministration;
 import io.capstan.server.cluster.upgrade.Upgrade;
+import io.capstan.server.config.LiveSettings;
 import io.capstan.server.core.VersionFloor;
 import io.capstan.server.eventual.slice.EventualInspection;
 import io.capstan.server.metadata.MembershipView;
@@ -15,6 +16,8 @@ import io.capstan.v1.Compaction;
 import io.capstan.v1.Keyspace;
 import io.capstan.v1.ListConflictsRequest;
 import io.capstan.v1.ListConflictsResponse;
+import io.capstan.v1.OverrideSettingRequest;
+import io.capstan.v1.OverrideSettingResponse;
 import io.capstan.v1.ReadMergesRequest;
 import io.capstan.v1.ReadMergesResponse;
 import io.capstan.v1.ShardDigest;
@@ -33,6 +36,7 @@ public final class NodeAdministration implements LocalAdministration {
   private final ShardRestore restore;
   private final EventualInspection eventual;
   private final RequestedCompactions compactions;
+  private final LiveSettings settings;
   private final Upgrade upgrade;
 
   public NodeAdministration(
@@ -42,6 +46,7 @@ public final class NodeAdministration implements LocalAdministration {
       ShardRestore restore,
       EventualInspection eventual,
       RequestedCompactions compactions,
+      LiveSettings settings,
       Upgrade upgrade) {
     this.view = view;
     this.shards = shards;
@@ -49,6 +54,7 @@ public final class NodeAdministration implements LocalAdministration {
     this.restore = restore;
     this.eventual = eventual;
     this.compactions = compactions;
+    this.settings = settings;
     this.upgrade = upgrade;
   }
 
@@ -70,6 +76,11 @@ public final class NodeAdministration implements LocalAdministration {
   @Override
   public Compaction compact(@Nullable Keyspace keyspace) {
     return compactions.start(keyspace);
+  }
+
+  @Override
+  public OverrideSettingResponse overrideSetting(OverrideSettingRequest request) {
+    return settings.override(request);
   }
 
   @Override

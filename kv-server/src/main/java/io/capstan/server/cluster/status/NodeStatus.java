@@ -5,6 +5,7 @@ import io.capstan.runtime.BuildInfo;
 import io.capstan.runtime.Ticker;
 import io.capstan.server.cluster.admin.LocalNode;
 import io.capstan.server.cluster.upgrade.Upgrade;
+import io.capstan.server.config.LiveSettings;
 import io.capstan.server.metadata.MembershipView;
 import io.capstan.server.observability.progress.LongOperations;
 import io.capstan.v1.GetNodeStatusRequest;
@@ -31,6 +32,7 @@ public final class NodeStatus implements LocalNode {
   private final Supplier<String> shardPolicy;
   private final Upgrade upgrade;
   private final Readiness readiness;
+  private final LiveSettings settings;
   private final PeerProbe peers;
   private final Ticker ticker;
   private final long startedNanos;
@@ -47,6 +49,7 @@ public final class NodeStatus implements LocalNode {
       Supplier<String> shardPolicy,
       Upgrade upgrade,
       Readiness readiness,
+      LiveSettings settings,
       PeerProbe peers,
       Ticker ticker) {
     this.self = self;
@@ -60,6 +63,7 @@ public final class NodeStatus implements LocalNode {
     this.shardPolicy = shardPolicy;
     this.upgrade = upgrade;
     this.readiness = readiness;
+    this.settings = settings;
     this.peers = peers;
     this.ticker = ticker;
     this.startedNanos = ticker.nanos();
@@ -101,6 +105,9 @@ public final class NodeStatus implements LocalNode {
             .setEpoch(view.get().epoch())
             .setUpgradeFinished(upgrade.isFinished())
             .setLatestFormat(Feature.LATEST_FORMAT);
+    if (request.getSettings()) {
+      status.addAllSettings(settings.list());
+    }
     health.addTo(status);
     usage.addTo(status, request);
     replicas.addTo(status, request.getProbe());

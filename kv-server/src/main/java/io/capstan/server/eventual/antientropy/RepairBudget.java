@@ -2,7 +2,7 @@ package io.capstan.server.eventual.antientropy;
 
 import io.capstan.runtime.Ticker;
 import io.capstan.server.eventual.quorum.PeerTimeout;
-import java.time.Duration;
+import io.capstan.server.storage.TokenBucket;
 import java.util.function.LongSupplier;
 
 /**
@@ -11,16 +11,11 @@ import java.util.function.LongSupplier;
  * blocks the calling thread.
  */
 public final class RepairBudget implements SliceComparison.Pace {
-  private static final long SECOND_NANOS = Duration.ofSeconds(1).toNanos();
-
-  private final long bytesPerSecond;
+  private final TokenBucket bucket;
   private final LongSupplier transferredBytes;
-  private final Ticker ticker;
-  private final PeerTimeout timeout;
 
   // Guarded by this.
   private long chargedBytes;
-  private long paidUntilNanos;
 
   /**
    * Creates a limiter that starts with its maximum burst of one second's worth of bytes.
@@ -29,28 +24,23 @@ public final class RepairBudget implements SliceComparison.Pace {
    */
   public RepairBudget(
       long bytesPerSecond, LongSupplier transferredBytes, Ticker ticker, PeerTimeout timeout) {
-    this.bytesPerSecond = bytesPerSecond;
+    this.bucket = new TokenBucket(bytesPerSecond, ticker, timeout.waiting());
     this.transferredBytes = transferredBytes;
-    this.ticker = ticker;
-    this.timeout = timeout;
-    this.paidUntilNanos = ticker.nanos() - SECOND_NANOS;
+  }
+
+  /** Changes the rate, also for the steps that are waiting. */
+  public void setRate(long bytesPerSecond) {
+    bucket.setRate(bytesPerSecond);
   }
 
   @Override
   public void afterPage() throws InterruptedException {
-    long debtNanos = charge();
-    if (debtNanos > 0) {
-      timeout.pause(Duration.ofNanos(debtNanos));
-    }
+    bucket.acquire(takeUnchargedBytes());
   }
 
-  private synchronized long charge() {
-    long now = ticker.nanos();
+  private synchronized long takeUnchargedBytes() {
     long bytes = transferredBytes.getAsLong() - chargedBytes;
     chargedBytes += bytes;
-    long costNanos = (long) ((double) bytes * SECOND_NANOS / bytesPerSecond);
-    long debtNanos = Math.max(paidUntilNanos - now, -SECOND_NANOS) + costNanos;
-    paidUntilNanos = now + debtNanos;
-    return debtNanos;
+    return bytes;
   }
 }

@@ -11,6 +11,7 @@ import io.capstan.server.cluster.admin.LocalAdministration;
 import io.capstan.server.cluster.admin.LocalNode;
 import io.capstan.server.cluster.resharding.EarlierClientDetector;
 import io.capstan.server.cluster.resharding.ShardChanges;
+import io.capstan.server.config.Settings;
 import io.capstan.server.coordinator.snapshot.ReadViewTable;
 import io.capstan.server.metadata.ClusterState;
 import io.capstan.server.metadata.KeyspaceRollout;
@@ -56,6 +57,8 @@ import io.capstan.v1.ListUsersResponse;
 import io.capstan.v1.MarkRequest;
 import io.capstan.v1.MarkResponse;
 import io.capstan.v1.Mode;
+import io.capstan.v1.OverrideSettingRequest;
+import io.capstan.v1.OverrideSettingResponse;
 import io.capstan.v1.RaiseVersionsRequest;
 import io.capstan.v1.ReadMergesRequest;
 import io.capstan.v1.ReadMergesResponse;
@@ -158,7 +161,9 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
   public void getNodeStatus(
       GetNodeStatusRequest request, StreamObserver<GetNodeStatusResponse> answer) {
     onWorker(
-        request.getHotKeys() ? Need.admin("list hot keys") : Need.KNOWN,
+        request.getHotKeys()
+            ? Need.admin("list hot keys")
+            : request.getSettings() ? Need.of(Role.ROLE_ADMIN, "") : Need.KNOWN,
         () ->
             request.getAwaitReady()
                 ? local.awaitReady().thenComposeAsync(done -> status(request), workers)
@@ -343,6 +348,18 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
     onWorker(
         Need.admin("release snapshot %016x".formatted(request.getId())),
         () -> CompletableFuture.completedFuture(readViews.revoke(request.getId())),
+        answer);
+  }
+
+  @Override
+  public void overrideSetting(
+      OverrideSettingRequest request, StreamObserver<OverrideSettingResponse> answer) {
+    String action = (request.hasValue() ? "override" : "reset") + " setting " + request.getName();
+    // The value of any other setting is refused, and might be a secret.
+    String details = Settings.isLive(request.getName()) ? AuditDetails.fields(request) : "";
+    onWorker(
+        Need.admin(action).withDetails(details),
+        () -> CompletableFuture.completedFuture(admin.overrideSetting(request)),
         answer);
   }
 

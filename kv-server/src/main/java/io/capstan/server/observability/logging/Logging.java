@@ -8,6 +8,7 @@ import ch.qos.logback.core.Appender;
 import ch.qos.logback.core.ConsoleAppender;
 import ch.qos.logback.core.encoder.Encoder;
 import ch.qos.logback.core.spi.FilterReply;
+import io.capstan.server.config.LiveSettings;
 import io.capstan.server.config.LogConfig;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -63,6 +64,15 @@ public final class Logging {
     Audit.startReportingCounts();
   }
 
+  /** Changes the lowest severity of Capstan's own events that this process logs. */
+  public static void setLevel(LogConfig.Level level) {
+    setLevel((LoggerContext) LoggerFactory.getILoggerFactory(), level);
+  }
+
+  private static void setLevel(LoggerContext context, LogConfig.Level level) {
+    context.getLogger(OWN_LOGGERS).setLevel(Level.toLevel(level.name()));
+  }
+
   /** Configures the files, the levels and the audit log, but not standard error. */
   static void configure(
       LoggerContext context, LogConfig config, Path directory, Duration sizeCheckInterval) {
@@ -72,11 +82,14 @@ public final class Logging {
     // Ratis warns if the target of a leadership transfer is also stopping; the server logs that
     // without a stack trace.
     context.getLogger(HANDOVER).setLevel(Level.ERROR);
-    context.getLogger(OWN_LOGGERS).setLevel(Level.toLevel(config.level().name()));
+    setLevel(context, config.level());
+    // Overrides explain changes in the log itself, so they appear at every level.
+    context.getLogger(LiveSettings.class).setLevel(Level.INFO);
     root.addAppender(
         new StallTolerantAppender(files(context, config, directory, sizeCheckInterval, "capstan")));
     configureAudit(context, config, directory, sizeCheckInterval);
     var slow = context.getLogger(SLOW_REQUESTS);
+    slow.setLevel(Level.INFO); // Only log-slow-requests turns this log off.
     slow.setAdditive(false);
     // Waiting for a line would delay other requests, which would then be logged too.
     slow.addAppender(

@@ -38,6 +38,13 @@ class RepairBudgetTest {
     assertEquals(2_000, pausedMillisAfter(3_000));
   }
 
+  @Test
+  void aNewRateApplies() throws InterruptedException {
+    assertEquals(0, pausedMillisAfter(1_000));
+    budget.setRate(100);
+    assertEquals(5_000, pausedMillisAfter(500));
+  }
+
   private long pausedMillisAfter(long moved) throws InterruptedException {
     long before = nanos.get();
     bytes.addAndGet(moved);

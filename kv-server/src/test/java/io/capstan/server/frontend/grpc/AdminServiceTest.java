@@ -39,6 +39,8 @@ import io.capstan.v1.Keyspace;
 import io.capstan.v1.ListConflictsRequest;
 import io.capstan.v1.ListConflictsResponse;
 import io.capstan.v1.Node;
+import io.capstan.v1.OverrideSettingRequest;
+import io.capstan.v1.OverrideSettingResponse;
 import io.capstan.v1.RaiseVersionsRequest;
 import io.capstan.v1.ReadMergesRequest;
 import io.capstan.v1.ReadMergesResponse;
@@ -116,6 +118,11 @@ class AdminServiceTest {
   }
 
   private final class TwoShards implements LocalNode, LocalAdministration {
+    @Override
+    public OverrideSettingResponse overrideSetting(OverrideSettingRequest request) {
+      throw new AssertionError("no setting is overridden here");
+    }
+
     @Override
     public long clockMillis() {
       return 0;
@@ -302,6 +309,24 @@ class AdminServiceTest {
     // An authorized call gets as far as the metadata group, which has no leader here.
     assertEquals(Failure.UNAVAILABLE, raise(owner, CLOCK_MICROS - 1));
     assertEquals(Failure.UNAVAILABLE, raise(root, CLOCK_MICROS));
+  }
+
+  @Test
+  void onlyAClusterAdministratorListsOrOverridesSettings() {
+    KnownUser owner = KnownUser.of("owner", Role.ROLE_ADMIN, "orders");
+    view.advance(ClusterMetadata.newBuilder().setEpoch(1).addUsers(owner.record()).build());
+    var listed = new RecordingObserver<GetNodeStatusResponse>();
+    var overridden = new RecordingObserver<OverrideSettingResponse>();
+    var settings = GetNodeStatusRequest.newBuilder().setSettings(true).build();
+    var reset = OverrideSettingRequest.newBuilder().setName("log-level").build();
+
+    owner.context().run(() -> service().getNodeStatus(settings, listed));
+    runWork();
+    owner.context().run(() -> service().overrideSetting(reset, overridden));
+    runWork();
+
+    assertEquals(Failure.PERMISSION_DENIED, Await.code(listed.end));
+    assertEquals(Failure.PERMISSION_DENIED, Await.code(overridden.end));
   }
 
   @ParameterizedTest

@@ -12,6 +12,7 @@ import com.fasterxml.jackson.core.JsonFactory;
 import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonToken;
 import io.capstan.server.config.ConfigException;
+import io.capstan.server.config.LiveSettings;
 import io.capstan.server.config.LogConfig;
 import io.capstan.server.config.LogConfig.AuditOutput;
 import io.capstan.server.config.LogConfig.Format;
@@ -117,6 +118,17 @@ class LoggingTest {
     String all = String.join("\n", lines("capstan.log"));
     assertTrue(all.contains("own debug") && all.contains("library warn"), all);
     assertFalse(all.contains("own trace") || all.contains("library info"), all);
+  }
+
+  @Test
+  void overridesAndSlowRequestsAreLoggedAtEveryLevel() throws IOException {
+    configure(Level.ERROR, Format.TEXT);
+
+    context.getLogger(LiveSettings.class).info("overriding");
+    context.getLogger("io.capstan.slow").warn("slow");
+
+    assertEquals(1, lines("capstan.log").size());
+    assertEquals(1, lines("slow.log").size());
   }
 
   @Test
