@@ -118,7 +118,8 @@ public final class RingApi {
       Limits.checkKey(key.size());
       return new Reply(200, JsonWriter.text(json -> location(json, state, keyspace, key)));
     } catch (CapstanException refusal) {
-      return new Reply(400, JsonWriter.text(json -> json.field("error", refusal.getMessage())));
+      return new Reply(
+          400, JsonWriter.text(json -> json.field("error", refusal.error().getMessage())));
     }
   }
 

@@ -33,6 +33,7 @@ class RingApiTest {
               .setClusterId("demo")
               .setEpoch(7)
               .addAllNodes(IDS.stream().map(id -> Node.newBuilder().setId(id).build()).toList())
+              .setNextIncarnation(1)
               .setInitialShards(1)
               .addShards(Shard.newBuilder().setSlices(1).addAllReplicas(IDS))
               .addShards(

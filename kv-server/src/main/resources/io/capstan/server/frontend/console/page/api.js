@@ -31,6 +31,18 @@ export async function getJson(path) {
   }
 }
 
+/** Returns the slice and shard of a key, or throws. The key is not in the URL, because proxies log URLs. */
+export async function locate(keyspace, key) {
+  const headers = {'Capstan-Locate': `keyspace=${percentEncode(utf8(keyspace))}&key=${percentEncode(key)}`};
+  const location = await fetch('/api/locate', {headers, cache: 'no-store', signal: AbortSignal.timeout(STATUS_TIMEOUT_MILLIS)})
+    .then(response => (response.status === 431 ? {error: 'the key is too long'} : response.json()))
+    .catch(() => ({error: 'the node did not respond'}));
+  if (location.error) {
+    throw new Error(`The key could not be located: ${location.error}`);
+  }
+  return location;
+}
+
 /** The requests made on the user's behalf. A failure is returned as `error`, in the API's format. */
 export class Api {
   /** The API's path, which depends on whether the node has enabled the API or only the playground. */

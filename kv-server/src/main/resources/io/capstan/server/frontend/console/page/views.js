@@ -8,12 +8,12 @@
 //
 // `needs` names a feature of /api/playground, and `token` marks the views that show nothing without one.
 
-import {KeyBrowser} from './keys.js';
+import {KeyBrowser} from './keys/keys.js';
 import {KeyspaceTable} from './keyspaces.js';
 import {Nodes} from './nodes.js';
 import {Overview} from './overview.js';
-import {Playground} from './playground.js';
-import {Ring} from './ring.js';
+import {Playground} from './playground/playground.js';
+import {Ring} from './ring/ring.js';
 
 export const VIEWS = [
   {id: 'overview', title: 'Overview', group: 'Cluster', View: Overview},

@@ -1,6 +1,6 @@
 // Pure functions that explain the playground's responses in words.
 
-import {truncate} from './bytes.js';
+import {truncate} from '../bytes.js';
 
 const VALUE_LENGTH_MAX = 300;
 

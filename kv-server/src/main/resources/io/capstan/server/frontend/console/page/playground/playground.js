@@ -1,9 +1,9 @@
 // The playground: puts, gets and deletes rows through any node, and explains each response.
 
-import {each, set, show, showName, showOptions} from './dom.js';
+import {each, set, show, showName, showOptions} from '../dom.js';
 import {Links} from './links.js';
 import {Picture} from './picture.js';
-import {row, titlesOf} from './tables.js';
+import {row, titlesOf} from '../tables.js';
 import {agreement, basis, comparison, describeRequest, explain, outcome} from './words.js';
 
 const ANSWERS = 8;

@@ -1,6 +1,6 @@
 // A diagram of a receipt: the way to the serving node, the replicas it contacted, and which of them responded.
 
-import {each, set, show, svg} from './dom.js';
+import {each, set, show, svg} from '../dom.js';
 import {outcome} from './words.js';
 
 const WIDTH = 360;

@@ -1,8 +1,10 @@
 // The key browser's view of one row.
 
-import {decode, escapeBytes, hexDump, truncate} from './bytes.js';
-import {html, set, show} from './dom.js';
-import {bytes} from './format.js';
+import {decode, hexDump, truncate} from '../bytes.js';
+import {html, set, show} from '../dom.js';
+import {bytes} from '../format.js';
+import {link} from '../routes.js';
+import {formatKey, formatRaw, formatTuple} from '../tuple.js';
 import {formatJson} from './json.js';
 
 /** Laying out a whole large value would freeze the page. */
@@ -28,7 +30,7 @@ export class ValueView {
     this.#panel.replaceChildren(html('p', isError ? 'message bad' : 'message', text));
   }
 
-  showRow({key, value, version, expiresAt}) {
+  showRow(keyspace, {key, value, version, expiresAt}) {
     const text = decode(value);
     const binary = text === null || BINARY.test(text);
     const json = binary ? null : formatJson(text, PREVIEW_BYTES);
@@ -36,7 +38,10 @@ export class ValueView {
     const kind = json === null ? 'text' : 'JSON';
     const width = this.#panel.clientWidth >= WIDE_DUMP_PIXELS ? 16 : 8;
     this.#panel.replaceChildren(document.querySelector('#value-template').content.cloneNode(true));
-    show(this.#find('h3'), escapeBytes(key));
+    show(this.#find('h3'), formatKey(key));
+    show(this.#find('.raw span'), formatRaw(key));
+    this.#find('.raw').hidden = formatTuple(key) === null;
+    set(this.#find('.locate'), {href: link('ring', {keyspace, key: formatKey(key)})});
     show(this.#find('.size'), value.length === 0 ? 'Empty' : `${bytes(value.length)}, ${binary ? 'binary' : kind}`);
     show(this.#find('.version'), version);
     show(this.#find('.expiry'), expiresAt?.toLocaleString('en', {dateStyle: 'medium', timeStyle: 'long'}) ?? 'Never');
@@ -45,7 +50,7 @@ export class ValueView {
     this.#find('.truncated').hidden = (binary ? value : shown).length <= PREVIEW_BYTES;
     // With any other type, a browser could render the stored value in the console's origin.
     this.#download = URL.createObjectURL(new Blob([value], {type: 'application/octet-stream'}));
-    set(this.#find('a'), {href: this.#download});
+    set(this.#find('[download]'), {href: this.#download});
     this.#panel.scrollIntoView({block: 'nearest'});
   }
 }

@@ -1,6 +1,6 @@
 // The playground's controls that isolate and pause the nodes of a demo cluster.
 
-import {each, html, set, show, showName} from './dom.js';
+import {each, html, set, show, showName} from '../dom.js';
 import {situation} from './words.js';
 
 export class Links {
