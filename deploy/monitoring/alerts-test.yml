@@ -69,6 +69,28 @@ tests:
           - { labels: '{alertname="CapstanDiskNearlyFull", instance="small, ill"}', value: 1 }
           - { labels: '{alertname="CapstanDiskNearlyFull", instance="large, ill"}', value: 1 }
 
+  - name: CapstanKeyspaceNearLimit, across a change of the metadata leader
+    interval: 1m
+    input_series:
+      - { series: 'capstan_keyspace_limit_used_percent{instance="n1", keyspace="well"}', values: "79x10" }
+      - { series: 'capstan_keyspace_limit_used_percent{instance="n1", keyspace="ill"}', values: "80x3 stale" }
+      - { series: 'capstan_keyspace_limit_used_percent{instance="n2", keyspace="ill"}', values: "_x4 81x6" }
+    promql_expr_test:
+      - expr: sum by (alertname, keyspace) (ALERTS{alertstate="firing"})
+        eval_time: 6m
+        exp_samples: [{ labels: '{alertname="CapstanKeyspaceNearLimit", keyspace="ill"}', value: 1 }]
+
+  - name: CapstanKeyspaceOverLimit
+    interval: 1m
+    input_series:
+      - { series: 'capstan_keyspace_over_limit_boolean{instance="n1", keyspace="well"}', values: "0x10" }
+      - { series: 'capstan_keyspace_over_limit_boolean{instance="n1", keyspace="ill"}', values: "0 1x10" }
+      - { series: 'capstan_keyspace_over_limit_boolean{instance="n2", keyspace="ill"}', values: "0 1x10" }
+    promql_expr_test:
+      - expr: sum by (alertname, keyspace) (ALERTS{alertstate="firing"})
+        eval_time: 5m
+        exp_samples: [{ labels: '{alertname="CapstanKeyspaceOverLimit", keyspace="ill"}', value: 1 }]
+
   - name: CapstanReplicaLags
     interval: 1m
     input_series:

@@ -56,6 +56,23 @@ groups:
           summary: "{{ $labels.instance }} has {{ $value | humanize1024 }}B of disk space left"
           description: "Below storage-disk-reserve the node refuses writes."
 
+      # Only the metadata leader reports the percentage, so the instance changes with an election.
+      - alert: CapstanKeyspaceNearLimit
+        expr: max by (cluster, keyspace) (capstan_keyspace_limit_used_percent) >= 80
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "Keyspace {{ $labels.keyspace }} uses {{ $value }}% of its size limit"
+          description: "Above 100% it refuses writes that add data. Delete rows, or raise --max-bytes."
+
+      - alert: CapstanKeyspaceOverLimit
+        expr: max by (cluster, keyspace) (capstan_keyspace_over_limit_boolean) == 1
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: "Keyspace {{ $labels.keyspace }} is over its size limit"
+          description: "It refuses writes that add data until it is below 90% of the limit, or the limit is raised."
+
       - alert: CapstanReplicaLags
         expr: capstan_raft_applied_lag_entries > 1000
         for: 5m

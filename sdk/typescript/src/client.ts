@@ -50,6 +50,10 @@ export interface KeyspaceSpec {
   minWrite?: number;
   syncIntervalMs?: number;
   conflictJournal?: number;
+  /** The size of the keys and values beyond which writes that add data are refused. */
+  maxBytes?: number;
+  /** The requests per second that each node admits. */
+  maxRate?: number;
 }
 
 /**

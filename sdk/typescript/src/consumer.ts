@@ -1,7 +1,7 @@
 import { base64 } from "./bytes.js";
 import type { Caller } from "./caller.js";
 import { type Advance, type Body, BookmarkMoved, transact } from "./commit.js";
-import { hasCode, ignore, isOutage, LockLostError, messageOf, OutcomeUnknownError } from "./errors.js";
+import { hasCode, ignore, isKeyspaceFull, isOutage, LockLostError, messageOf, OutcomeUnknownError } from "./errors.js";
 import type { HttpRequest, Reply } from "./http.js";
 import { randomId } from "./ids.js";
 import { checkOptions, duration, type Prefix, positive, segment } from "./options.js";
@@ -144,7 +144,10 @@ class Instance<K, V> {
         this.#report(error);
         // An operator may skip a change that is recorded as failing, so the cluster's troubles are not.
         const innocent =
-          isOutage(error) || error instanceof OutcomeUnknownError || hasCode(error, "TRANSACTION_CONFLICT");
+          isOutage(error) ||
+          isKeyspaceFull(error) ||
+          error instanceof OutcomeUnknownError ||
+          hasCode(error, "TRANSACTION_CONFLICT");
         if (changes.length === 1 && !innocent) {
           await this.#post("failure", { position, error: messageOf(error).slice(0, 1000).toWellFormed() }).catch(
             ignore,

@@ -65,6 +65,11 @@ export function isOutage(error: unknown): boolean {
   return hasCode(error, "UNAVAILABLE", "OVERLOADED");
 }
 
+/** @internal Returns true if a write was refused because its keyspace is over its size limit. */
+export function isKeyspaceFull(error: unknown): boolean {
+  return hasCode(error, "LIMIT_EXCEEDED") && messageOf(error).includes("is over its size limit");
+}
+
 /** @internal */
 export function messageOf(error: unknown): string {
   return error instanceof Error ? error.message : String(error);

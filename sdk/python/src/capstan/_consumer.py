@@ -25,6 +25,10 @@ _WAIT_SECONDS = 1.0
 _PASSING = ("DISK_FULL", "TRANSACTION_CONFLICT", "CONDITION_FAILED", "REVISION_COMPACTED")
 
 
+def _is_keyspace_full(error: Exception) -> bool:
+    return isinstance(error, RefusedError) and "is over its size limit" in error.message
+
+
 async def _no_writes(tx: Transaction) -> None:
     pass
 
@@ -124,7 +128,7 @@ class Consumer(Generic[K, V]):
     async def _report(self, position: str, error: Exception, failures: int) -> None:
         log.warning("Consumer '%s' could not handle a change, and will try again", self._name, exc_info=error)
         outage = isinstance(error, OutcomeUnknownError) or (isinstance(error, RefusedError) and error.code in OUTAGES)
-        if not outage:
+        if not outage and not _is_keyspace_full(error):
             with contextlib.suppress(CapstanError):  # The next failure is reported again.
                 text = f"{type(error).__name__}: {error}"[:500].encode(errors="replace").decode()
                 await self._post("failure", {"position": position, "error": text})
@@ -136,7 +140,7 @@ class Consumer(Generic[K, V]):
             try:
                 return await self._poll(limit, min(_WAIT_SECONDS, self._heartbeat_seconds))
             except RefusedError as e:
-                if e.code not in OUTAGES and e.code not in _PASSING:
+                if e.code not in OUTAGES and e.code not in _PASSING and not _is_keyspace_full(e):
                     raise
                 log.warning("Consumer '%s' could not poll, and will try again: %s", self._name, e)
             await self._stopped.wait(backoff(failures, 0.1, 2))

@@ -1,5 +1,6 @@
 package io.capstan;
 
+import io.capstan.protocol.KeyspaceOption;
 import io.capstan.limits.Limits;
 import io.capstan.protocol.FeedOptions;
 import io.capstan.protocol.KeyspaceComparison;
@@ -219,6 +220,26 @@ public final class KeyspaceSpec {
     requireEventual("conflictJournal");
     requireRange("conflictJournal", writes, 0, Limits.CONFLICTS_MAX);
     return with(options().setConflictJournal(writes));
+  }
+
+  /**
+   * Sets the size of the keys and values, in one copy, beyond which writes that add data fail with
+   * {@link Failure#LIMIT_EXCEEDED}. The default, 0, is no limit. {@link Keyspaces#ensure} also sets
+   * the limit in an existing keyspace that has none, but accepts any other limit.
+   */
+  public KeyspaceSpec maxBytes(long bytes) {
+    requireRange("maxBytes", bytes, 0, KeyspaceOption.MAX_BYTES.max());
+    return with(options().setMaxBytes(bytes));
+  }
+
+  /**
+   * Sets the requests per second that each node admits, beyond which they are retried, and may fail
+   * with {@link Failure#OVERLOADED}. The default, 0, is no limit. {@link Keyspaces#ensure} treats
+   * it like {@link #maxBytes}.
+   */
+  public KeyspaceSpec maxRate(int perSecondPerNode) {
+    requireRange("maxRate", perSecondPerNode, 0, KeyspaceOption.MAX_RATE.max());
+    return with(options().setMaxRate(perSecondPerNode));
   }
 
   KeyspaceDefinition raw() {

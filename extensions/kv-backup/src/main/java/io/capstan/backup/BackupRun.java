@@ -175,7 +175,8 @@ final class BackupRun {
                 .formatted(keyspace.getName()));
       } else {
         // Formats 1 and 2 have no field for a feed that was turned off, or for a swap in progress.
-        var recorded = keyspace.toBuilder().clearReplacingEpoch();
+        // The cluster measures a restored keyspace again, and so needs no flag of its size.
+        var recorded = keyspace.toBuilder().clearReplacingEpoch().clearOverLimit();
         complete.addKeyspaces(FeedOptions.isOn(keyspace) ? recorded : recorded.clearFeed());
       }
     }

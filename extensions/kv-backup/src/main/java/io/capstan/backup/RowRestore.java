@@ -335,6 +335,7 @@ final class RowRestore {
     retries.run(() -> TargetKeyspaces.requireUnchanged(client, target(name)));
     retries.run(() -> TargetKeyspaces.alter(client, name, source.getOptions()));
     retries.run(() -> TargetKeyspaces.startFeed(client, source, name, finalName, terminal));
+    retries.run(() -> TargetKeyspaces.setLimits(client, source, name, finalName, terminal));
   }
 
   private Restored ingest(Keyspace source, String name, String finalName) throws IOException {

@@ -90,6 +90,7 @@ final class SettingsRestore {
         return false;
       }
       TargetKeyspaces.startFeed(client, await(created), staging, name, terminal);
+      TargetKeyspaces.setLimits(client, await(created), staging, name, terminal);
       // The swap is unconditional, so the check for rows comes immediately before it.
       if (TargetKeyspaces.hasRows(client, name)) {
         return false;

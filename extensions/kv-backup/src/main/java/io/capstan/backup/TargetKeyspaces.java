@@ -3,6 +3,8 @@ package io.capstan.backup;
 import static io.capstan.backup.Calls.await;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.capstan.protocol.Feature;
+import java.util.Optional;
 import io.capstan.client.Admin;
 import io.capstan.client.CapstanClient;
 import io.capstan.client.ScanPage;
@@ -177,6 +179,35 @@ final class TargetKeyspaces {
                         .formatted(live, reason)));
   }
 
+  /**
+   * Gives a filled keyspace each limit of the live keyspace whose name it has or will take, or else
+   * that in the backup. An old backup thus cannot lift a limit that an operator has set since.
+   */
+  static void setLimits(
+      CapstanClient client, Keyspace source, String name, String live, Terminal terminal) {
+    ClusterView cluster = await(client.admin().latestCluster());
+    KeyspaceOptions.Builder wanted = source.getOptions().toBuilder();
+    cluster.keyspace(live).ifPresent(keyspace -> wanted.mergeFrom(keyspace.getOptions()));
+    KeyspaceOptions now = cluster.keyspace(name).orElseThrow(() -> overtaken(name)).getOptions();
+    if (now.getMaxBytes() == wanted.getMaxBytes() && now.getMaxRate() == wanted.getMaxRate()) {
+      return;
+    }
+    AlterKeyspaceRequest request =
+        AlterKeyspaceRequest.newBuilder()
+            .setName(name)
+            .setMaxBytes(wanted.getMaxBytes())
+            .setMaxRate(wanted.getMaxRate())
+            .build();
+    Optional<String> refusal =
+        Feature.KEYSPACE_LIMITS.isIn(cluster.toProto())
+            ? SettingsRestore.refusalOf(client.admin().alterKeyspace(request))
+            : Optional.of(Feature.KEYSPACE_LIMITS.refusal().error().getMessage());
+    refusal.ifPresent(
+        reason ->
+            terminal.warn(
+                "keyspace \"%s\" is restored without its limits: %s".formatted(live, reason)));
+  }
+
   /** Drops those of the named keyspaces that exist and are {@code unwanted}. */
   static void drop(CapstanClient client, List<String> names, Predicate<Keyspace> unwanted) {
     ClusterView cluster = client.admin().latestCluster().toCompletableFuture().join();
@@ -207,11 +238,15 @@ final class TargetKeyspaces {
             .build());
   }
 
-  /** Changes the keyspace options that differ from the wanted ones. */
+  /** Changes the keyspace options that differ from the wanted ones, except for the limits. */
   static void alter(CapstanClient client, String name, KeyspaceOptions options) {
     ClusterView cluster = client.cluster().toCompletableFuture().join();
-    KeyspaceOptions wanted = supportedBy(cluster, options);
     KeyspaceOptions now = cluster.keyspace(name).orElseThrow(() -> overtaken(name)).getOptions();
+    KeyspaceOptions wanted =
+        supportedBy(cluster, options).toBuilder()
+            .setMaxBytes(now.getMaxBytes())
+            .setMaxRate(now.getMaxRate())
+            .build();
     AlterKeyspaceRequest.Builder request = AlterKeyspaceRequest.newBuilder().setName(name);
     for (KeyspaceOption option : KeyspaceOption.values()) {
       if (OptionValues.get(option, now) != OptionValues.get(option, wanted)) {

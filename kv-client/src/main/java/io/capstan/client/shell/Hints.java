@@ -1,5 +1,6 @@
 package io.capstan.client.shell;
 
+import io.capstan.protocol.SizeLimits;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.util.TlsFailures;
@@ -13,6 +14,9 @@ final class Hints {
   private Hints() {}
 
   static String of(CapstanException error) {
+    if (SizeLimits.isRefusal(error)) {
+      return "see what uses the space: kv admin usage NAME";
+    }
     return error.failure() == Failure.UNAVAILABLE
             && TlsFailures.within(String.valueOf(error.getMessage())).isPresent()
         ? "check --tls-ca, --tls-cert and the host name; the node's log may have the details"

@@ -266,7 +266,7 @@ public final class Coordinator {
     if (operation.hasTransact()) {
       admitSteps(state, header, operation.getTransact());
     } else {
-      rates.admit(keyspace.getName(), operation);
+      rates.admit(keyspace, operation);
     }
     HistoryWrites.requireHistory(state, keyspace, operation);
     SiblingsOperations.checkCrdtKey(keyspace, operation);
@@ -292,7 +292,7 @@ public final class Coordinator {
       SiblingsOperations.checkCrdtKey(keyspace, single);
       checkValues(keyspace, single);
       if (admitted.add(keyspace.getName())) {
-        rates.admit(keyspace.getName(), single);
+        rates.admit(keyspace, single);
       } else {
         rates.count(keyspace.getName(), TransactSteps.key(step));
       }

@@ -1,5 +1,6 @@
 package io.capstan.server.coordinator;
 
+import io.capstan.protocol.SizeLimits;
 import io.capstan.limits.Limits;
 import io.capstan.protocol.OperationTraits;
 import io.capstan.protocol.OperationTraits.Keyspaces;
@@ -105,10 +106,18 @@ public final class EventualOperations implements EventualPath {
     if (OperationTraits.of(request.operation()).keyspaces() != Keyspaces.ANY) {
       throw StrongOnly.refusal(keyspace, request.operation());
     }
+    Operation operation = request.operation();
+    // Whether an update of a CRDT adds data depends on its state, so CrdtWrites decides that.
+    if (keyspace.getOverLimit() && operation.hasPut() && !operation.getPut().hasCrdt()) {
+      return unstamped(state, keyspace, request).repeatOrRefuse(SizeLimits.refusal(keyspace));
+    }
     return UnstampedWrite.matches(request)
-        ? new UnstampedWrite(state, keyspace, request, stamps, step -> run(state, keyspace, step))
-            .execute()
+        ? unstamped(state, keyspace, request).execute()
         : run(state, keyspace, request);
+  }
+
+  private UnstampedWrite unstamped(ClusterState state, Keyspace keyspace, OperationRequest write) {
+    return new UnstampedWrite(state, keyspace, write, stamps, step -> run(state, keyspace, step));
   }
 
   @Override

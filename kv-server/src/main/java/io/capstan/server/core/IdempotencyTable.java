@@ -122,6 +122,11 @@ public final class IdempotencyTable {
     }
   }
 
+  /** Returns true if a keyspace's records have an outcome for the id. */
+  public static boolean has(Records records, ByteString id) {
+    return records.get(OUTCOMES.concat(id), IdempotencyRecord.parser()) != null;
+  }
+
   /** Returns the id in the key of an IdempotencyRecord, or empty for an index entry. */
   public static Optional<ByteString> idOf(ByteString key) {
     return key.startsWith(OUTCOMES)

@@ -523,6 +523,11 @@ public final class ClusterState {
     return keyspaces.containsKey(name);
   }
 
+  /** Returns a keyspace's option {@code max_rate}, or 0 if it has none or does not exist. */
+  public int maxRate(String name) {
+    return keyspaces.getOrDefault(name, Keyspace.getDefaultInstance()).getOptions().getMaxRate();
+  }
+
   public static String unknownNode(String name, Collection<Node> known) {
     List<String> names = known.stream().map(Node::getId).toList();
     return "no node '%s' in the cluster%s (kv admin node list shows them all)"

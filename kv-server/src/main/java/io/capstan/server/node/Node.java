@@ -196,6 +196,7 @@ public final class Node implements AutoCloseable {
     }
     components.resharding.earlierClients().flush();
     components.resharding.policy().run();
+    components.sizeLimits.run();
     components.cluster.addressChanges().run();
     components.strong.restore().run(components.view.get());
     if (components.backups.checkpoints().hasOpen()) {

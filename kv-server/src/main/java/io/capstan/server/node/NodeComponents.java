@@ -1,5 +1,6 @@
 package io.capstan.server.node;
 
+import io.capstan.server.cluster.limits.SizeLimitTask;
 import io.capstan.error.CapstanException;
 import io.capstan.server.clock.PeerClocks;
 import io.capstan.server.cluster.placement.PlacementKeeper;
@@ -62,6 +63,7 @@ final class NodeComponents {
   final Transactions transactions;
   final KeyspaceRollout rollout;
   final Resharding resharding;
+  final SizeLimitTask sizeLimits;
   final EventualShards eventual;
   final PlacementKeeper placement;
   final Backups backups;
@@ -132,6 +134,13 @@ final class NodeComponents {
             storage.strong(),
             bulk.operations(),
             threads);
+    sizeLimits =
+        new SizeLimitTask(
+            view,
+            strong::leadsMetadata,
+            cluster.peers()::nodeStatus,
+            cluster.metadata()::propose,
+            seams.ticker());
     Decisions decisions = new MetadataDecisions(strong.raft(), view, cluster.metadata());
     SliceExports slices = new SliceExports(bulk.imports());
     eventual =
@@ -197,6 +206,7 @@ final class NodeComponents {
     strong.watch(metrics);
     transactions.watch(metrics);
     resharding.watch(metrics);
+    sizeLimits.watch(metrics);
     eventual.watch(metrics);
   }
 }

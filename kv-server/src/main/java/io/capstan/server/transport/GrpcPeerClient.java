@@ -145,7 +145,8 @@ public final class GrpcPeerClient implements PeerClient {
   @Override
   public CompletionStage<GetNodeStatusResponse> nodeStatus(
       String nodeId, GetNodeStatusRequest request) {
-    Duration timeout = request.getProbe() ? StopSurvey.PROBE_TIMEOUT : STATUS_TIMEOUT;
+    // Measuring the keyspaces with limits can also take seconds.
+    Duration timeout = request.getProbe() || request.getLimitedOnly() ? StopSurvey.PROBE_TIMEOUT : STATUS_TIMEOUT;
     return member(nodeId, AdminGrpc.getGetNodeStatusMethod(), request, timeout);
   }
 

@@ -1,5 +1,6 @@
 package io.capstan.etcd.store;
 
+import io.capstan.protocol.SizeLimits;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.runtime.Futures;
@@ -75,7 +76,10 @@ public enum EtcdError {
       case KEYSPACE_GONE -> Status.UNAVAILABLE.withDescription(own);
       case UNAVAILABLE, NOT_LEADER -> NO_LEADER.status;
       case OUTCOME_UNKNOWN, DEADLINE_EXCEEDED -> TIMED_OUT.status;
-      case LIMIT_EXCEEDED -> ofLimit(failure.error().getMessage());
+      case LIMIT_EXCEEDED ->
+          SizeLimits.isRefusal(failure)
+              ? NO_SPACE.status.withCause(failure)
+              : ofLimit(failure.error().getMessage());
       case INVALID_ARGUMENT -> Status.INVALID_ARGUMENT.withDescription(own);
       default ->
           (failure.failure().retryable() ? Status.UNAVAILABLE : Status.UNKNOWN)

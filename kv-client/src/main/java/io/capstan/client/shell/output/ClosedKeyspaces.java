@@ -1,10 +1,11 @@
 package io.capstan.client.shell.output;
 
+import io.capstan.protocol.SizeLimits;
 import io.capstan.client.shell.Terminal;
 import io.capstan.v1.Keyspace;
 import java.util.Collection;
 
-/** The warnings about keyspaces that a running or abandoned restore has closed. */
+/** The warnings about keyspaces that a restore has closed, or that are over their size limit. */
 public final class ClosedKeyspaces {
   private ClosedKeyspaces() {}
 
@@ -18,6 +19,8 @@ public final class ClosedKeyspaces {
         terminal.warn(
             "keyspace \"%s\" was replaced, and is closed until every shard has a leader and has dropped its old rows"
                 .formatted(keyspace.getName()));
+      } else if (keyspace.getOverLimit()) {
+        terminal.warn(SizeLimits.describe(keyspace));
       }
     }
   }

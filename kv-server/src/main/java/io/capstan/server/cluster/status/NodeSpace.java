@@ -61,8 +61,11 @@ public final class NodeSpace {
         .reduce(SpaceUsage.NONE, SpaceUsage::plus);
   }
 
-  List<KeyspaceSpace> keyspaces() {
-    return cluster.get().metadata().getKeyspacesList().stream().map(this::space).toList();
+  List<KeyspaceSpace> keyspaces(boolean limitedOnly) {
+    return cluster.get().metadata().getKeyspacesList().stream()
+        .filter(keyspace -> !limitedOnly || keyspace.getOptions().getMaxBytes() != 0)
+        .map(this::space)
+        .toList();
   }
 
   private KeyspaceSpace space(Keyspace keyspace) {
@@ -88,7 +91,7 @@ public final class NodeSpace {
   }
 
   private Map<String, Long> byName(ToLongFunction<KeyspaceSpace> bytes) {
-    return keyspaces().stream()
+    return keyspaces(false).stream()
         .collect(Collectors.toMap(KeyspaceSpace::getKeyspace, bytes::applyAsLong));
   }
 }

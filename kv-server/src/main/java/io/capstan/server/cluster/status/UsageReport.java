@@ -25,7 +25,7 @@ public record UsageReport(
         .addAllStaleness(staleness.totals())
         .addAllRequests(request.getRecentRequests() ? requests.all() : List.of(requests.now()));
     if (request.getSpace()) {
-      status.getSpaceBuilder().addAllKeyspaces(space.keyspaces());
+      status.getSpaceBuilder().addAllKeyspaces(space.keyspaces(request.getLimitedOnly()));
     }
     compactions.latest().ifPresent(status::setCompaction);
   }

@@ -21,6 +21,11 @@ final class RateLimit {
     return perSecond;
   }
 
+  /** Returns true if all admitted requests were paid off before the given time. */
+  boolean isIdleSince(long nanos) {
+    return dueNanos.get() - nanos < 0;
+  }
+
   /**
    * Admits requests and returns when they are paid off, or returns empty if not all of them fit.
    */

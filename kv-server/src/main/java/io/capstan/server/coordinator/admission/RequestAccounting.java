@@ -224,7 +224,7 @@ public final class RequestAccounting {
 
     /** Starts the subpack, or defers it near a rate limit, which then refuses only the excess. */
     final CompletionStage<R> start(Subpack<R> subpack) {
-      Prepayment paid = rates.prepay(keyspace(), keys);
+      Prepayment paid = rates.prepay(keyspace(), cluster.get().maxRate(keyspace()), keys);
       if (paid == null) {
         return CompletableFuture.completedFuture(allDeferred);
       }

@@ -1,5 +1,8 @@
 package io.capstan.server.coordinator.admission;
 
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.ConcurrentHashMap;
+import io.capstan.v1.Keyspace;
 import com.google.protobuf.ByteString;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
@@ -18,14 +21,16 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Hot key detection and rate limiting per key and per keyspace on this node. The per-key limit
- * applies only to hot keys, starting at the end of the window in which they became hot.
- * Thread-safe.
+ * applies only to hot keys, starting at the end of the window in which they became hot. A keyspace
+ * gets the lower of its option {@code max_rate} and this node's setting. Thread-safe.
  */
 public final class RequestRates {
   private static final int RETRY_AFTER_MILLIS = 100;
+  private static final long FORGET_NANOS = TimeUnit.MINUTES.toNanos(1);
 
   private final int keyRate;
   private final Map<String, RateLimit> keyspaceLimits = new HashMap<>();
+  private final Map<String, RateLimit> optionLimits = new ConcurrentHashMap<>();
   private final Ticker ticker;
   private final HotKeys hotKeys;
   private final BiConsumer<String, ByteString> sampled;
@@ -54,7 +59,8 @@ public final class RequestRates {
   }
 
   /** Counts a request, and throws OVERLOADED if its key or keyspace is over the limit. */
-  public void admit(String keyspace, Operation operation) {
+  public void admit(Keyspace target, Operation operation) {
+    String keyspace = target.getName();
     ByteString key = OperationTraits.onlyKey(operation);
     if (key != null) {
       count(keyspace, key);
@@ -68,18 +74,49 @@ public final class RequestRates {
           "this key is hot and limited to %d requests per second per node (limit-key-rate); see kv"
               + " admin hot");
     }
-    require(
-        keyspaceLimits.get(keyspace),
-        "this keyspace is limited to %d requests per second per node (limit-keyspace-rates)");
+    RateLimit option = optionLimit(keyspace, target.getOptions().getMaxRate());
+    if (option != null) {
+      require(
+          option,
+          "this keyspace is limited to %d requests per second per node; send fewer, or raise the limit: kv keyspace alter NAME --max-rate N");
+    } else {
+      require(
+          keyspaceLimits.get(keyspace),
+          "this keyspace is limited to %d requests per second per node (limit-keyspace-rates)");
+    }
+  }
+
+  /** Returns the limiter for a keyspace's {@code max_rate}, or null if that does not apply. */
+  private @Nullable RateLimit optionLimit(String keyspace, int maxRate) {
+    if (maxRate <= 0) {
+      return null;
+    }
+    RateLimit setting = keyspaceLimits.get(keyspace);
+    if (setting != null && setting.perSecond() <= maxRate) {
+      return null;
+    }
+    RateLimit known = optionLimits.get(keyspace);
+    return known != null && known.perSecond() == maxRate ? known : renew(keyspace, maxRate);
+  }
+
+  /** Starts a limiter for a new rate, and forgets idle ones, such as those of dropped keyspaces. */
+  private RateLimit renew(String keyspace, int maxRate) {
+    long now = ticker.nanos();
+    optionLimits.values().removeIf(limit -> limit.isIdleSince(now - FORGET_NANOS));
+    return optionLimits.merge(
+        keyspace,
+        new RateLimit(maxRate, now),
+        (known, fresh) -> known.perSecond() == maxRate ? known : fresh);
   }
 
   /**
    * Charges each operation of a pack as one request. If a limit has no room for all of them,
    * charges nothing and returns null: the caller must then {@link #admit} them singly.
    */
-  @Nullable Prepayment prepay(String keyspace, List<ByteString> keys) {
+  @Nullable Prepayment prepay(String keyspace, int maxRate, List<ByteString> keys) {
     Map<HotKeys.Key, RateLimit> keyLimits = limited.limits();
-    RateLimit keyspaceLimit = keyspaceLimits.get(keyspace);
+    RateLimit option = optionLimit(keyspace, maxRate);
+    RateLimit keyspaceLimit = option != null ? option : keyspaceLimits.get(keyspace);
     if (keyspaceLimit == null && keyLimits.isEmpty()) {
       return Prepayment.FREE;
     }

@@ -68,10 +68,7 @@ final class CrdtLimits {
         CrdtRows.merge(stored, Entries.expiration(stored, update.getUpdatedMillis()));
     CrdtState after = CrdtRows.merge(before, update);
     checkCount(kind, before, after);
-    boolean adds =
-        update.getEntriesCount() > 0
-            || after.getCounter().getAdded().getWritersCount()
-                > before.getCounter().getAdded().getWritersCount();
+    boolean adds = update.getEntriesCount() > 0 || addsWriter(before, after);
     // Other updates add only bookkeeping, and must work on a CRDT that merges took past the limit.
     long bytesMax = adds ? Limits.CRDT_BYTES_MAX : 4L * Limits.CRDT_BYTES_MAX;
     long bytes = after.getSerializedSize();
@@ -81,6 +78,27 @@ final class CrdtLimits {
           "bytes of the %s: %d, limit CRDT_BYTES_MAX = %d; remove some, or spread them over several keys"
               .formatted(what(kind), bytes, Limits.CRDT_BYTES_MAX));
     }
+  }
+
+  /**
+   * Returns true if an update has a new entry or a counter's new writer. A retry has neither, nor
+   * has an update or renewal of a running total.
+   */
+  static boolean addsData(CrdtState stored, CrdtState update) {
+    if (update.getEntriesCount() == 0) {
+      return addsWriter(stored, CrdtRows.merge(stored, update));
+    }
+    return update.getEntriesList().stream()
+        .map(CrdtEntry::getId)
+        .anyMatch(
+            id ->
+                !Entries.isRemoved(stored, id)
+                    && stored.getEntriesList().stream().noneMatch(entry -> entry.getId() == id));
+  }
+
+  private static boolean addsWriter(CrdtState before, CrdtState after) {
+    return after.getCounter().getAdded().getWritersCount()
+        > before.getCounter().getAdded().getWritersCount();
   }
 
   private void release(ReplicaKey key, long bytes) {

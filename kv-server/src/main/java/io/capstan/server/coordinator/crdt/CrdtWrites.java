@@ -1,5 +1,6 @@
 package io.capstan.server.coordinator.crdt;
 
+import io.capstan.protocol.SizeLimits;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.limits.Limits;
@@ -83,9 +84,15 @@ final class CrdtWrites {
     return states
         .peek(context, crdt, nodes)
         .thenCompose(
-            baseline ->
-                limits.admit(
-                    key, crdt.kind(), baseline, update, () -> merge(context, key, update)));
+            baseline -> {
+              if (context.keyspace().getOverLimit()
+                  && context.request().operation().hasPut()
+                  && CrdtLimits.addsData(baseline.state(), update)) {
+                throw SizeLimits.refusal(context.keyspace());
+              }
+              return limits.admit(
+                  key, crdt.kind(), baseline, update, () -> merge(context, key, update));
+            });
   }
 
   /** Sends an update to the replicas, regardless of limits. */

@@ -1,5 +1,6 @@
 package io.capstan.server.coordinator.crdt;
 
+import io.capstan.protocol.SizeLimits;
 import io.capstan.ring.PartKey;
 import io.capstan.server.coordinator.eventual.EventualContext;
 import io.capstan.server.coordinator.eventual.EventualWrites;
@@ -44,13 +45,24 @@ final class RequestAdditions {
             marker ->
                 amount(marker)
                     .map(folded -> repeat(context, request, folded, amount, stamp))
-                    .orElseGet(
-                        () ->
-                            writes.store(
-                                context,
-                                context.key(request.row()),
-                                new Row(Row.FOLDABLE, 0, stamp, Part.payload(amount)))),
+                    .orElseGet(() -> store(context, request, amount, stamp)),
             workers);
+  }
+
+  /** Stores an addition's row. A keyspace over its size limit accepts only a repetition. */
+  private CompletionStage<CompletedWrite> store(
+      EventualContext context, PartKey request, BigInteger amount, Stamp stamp) {
+    ReplicaKey key = context.key(request.row());
+    Row row = new Row(Row.FOLDABLE, 0, stamp, Part.payload(amount));
+    if (!context.keyspace().getOverLimit()) {
+      return writes.store(context, key, row);
+    }
+    return rows.row(context, request.row(), EventualWrites.needed(context, key.slice()))
+        .thenCompose(
+            first ->
+                first.isPresent()
+                    ? writes.store(context, key, row)
+                    : CompletableFuture.failedFuture(SizeLimits.refusal(context.keyspace())));
   }
 
   /** Stores the difference from the folded amount, unless there is none and never was. */

@@ -51,6 +51,23 @@ public record UnstampedWrite(
         : writeAfter(session.latestStamp());
   }
 
+  /**
+   * Fails with a refusal, unless the write has a key and the row has that key's stamp or a later
+   * one. The write then adds no data, and may be the retry of one that was applied.
+   */
+  public CompletionStage<OperationResponse> repeatOrRefuse(CapstanException refusal) {
+    if (!matches(request) || !IdempotencyKeys.isKeyed(request)) {
+      throw refusal;
+    }
+    Stamp stamp = IdempotencyKeys.stamp(keyspace, request);
+    // The session is left out, because its token can have later stamps of other rows.
+    OperationRequest lookup = request.with(request.header().toBuilder().clearSession().build());
+    return new UnstampedWrite(state, keyspace, lookup, stamps, executor)
+        .readRowStamp(Quorum.QUORUM_MAJORITY)
+        .handle((row, failure) -> failure == null && row.filter(at -> at.compareTo(stamp) >= 0).isPresent())
+        .thenCompose(stored -> stored ? execute() : CompletableFuture.failedFuture(refusal));
+  }
+
   private CompletionStage<OperationResponse> writeAfter(Optional<Stamp> predecessor) {
     return write(predecessor.map(stamps::after).orElseGet(() -> stamps.of(ByteString.EMPTY)));
   }

@@ -1,5 +1,7 @@
 package io.capstan.server.coordinator.strong;
 
+import io.capstan.server.coordinator.request.IdempotencyKeys;
+import io.capstan.protocol.SizeLimits;
 import com.google.protobuf.ByteString;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
@@ -76,6 +78,35 @@ public final class StrongOperations {
     if (operation.getTransact().hasReserve()) {
       return reserve(state, part, keyspace, request);
     }
+    Keyspace full = SizeAdmission.exceededBy(state, keyspace, request.header(), operation);
+    return full == null
+        ? executeAdmitted(state, part, keyspace, request)
+        : requireRetry(part, keyspace, request, SizeLimits.refusal(full))
+            .thenCompose(recorded -> executeAdmitted(state, part, keyspace, request));
+  }
+
+  /**
+   * Fails with the refusal, unless the shard has an outcome for the write's idempotency key. A
+   * client with request ids remembers its unanswered attempts instead (writes.md R7).
+   */
+  private CompletionStage<Void> requireRetry(
+      Part part, Keyspace keyspace, OperationRequest write, CapstanException refusal) {
+    if (!IdempotencyKeys.isKeyed(write)) {
+      throw refusal;
+    }
+    return reads
+        .hasOutcome(replica(part.shard()), keyspace, write)
+        .thenAccept(
+            recorded -> {
+              if (!recorded) {
+                throw refusal;
+              }
+            });
+  }
+
+  private CompletionStage<OperationResponse> executeAdmitted(
+      ClusterState state, Part part, Keyspace keyspace, OperationRequest request) {
+    Operation operation = request.operation();
     if (operation.hasTransact() || TransactionRequests.spansShards(state, keyspace, operation)) {
       return transact(state, part, keyspace, request);
     }

@@ -1,5 +1,6 @@
 package io.capstan.server.coordinator.strong;
 
+import io.capstan.server.coordinator.request.IdempotencyKeys;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
 import io.capstan.error.CapstanException;
@@ -75,6 +76,17 @@ public final class StrongReads {
             new RecentChanges<>(),
             new CoalescedGets());
     this.scheduler = new KeyspaceScheduler(readers);
+  }
+
+  /** Returns true if the shard, which this node must lead, has executed a keyed write. */
+  CompletionStage<Boolean> hasOutcome(
+      ShardReplica replica, Keyspace keyspace, OperationRequest write) {
+    int incarnation = keyspace.getIncarnation();
+    ByteString id = IdempotencyKeys.identity(keyspace, write).getId();
+    return replica
+        .log()
+        .readPoint(Level.LEVEL_STRONG, 0, 0, write.deadlineNanos(), incarnation)
+        .thenApplyAsync(point -> replica.rows().hasOutcome(incarnation, id), node.readers());
   }
 
   CompletionStage<OperationResponse> read(

@@ -583,6 +583,16 @@ public enum Metric {
       Kind.GAUGE,
       Labels.KEYSPACE,
       "estimated space of the keyspace's deleted data that awaits compaction on this node"),
+  KEYSPACE_LIMIT_USED(
+      "capstan_keyspace_limit_used_percent",
+      Kind.GAUGE,
+      Labels.KEYSPACE,
+      "size of the keyspace as a percentage of its max-bytes; only the metadata leader reports it"),
+  KEYSPACE_OVER_LIMIT(
+      "capstan_keyspace_over_limit_boolean",
+      Kind.GAUGE,
+      Labels.KEYSPACE,
+      "1 while the keyspace is over its max-bytes, and refuses writes that add data"),
   SHARD_LIVE(
       "capstan_shard_live_bytes",
       Kind.GAUGE,

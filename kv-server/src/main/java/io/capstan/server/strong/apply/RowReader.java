@@ -119,6 +119,9 @@ public interface RowReader {
 
   HistoryReader history();
 
+  /** Returns true if an outcome is stored under the id of an idempotency key. */
+  boolean hasOutcome(int keyspaceIncarnation, ByteString id);
+
   /** Returns the intents that a read may have to wait for (protocols/transactions.md R23). */
   PendingTransactions transactions();
 

@@ -1,5 +1,6 @@
 package io.capstan.server.strong.apply;
 
+import io.capstan.server.core.IdempotencyTable;
 import com.google.protobuf.ByteString;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
@@ -202,6 +203,15 @@ public final class ShardRows implements RowReader, HistoryReader {
   @Override
   public PendingTransactions transactions() {
     return transactions;
+  }
+
+  @Override
+  public boolean hasOutcome(int keyspaceIncarnation, ByteString id) {
+    try (RowStore.View view = store.snapshot()) {
+      requireReadable(keyspaceIncarnation);
+      return IdempotencyTable.has(
+          new StoredRecords(view, keys.idempotency(keyspaceIncarnation)), id);
+    }
   }
 
   @Override

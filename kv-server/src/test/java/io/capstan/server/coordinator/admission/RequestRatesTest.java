@@ -2,6 +2,7 @@ package io.capstan.server.coordinator.admission;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import io.capstan.v1.Keyspace;
 import com.google.protobuf.ByteString;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
@@ -52,8 +53,29 @@ final class RequestRatesTest {
     assertEquals(PER_SECOND, served(rates, "other", 1, i -> "key" + i));
   }
 
+  @Test
+  void aKeyspacesOptionAppliesAtOnceAndTheLowerLimitWins() {
+    RequestRates rates = new RequestRates(0, Map.of("k", 500), () -> nanos);
+    assertEquals(3 * 200, served(rates, limited("k", 200), 2, i -> "key" + i), 2);
+    assertEquals(3 * 50, served(rates, limited("k", 50), 2, i -> "key" + i), 2);
+    assertEquals(3 * 500, served(rates, limited("k", 800), 2, i -> "key" + i), 2);
+    assertEquals(3 * 800, served(rates, limited("other", 800), 2, i -> "key" + i), 2);
+    assertEquals(PER_SECOND, served(rates, limited("other", 0), 1, i -> "key" + i));
+  }
+
   private int served(
       RequestRates rates, String keyspace, int seconds, Function<Integer, String> keys) {
+    return served(rates, limited(keyspace, 0), seconds, keys);
+  }
+
+  private static Keyspace limited(String name, int maxRate) {
+    Keyspace.Builder keyspace = Keyspace.newBuilder().setName(name);
+    keyspace.getOptionsBuilder().setMaxRate(maxRate);
+    return keyspace.build();
+  }
+
+  private int served(
+      RequestRates rates, Keyspace keyspace, int seconds, Function<Integer, String> keys) {
     int served = 0;
     for (int i = 0; i < seconds * PER_SECOND; i++, nanos += 1_000_000_000 / PER_SECOND) {
       Get get = Get.newBuilder().setKey(ByteString.copyFromUtf8(keys.apply(i))).build();

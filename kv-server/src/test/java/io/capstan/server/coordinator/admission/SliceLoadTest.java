@@ -2,6 +2,7 @@ package io.capstan.server.coordinator.admission;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import io.capstan.v1.Keyspace;
 import com.google.protobuf.ByteString;
 import io.capstan.log.v1.ClusterMetadata;
 import io.capstan.ring.Token;
@@ -61,7 +62,7 @@ class SliceLoadTest {
         .getDeleteBuilder()
         .setKey(ByteString.copyFromUtf8("b"));
     for (int i = 0; i < 5000; i++) {
-      rates.admit("tags", batch.build());
+      rates.admit(Keyspace.newBuilder().setName("tags").build(), batch.build());
     }
     nanos += HotKeys.WINDOW_NANOS;
 

@@ -26,6 +26,7 @@ import picocli.CommandLine.Parameters;
       "%nExamples:",
       "  kv keyspace alter orders --default-level strong",
       "  kv keyspace alter orders --feed 24h",
+      "  kv keyspace alter reports --max-bytes 50GiB --max-rate 200",
       "  kv keyspace alter ledger --pin"
     })
 final class KeyspaceAlterCommand implements Callable<Integer> {

@@ -120,7 +120,7 @@ final class KeyspaceText {
         }
       }
     }
-    return notes.toString();
+    return notes + (keyspace.getOverLimit() ? ", over limit" : "");
   }
 
   /** Returns the named keyspace, or throws KEYSPACE_UNKNOWN and suggests a similar name. */
@@ -148,6 +148,7 @@ final class KeyspaceText {
           if (keyspace.hasLoad()) {
             json.field("restoring_from", keyspace.getLoad().getSource());
           }
+          json.fieldIf(keyspace.getOverLimit(), "over_limit", true);
           json.field("incarnation", keyspace.getIncarnation());
           if (size != null) {
             json.field("live_bytes", size.getLiveBytes())

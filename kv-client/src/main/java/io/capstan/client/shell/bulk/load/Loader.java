@@ -1,5 +1,6 @@
 package io.capstan.client.shell.bulk.load;
 
+import io.capstan.protocol.SizeLimits;
 import com.google.protobuf.ByteString;
 import io.capstan.client.AsyncKeyspace;
 import io.capstan.client.WriteResult;
@@ -41,8 +42,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>At most one put per key is in flight, so the later row in the file wins. A put with an unknown
  * outcome is retried under the same request ID; a put that definitely failed is retried as a new
- * request. A row that violates the keyspace's limits is rejected like a malformed line. Any other
- * non-retryable failure aborts the load.
+ * request. A row that is too large is rejected like a malformed line. Any other non-retryable
+ * failure aborts the load, such as a keyspace that is over its size limit.
  *
  * <p>Thread safety: confined to one thread. Responses arrive from other threads through a queue.
  */
@@ -328,7 +329,7 @@ final class Loader {
     CapstanException cause = GrpcErrors.fromStatus(thrown);
     UnknownWrite unknown = UnknownWrite.of(thrown).orElse(null);
     slot.attemptFailed(unknown);
-    if (cause.failure() == Failure.LIMIT_EXCEEDED) {
+    if (cause.failure() == Failure.LIMIT_EXCEEDED && !SizeLimits.isRefusal(cause)) {
       reject(slot, String.valueOf(cause.getMessage()));
     } else if (cause.failure() == Failure.INVALID_ARGUMENT) {
       invalid.put(slot, String.valueOf(cause.getMessage()));

@@ -1,5 +1,6 @@
 package io.capstan.internal.sdk.consumer;
 
+import io.capstan.protocol.SizeLimits;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.runtime.Futures;
@@ -50,11 +51,12 @@ public final class ChangeFailed extends RuntimeException {
   private static boolean isEnvironmental(Throwable cause, TypedFailures typed) {
     if (cause instanceof CapstanException failure) {
       return !CAUSED_BY_CONTENTS.contains(failure.failure())
+          || SizeLimits.isRefusal(failure)
           || failure.error().getMessage().contains(OVERDUE);
     }
     Failure code = typed.codeOf(cause);
     if (code != null) {
-      return !CAUSED_BY_CONTENTS.contains(code);
+      return !CAUSED_BY_CONTENTS.contains(code) || SizeLimits.isRefusal(code, cause.getMessage());
     }
     return cause instanceof InterruptedException
         || cause instanceof OutOfMemoryError
