@@ -2,6 +2,7 @@ package io.capstan.server.coordinator;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import io.capstan.log.v1.MetadataCommand;
 import com.google.protobuf.ByteString;
 import io.capstan.server.coordinator.admission.RequestRates;
 import io.capstan.server.coordinator.request.OperationRequest;
@@ -41,6 +42,23 @@ class PackedRatesTest {
     nanos += Duration.ofMillis(300).toNanos();
     assertEquals(30, gets(KEYS));
     assertEquals(0, singles(KEYS.get(0)));
+  }
+
+  @Test
+  void packsStayWholeBelowTheLimitsOfTheirKeyspace() {
+    node = new OneNode(new RequestRates(0, Map.of(), () -> nanos));
+    MetadataCommand.Builder alter = MetadataCommand.newBuilder();
+    alter.getAlterKeyspaceBuilder().setName("eventual").setMaxBytes(1000).setMaxRate(100);
+    node.change(alter.build());
+    assertEquals(List.of(30, 30, 30, 0), List.of(puts(), gets(KEYS), puts(), gets(KEYS)));
+    assertEquals(10, singles(KEYS.get(0)));
+
+    alter.getAlterKeyspaceBuilder().setMaxRate(0);
+    node.change(alter.build());
+    var full = node.metadata.toBuilder();
+    full.getKeyspacesBuilder(1).setOverLimit(true);
+    node.metadata = full.build();
+    assertEquals(List.of(0, 30), List.of(puts(), gets(KEYS)));
   }
 
   @Test
