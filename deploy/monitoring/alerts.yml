@@ -194,7 +194,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "{{ $value | humanize }} {{ $labels.api }} requests per second are rejected in keyspace {{ $labels.keyspace }}"
-          description: "An application sends invalid or unauthorized requests. The dashboard shows the error codes."
+          description: "An application sends invalid or unauthorized requests, or writes to a full keyspace. The dashboard shows the error codes."
 
       # A busy node always has intents, but only a stuck one makes its leader repeat the recovery.
       - alert: CapstanTransactionsStuck

@@ -28,7 +28,8 @@ public enum Failure {
       NEVER_HAPPENS,
       FINAL,
       Exit.USAGE,
-      "A key, value, batch, frame or name exceeds its limit; the message names the limit."),
+      "A key, value, batch, frame or name exceeds its limit, or the keyspace is over its size"
+          + " limit; the message names the limit."),
   MALFORMED_FRAME(
       ErrorCode.ERROR_CODE_MALFORMED_FRAME,
       Status.Code.INVALID_ARGUMENT,

@@ -1,10 +1,10 @@
 package io.capstan;
 
-import io.capstan.protocol.KeyspaceOption;
 import io.capstan.limits.Limits;
 import io.capstan.protocol.FeedOptions;
 import io.capstan.protocol.KeyspaceComparison;
 import io.capstan.protocol.KeyspaceDefinition;
+import io.capstan.protocol.KeyspaceOption;
 import io.capstan.v1.AlterKeyspaceRequest;
 import io.capstan.v1.CreateKeyspaceRequest;
 import io.capstan.v1.Mode;

@@ -36,7 +36,8 @@ class KeyspaceLimitsClusterTest {
   void overwritesASplitAndAStoppedNodeDoNotTripTheLimitButGrowthDoes(@TempDir Path directory)
       throws IOException {
     try (ThreeNodes cluster = ThreeNodes.serving(directory, "--strong-shards=1");
-        Capstan typed = Capstan.builder().seeds(cluster.addresses()).deadline(Await.LONGEST).build();
+        Capstan typed =
+            Capstan.builder().seeds(cluster.addresses()).deadline(Await.LONGEST).build();
         CapstanClient raw =
             CapstanClient.builder().seeds(cluster.addresses()).deadline(Await.LONGEST).build()) {
       client = typed;
@@ -52,7 +53,9 @@ class KeyspaceLimitsClusterTest {
       var split = ChangeShardsRequest.Split.newBuilder().setAtSlice(128);
       var unused =
           Await.result(
-              operator.admin().changeShards(ChangeShardsRequest.newBuilder().setSplit(split).build()));
+              operator
+                  .admin()
+                  .changeShards(ChangeShardsRequest.newBuilder().setSplit(split).build()));
       overwriteUntil("the split has ended", () -> view().shards().size() == 2);
       overwriteForTwoRounds();
 

@@ -243,7 +243,8 @@ class KeyspaceLimitsTest {
         () -> send("GET", "rated/keys/k", "").body().contains("1 requests per second per node"));
 
     client.keyspaces().alter(KeyspaceSpec.strong("rated").maxRate(0));
-    IntStream.range(0, 20).forEach(i -> assertEquals(404, send("GET", "rated/keys/k", "").statusCode()));
+    IntStream.range(0, 20)
+        .forEach(i -> assertEquals(404, send("GET", "rated/keys/k", "").statusCode()));
   }
 
   private void assertGrpcAndHttpAreRefused(String keyspace) {
@@ -293,7 +294,9 @@ class KeyspaceLimitsTest {
   private void putOverGrpc(String keyspace) {
     PutRequest.Builder put = PutRequest.newBuilder();
     put.getHeaderBuilder().setKeyspace(keyspace);
-    put.getPutBuilder().setKey(ByteString.copyFromUtf8("grpc")).setValue(ByteString.copyFrom(VALUE, UTF_8));
+    put.getPutBuilder()
+        .setKey(ByteString.copyFromUtf8("grpc"))
+        .setValue(ByteString.copyFrom(VALUE, UTF_8));
     node.data().put(put.build());
   }
 

@@ -27,7 +27,8 @@ class SizeLimitCommandsTest {
   void aLoadStopsAtAFullKeyspaceWithoutRejectingRowsAndThenResumes() throws IOException {
     try (Bank bank = new Bank(root, 1, Seams.system())) {
       fill(bank);
-      assertTrue(bank.run(0, "keyspace", "list").contains("limit 1KiB, 9000/s per node, over limit"));
+      assertTrue(
+          bank.run(0, "keyspace", "list").contains("limit 1KiB, 9000/s per node, over limit"));
       assertTrue(bank.run(0, "keyspace", "list", "--json").contains("\"over_limit\":true"));
       assertTrue(bank.run(0, "status").contains("'reports' is over its size limit of 1KiB"));
 

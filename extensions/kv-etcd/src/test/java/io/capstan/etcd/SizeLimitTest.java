@@ -39,8 +39,11 @@ class SizeLimitTest {
       var put = Requests.put("k", 1).build();
       TxnRequest.Builder txn = TxnRequest.newBuilder();
       txn.addSuccessBuilder().setRequestPut(put);
-      assertEquals(expected, assertThrows(StatusRuntimeException.class, () -> kv.put(put)).getMessage());
-      assertEquals(expected, assertThrows(StatusRuntimeException.class, () -> kv.txn(txn.build())).getMessage());
+      assertEquals(
+          expected, assertThrows(StatusRuntimeException.class, () -> kv.put(put)).getMessage());
+      assertEquals(
+          expected,
+          assertThrows(StatusRuntimeException.class, () -> kv.txn(txn.build())).getMessage());
       assertEquals(5, kv.range(Requests.range("plain/").build()).getCount());
 
       assertEquals(5, kv.deleteRange(Requests.delete("plain/").build()).getDeleted());

@@ -1,8 +1,8 @@
 package io.capstan.client.shell;
 
-import io.capstan.protocol.SizeLimits;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
+import io.capstan.protocol.SizeLimits;
 import io.capstan.util.TlsFailures;
 
 /** One-line suggestions for resolving each kind of failure. */

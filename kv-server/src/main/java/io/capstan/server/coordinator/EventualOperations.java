@@ -1,9 +1,9 @@
 package io.capstan.server.coordinator;
 
-import io.capstan.protocol.SizeLimits;
 import io.capstan.limits.Limits;
 import io.capstan.protocol.OperationTraits;
 import io.capstan.protocol.OperationTraits.Keyspaces;
+import io.capstan.protocol.SizeLimits;
 import io.capstan.runtime.RoundTrips;
 import io.capstan.runtime.Ticker;
 import io.capstan.server.coordinator.crdt.ReadResources;

@@ -1,8 +1,8 @@
 package io.capstan.server.node;
 
-import io.capstan.server.cluster.limits.SizeLimitTask;
 import io.capstan.error.CapstanException;
 import io.capstan.server.clock.PeerClocks;
+import io.capstan.server.cluster.limits.SizeLimitTask;
 import io.capstan.server.cluster.placement.PlacementKeeper;
 import io.capstan.server.cluster.status.NodeEvents;
 import io.capstan.server.cluster.status.Readiness;

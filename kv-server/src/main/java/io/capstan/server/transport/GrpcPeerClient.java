@@ -146,7 +146,8 @@ public final class GrpcPeerClient implements PeerClient {
   public CompletionStage<GetNodeStatusResponse> nodeStatus(
       String nodeId, GetNodeStatusRequest request) {
     // Measuring the keyspaces with limits can also take seconds.
-    Duration timeout = request.getProbe() || request.getLimitedOnly() ? StopSurvey.PROBE_TIMEOUT : STATUS_TIMEOUT;
+    Duration timeout =
+        request.getProbe() || request.getLimitedOnly() ? StopSurvey.PROBE_TIMEOUT : STATUS_TIMEOUT;
     return member(nodeId, AdminGrpc.getGetNodeStatusMethod(), request, timeout);
   }
 

@@ -2,8 +2,8 @@ package io.capstan.server.coordinator;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import io.capstan.log.v1.MetadataCommand;
 import com.google.protobuf.ByteString;
+import io.capstan.log.v1.MetadataCommand;
 import io.capstan.server.coordinator.admission.RequestRates;
 import io.capstan.server.coordinator.request.OperationRequest;
 import io.capstan.server.coordinator.request.PackedPutsResponse;

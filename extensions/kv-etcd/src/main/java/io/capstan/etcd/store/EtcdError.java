@@ -1,8 +1,8 @@
 package io.capstan.etcd.store;
 
-import io.capstan.protocol.SizeLimits;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
+import io.capstan.protocol.SizeLimits;
 import io.capstan.runtime.Futures;
 import io.capstan.server.observability.metrics.CallOutcomes;
 import io.grpc.Status;

@@ -1,7 +1,7 @@
 package io.capstan.client.shell.output;
 
-import io.capstan.protocol.SizeLimits;
 import io.capstan.client.shell.Terminal;
+import io.capstan.protocol.SizeLimits;
 import io.capstan.v1.Keyspace;
 import java.util.Collection;
 

@@ -1,9 +1,7 @@
 package io.capstan.server.cluster.limits;
 
 import static java.util.Objects.requireNonNull;
-import io.capstan.v1.GetNodeStatusResponse;
-import io.capstan.v1.GetNodeStatusRequest;
-import java.util.function.BiFunction;
+
 import io.capstan.error.CapstanException;
 import io.capstan.log.v1.MetadataCommand;
 import io.capstan.log.v1.MetadataResult;
@@ -15,6 +13,8 @@ import io.capstan.runtime.Ticker;
 import io.capstan.server.metadata.ClusterState;
 import io.capstan.server.observability.metrics.Metric;
 import io.capstan.server.observability.metrics.Metrics;
+import io.capstan.v1.GetNodeStatusRequest;
+import io.capstan.v1.GetNodeStatusResponse;
 import io.capstan.v1.Keyspace;
 import io.capstan.v1.SpaceReport;
 import java.time.Duration;
@@ -24,6 +24,7 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.BiFunction;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import java.util.function.Supplier;
@@ -49,7 +50,8 @@ public final class SizeLimitTask {
 
   private final Supplier<ClusterState> cluster;
   private final BooleanSupplier leadsMetadata;
-  private final BiFunction<String, GetNodeStatusRequest, CompletionStage<GetNodeStatusResponse>> statusOfNode;
+  private final BiFunction<String, GetNodeStatusRequest, CompletionStage<GetNodeStatusResponse>>
+      statusOfNode;
   private final Function<MetadataCommand, CompletionStage<MetadataResult>> propose;
   private final Ticker ticker;
   private final AtomicBoolean busy = new AtomicBoolean();

@@ -1,8 +1,5 @@
 package io.capstan.server.coordinator.admission;
 
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.ConcurrentHashMap;
-import io.capstan.v1.Keyspace;
 import com.google.protobuf.ByteString;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
@@ -10,11 +7,14 @@ import io.capstan.protocol.OperationTraits;
 import io.capstan.protocol.OperationTraits.Rows;
 import io.capstan.runtime.Ticker;
 import io.capstan.v1.HotKey;
+import io.capstan.v1.Keyspace;
 import io.capstan.v1.Operation;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;

@@ -1,11 +1,11 @@
 package io.capstan.server.coordinator.crdt;
 
-import io.capstan.protocol.SizeLimits;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.limits.Limits;
 import io.capstan.log.v1.CrdtState;
 import io.capstan.protocol.Feature;
+import io.capstan.protocol.SizeLimits;
 import io.capstan.ring.CrdtKey;
 import io.capstan.ring.PartKey;
 import io.capstan.server.coordinator.eventual.EventualContext;

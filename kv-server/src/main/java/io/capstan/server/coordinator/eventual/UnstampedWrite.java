@@ -64,7 +64,9 @@ public record UnstampedWrite(
     OperationRequest lookup = request.with(request.header().toBuilder().clearSession().build());
     return new UnstampedWrite(state, keyspace, lookup, stamps, executor)
         .readRowStamp(Quorum.QUORUM_MAJORITY)
-        .handle((row, failure) -> failure == null && row.filter(at -> at.compareTo(stamp) >= 0).isPresent())
+        .handle(
+            (row, failure) ->
+                failure == null && row.filter(at -> at.compareTo(stamp) >= 0).isPresent())
         .thenCompose(stored -> stored ? execute() : CompletableFuture.failedFuture(refusal));
   }
 

@@ -1,17 +1,17 @@
 package io.capstan.server.coordinator.strong;
 
-import io.capstan.server.coordinator.request.IdempotencyKeys;
-import io.capstan.protocol.SizeLimits;
 import com.google.protobuf.ByteString;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.log.v1.Command;
 import io.capstan.protocol.Feature;
 import io.capstan.protocol.OperationTraits;
+import io.capstan.protocol.SizeLimits;
 import io.capstan.protocol.SnapshotRequests;
 import io.capstan.protocol.TransactSteps;
 import io.capstan.ring.ShardLayout.Part;
 import io.capstan.runtime.Ticker;
+import io.capstan.server.coordinator.request.IdempotencyKeys;
 import io.capstan.server.coordinator.request.OperationRequest;
 import io.capstan.server.coordinator.request.OperationResponse;
 import io.capstan.server.coordinator.request.PackedGetsResponse;

@@ -1,6 +1,5 @@
 package io.capstan.server.coordinator.strong;
 
-import io.capstan.server.coordinator.request.IdempotencyKeys;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
 import io.capstan.error.CapstanException;
@@ -18,6 +17,7 @@ import io.capstan.runtime.Threads;
 import io.capstan.runtime.Ticker;
 import io.capstan.runtime.Timers;
 import io.capstan.server.coordinator.admission.InboundQueue;
+import io.capstan.server.coordinator.request.IdempotencyKeys;
 import io.capstan.server.coordinator.request.OperationRequest;
 import io.capstan.server.coordinator.request.OperationResponse;
 import io.capstan.server.coordinator.request.PackedGetsResponse;

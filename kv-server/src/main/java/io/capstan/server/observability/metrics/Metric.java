@@ -59,8 +59,8 @@ public enum Metric {
       "capstan_request_over_rate_total",
       Kind.COUNTER,
       Labels.NONE,
-      "operations that were refused because of the settings limit-key-rate or"
-          + " limit-keyspace-rates"),
+      "operations that were refused because of a keyspace's max-rate, or the settings"
+          + " limit-key-rate and limit-keyspace-rates"),
 
   BATCH_OPERATIONS(
       "capstan_batch_size_operations",

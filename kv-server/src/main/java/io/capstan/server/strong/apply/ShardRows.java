@@ -1,6 +1,5 @@
 package io.capstan.server.strong.apply;
 
-import io.capstan.server.core.IdempotencyTable;
 import com.google.protobuf.ByteString;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
@@ -8,6 +7,7 @@ import io.capstan.limits.Limits;
 import io.capstan.log.v1.AppliedRecord;
 import io.capstan.log.v1.Intent;
 import io.capstan.log.v1.OwnershipRecord;
+import io.capstan.server.core.IdempotencyTable;
 import io.capstan.server.core.Row;
 import io.capstan.server.core.ShardTime;
 import io.capstan.server.core.feed.FeedView;

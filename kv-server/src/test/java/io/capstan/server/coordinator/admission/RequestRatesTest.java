@@ -2,12 +2,12 @@ package io.capstan.server.coordinator.admission;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import io.capstan.v1.Keyspace;
 import com.google.protobuf.ByteString;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.v1.Get;
 import io.capstan.v1.HotKey;
+import io.capstan.v1.Keyspace;
 import io.capstan.v1.Operation;
 import java.util.List;
 import java.util.Map;

@@ -2,11 +2,11 @@ package io.capstan.server.coordinator.admission;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import io.capstan.v1.Keyspace;
 import com.google.protobuf.ByteString;
 import io.capstan.log.v1.ClusterMetadata;
 import io.capstan.ring.Token;
 import io.capstan.server.metadata.ClusterState;
+import io.capstan.v1.Keyspace;
 import io.capstan.v1.Mode;
 import io.capstan.v1.Operation;
 import io.capstan.v1.ShardUsage;

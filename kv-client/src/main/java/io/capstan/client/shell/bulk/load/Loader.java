@@ -1,6 +1,5 @@
 package io.capstan.client.shell.bulk.load;
 
-import io.capstan.protocol.SizeLimits;
 import com.google.protobuf.ByteString;
 import io.capstan.client.AsyncKeyspace;
 import io.capstan.client.WriteResult;
@@ -16,6 +15,7 @@ import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.error.GrpcErrors;
 import io.capstan.limits.Limits;
+import io.capstan.protocol.SizeLimits;
 import io.capstan.runtime.Futures;
 import io.capstan.runtime.Ticker;
 import io.capstan.v1.Transaction;

@@ -1,8 +1,8 @@
 package io.capstan.internal.sdk.consumer;
 
-import io.capstan.protocol.SizeLimits;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
+import io.capstan.protocol.SizeLimits;
 import io.capstan.runtime.Futures;
 import java.util.EnumSet;
 import java.util.List;
