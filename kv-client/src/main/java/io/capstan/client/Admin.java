@@ -32,6 +32,7 @@ import io.capstan.v1.DropKeyspaceRequest;
 import io.capstan.v1.EffectiveSetting;
 import io.capstan.v1.ExportUsersResponse;
 import io.capstan.v1.ExportedUser;
+import io.capstan.v1.GetNodeStatusRequest;
 import io.capstan.v1.GetNodeStatusResponse;
 import io.capstan.v1.HeldSnapshots;
 import io.capstan.v1.HotKey;
@@ -353,6 +354,15 @@ public final class Admin {
   /** Returns the status of one node. Fails with INVALID_ARGUMENT if no member has this id. */
   public CompletionStage<GetNodeStatusResponse> nodeStatus(String nodeId) {
     return retries.at(nodeId, address -> calls.nodeStatus(address, deadline));
+  }
+
+  /**
+   * Returns the status of one node, with the optional parts that the request selects. A node omits
+   * the parts that its release lacks.
+   */
+  public CompletionStage<GetNodeStatusResponse> nodeStatus(
+      String nodeId, GetNodeStatusRequest request) {
+    return retries.at(nodeId, address -> calls.nodeStatus(address, request, deadline));
   }
 
   /**

@@ -107,8 +107,12 @@ public final class AdminCalls {
   }
 
   public CompletableFuture<GetNodeStatusResponse> nodeStatus(String address, Duration limit) {
-    return call(
-        stub(address, limit), AdminStub::getNodeStatus, GetNodeStatusRequest.getDefaultInstance());
+    return nodeStatus(address, GetNodeStatusRequest.getDefaultInstance(), limit);
+  }
+
+  public CompletableFuture<GetNodeStatusResponse> nodeStatus(
+      String address, GetNodeStatusRequest request, Duration limit) {
+    return call(stub(address, limit), AdminStub::getNodeStatus, request);
   }
 
   public CompletableFuture<GetNodeStatusResponse> probe(String address, Duration limit) {

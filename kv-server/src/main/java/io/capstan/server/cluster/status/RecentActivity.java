@@ -16,6 +16,12 @@ public record RecentActivity(
     EventLog events,
     PeerClocks clocks) {
   void addTo(GetNodeStatusResponse.Builder status, GetNodeStatusRequest request) {
+    for (String peer : view.others(status.getNodeId())) {
+      long silence = clocks.silenceMillis(peer).orElse(status.getUptimeMillis());
+      if (silence >= PeerClocks.SILENCE_MILLIS) {
+        status.putSilentMillis(peer, silence);
+      }
+    }
     if (request.getResources()) {
       status.addAllResources(resources.all()).setClockAheadMillis(clocks.peek().aheadMillis());
     }
