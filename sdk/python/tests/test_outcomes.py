@@ -1,4 +1,5 @@
 import asyncio
+import json
 import os
 import pickle
 import signal
@@ -256,6 +257,20 @@ def test_bad_session_texts_are_refused(db, name):
     for text in ("a,b", "AAAA"):
         with refused("TOKEN_MALFORMED"):
             db.session(text).keyspace(name).put("a", "1")
+
+
+def test_calls_pass_over_a_node_of_release_4_or_name_it(connect, node, proxy, name):
+    def release_4(exchange):
+        if "key_base64" not in exchange.path:
+            return exchange.forward(without=["capstan-incarnation"])
+        message = "unexpected parameter 'key_base64'; expected one of [key, ttl]"
+        error = {"code": "INVALID_ARGUMENT", "message": message, "outcome": "refused", "retryable": False}
+        return exchange.reply(400, json.dumps({"error": error}).encode())
+
+    proxy.fault = release_4
+    assert connect([proxy.url, node.url]).keyspace(name).increment("n") == 1
+    with pytest.raises(capstan.RefusedError, match=r"VERSION_UNSUPPORTED.*runs release 4"):
+        connect(proxy.url).keyspace(name).increment("n")
 
 
 def test_calls_take_turns_with_one_token_until_the_upgrade_is_finished(far, proxy, name):

@@ -79,7 +79,7 @@ async function receive(fetch: Fetch, url: string, request: HttpRequest, signal: 
     }
     const json = parseObject(await response.text());
     if (ok && json && !expect) return { headers, body: json };
-    return json?.error?.outcome ? { headers, failure: json.error } : { failure: foreign(response.status) };
+    return json?.error?.outcome ? { headers, failure: explained(json.error) } : { failure: foreign(response.status) };
   } catch (error) {
     return { failure: broken(error) };
   }
@@ -91,6 +91,13 @@ function parseObject(text: string): { error?: Failure } | undefined {
   } catch {
     return undefined;
   }
+}
+
+/** Recognizes release 4, which lacks the parameters in which this library sends keys. Another node may have them. */
+function explained(failure: Failure): Failure {
+  if (!/^unexpected parameter '\w+_base64'/.test(failure.message)) return failure;
+  const message = "the node runs release 4, and this library needs release 5 or later; upgrade the node";
+  return { ...failure, code: "VERSION_UNSUPPORTED", message, retryable: true, misconfigured: true };
 }
 
 /** Describes a response that is not a node's. A proxy may have forwarded the request all the same. */

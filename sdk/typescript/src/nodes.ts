@@ -104,7 +104,7 @@ function retryAfter({ failure, headers }: Reply): number {
 /** Returns the failure to report. A last attempt that had hardly any time says less than the one before. */
 function summary(failure: Failure, node: Node, before: Failure | undefined, limitMs: number): Failure {
   if (before && failure.code === "DEADLINE_EXCEEDED" && limitMs < 100) return before;
-  const kept = ["DEADLINE_EXCEEDED", "OVERLOADED", "UNAVAILABLE"].includes(failure.code);
+  const kept = ["DEADLINE_EXCEEDED", "OVERLOADED", "UNAVAILABLE", "VERSION_UNSUPPORTED"].includes(failure.code);
   const message = `${node.url}: ${kept ? "" : `${failure.code}: `}${failure.message}`;
   return { ...failure, code: kept ? failure.code : "UNAVAILABLE", message };
 }

@@ -32,6 +32,14 @@ test("calls get past nodes that are down, hang or refuse, and stay with the one 
   await assert.rejects(client(down.url).keyspace("strong").put("a", "b", { timeoutMs: 300 }), { name: "RefusedError" });
 });
 
+test("calls pass over a node of release 4, or name it", async (t) => {
+  const old = await FaultyProxy.start(t);
+  old.fault = (incoming) => (incoming.url?.includes("key_base64") ? "release 4" : undefined);
+  assert.equal(await client([old.url, url]).keyspace("strong").increment(unique()), 1n);
+  const refusal = { name: "RefusedError", code: "VERSION_UNSUPPORTED", message: /runs release 4/ };
+  await assert.rejects(client(old.url).keyspace("strong").increment(unique()), refusal);
+});
+
 test("an aborted write is unknown, is read at STRONG, and settles to its result", async (t) => {
   const [proxy, key] = [await FaultyProxy.start(t), unique()];
   const rows = client(proxy.url).keyspace("strong");

@@ -48,7 +48,7 @@ export const times = <T>(count: number, task: (i: number) => Promise<T>) =>
   Promise.all(Array.from({ length: count }, (_, i) => task(i)));
 
 /** `lose` forwards a request and cuts its response, and `refuse` answers like a stopping node. */
-export type Fault = "lose" | "hang" | "refuse" | "redirect" | undefined;
+export type Fault = "lose" | "hang" | "refuse" | "redirect" | "release 4" | undefined;
 
 export const isWrite = ({ headers }: IncomingMessage) => "idempotency-key" in headers;
 
@@ -93,6 +93,11 @@ export class FaultyProxy {
     if (fault === "refuse") {
       const error = { code: "UNAVAILABLE", message: "stopping", outcome: "refused", retryable: true };
       return void response.writeHead(503).end(JSON.stringify({ error }));
+    }
+    if (fault === "release 4") {
+      const message = "unexpected parameter 'key_base64'; expected one of [key, ttl]";
+      const error = { code: "INVALID_ARGUMENT", message, outcome: "refused", retryable: false };
+      return void response.writeHead(400).end(JSON.stringify({ error }));
     }
     const headers = { authorization: `Bearer ${token}`, ...incoming.headers, host: new URL(url).host };
     const upstream = request(url + incoming.url, { method: incoming.method, headers }).end(body);

@@ -20,6 +20,8 @@ _RESEND_SECONDS_MAX = 55 * 60
 # A shard stores these results under the idempotency key, so they also settle earlier attempts.
 _RESULTS = frozenset({"CONDITION_FAILED", "ROW_ABSENT", "NOT_A_NUMBER", "NUMBER_OVERFLOW"})
 _UNTRUSTED = "CERTIFICATE_UNTRUSTED"
+# Release 4 lacks the parameters in which this library sends keys, and refuses them with this message.
+_RELEASE_4 = re.compile(r"unexpected parameter '\w+_base64'")
 
 OUTAGES = frozenset(
     {"UNAVAILABLE", "OVERLOADED", "NOT_LEADER", "NOT_A_REPLICA", "NOT_CAUGHT_UP", "EPOCH_STALE", "REPLICA_FAILED"}
@@ -34,12 +36,17 @@ class Failure(NamedTuple):
     message: str
     refused: bool
     transient: bool
+    unusable: bool = False
+    """True if no retry at this node can succeed, although another node may serve the request."""
 
     @staticmethod
     def of(url: str, status: int, body: bytes) -> Failure:
         try:
             error = json.loads(body)["error"]
             code, refused = error["code"], error["outcome"] == "refused"
+            if refused and _RELEASE_4.match(error["message"]):
+                message = f"{url} runs release 4, and this library needs release 5 or later; upgrade the node"
+                return Failure("VERSION_UNSUPPORTED", message, True, True, unusable=True)
             transient = error["retryable"] or code in ("DEADLINE_EXCEEDED", "OUTCOME_UNKNOWN")
             return Failure(code, error["message"], refused, transient)
         except (ValueError, LookupError, TypeError):
@@ -114,7 +121,7 @@ class Nodes:
         node, failures, timeouts = self.preferred, 0, 0
         now = monotonic()
         timeout = deadline - now - request.wait
-        failure, untrusted = None, 0
+        failure, unusable = None, 0
         while deadline - now > _ATTEMPT_SECONDS_MIN and not self.closed:
             if request.may_be_applied_twice():
                 return Failure("OUTCOME_UNKNOWN", "the cluster would not recognize a retry", False, False)
@@ -131,8 +138,8 @@ class Nodes:
             node = self.avoid(node)
             if request.in_doubt and not request.repeatable:
                 return failure
-            untrusted = untrusted + 1 if failure.code == _UNTRUSTED else 0
-            if untrusted == len(self.urls):
+            unusable = unusable + 1 if failure.unusable else 0
+            if unusable == len(self.urls):
                 return failure._replace(transient=False)
             failures += 1
             timeouts += monotonic() - now > total * 0.75
@@ -161,7 +168,7 @@ class Nodes:
         except NetworkError as e:
             request.in_doubt = earlier or e.sent
             if e.untrusted:
-                return Failure(_UNTRUSTED, f"{url}: {e}; pass the cluster's CA in tls", True, True), 0
+                return Failure(_UNTRUSTED, f"{url}: {e}; pass the cluster's CA in tls", True, True, unusable=True), 0
             return Failure("UNAVAILABLE", f"{url}: {e}", not e.sent, True), 0
         if 200 <= response.status < 300:
             return response, 0
