@@ -41,6 +41,8 @@ import io.capstan.v1.KeyspaceOptions;
 import io.capstan.v1.KeyspaceSpace;
 import io.capstan.v1.LoadRequest;
 import io.capstan.v1.LoadResponse;
+import io.capstan.v1.MeasureUsageRequest;
+import io.capstan.v1.MeasureUsageResponse;
 import io.capstan.v1.Mode;
 import io.capstan.v1.OverrideSettingRequest;
 import io.capstan.v1.OverrideSettingResponse;
@@ -381,7 +383,7 @@ public final class Admin {
   }
 
   /**
-   * Returns the estimated disk space of each keyspace on one node. Releases 1 and 2 fail with
+   * Returns the estimated size of each keyspace on one node. Releases 1 and 2 fail with
    * VERSION_UNSUPPORTED.
    */
   public CompletionStage<List<KeyspaceSpace>> keyspaceSpace(String nodeId) {
@@ -396,6 +398,16 @@ public final class Admin {
               }
               return status.getSpace().getKeyspacesList();
             });
+  }
+
+  /**
+   * Returns one page of the sums of a node's rows in a keyspace, by prefix or hash tag. Needs the
+   * right to read the keyspace. Fails with UNAVAILABLE if the node does not hold the first slice of
+   * the cursor. Releases 1 to 4 fail with VERSION_UNSUPPORTED.
+   */
+  public CompletionStage<MeasureUsageResponse> measureUsage(
+      String nodeId, MeasureUsageRequest request) {
+    return retries.at(nodeId, address -> calls.measureUsage(address, request, deadline));
   }
 
   /**

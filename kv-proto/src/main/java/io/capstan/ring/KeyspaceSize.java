@@ -21,7 +21,7 @@ import java.util.stream.Collectors;
  *
  * @param rows the number of live rows, or empty if no report covers some slice
  * @param bytes the logical size: the keys and values of those rows, each counted once
- * @param sampled true if the rows or bytes rest on a sample instead of a count
+ * @param sampled true if the rows or bytes are estimates instead of exact counts
  * @param nodes the number of nodes that the disk figures cover; if 0, those are unknown
  * @param diskBytes the disk space of all replicas, including feeds but without garbage
  * @param feedBytes the part of {@code diskBytes} that belongs to the change feed

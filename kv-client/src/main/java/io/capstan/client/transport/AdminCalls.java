@@ -34,6 +34,8 @@ import io.capstan.v1.ListUsersRequest;
 import io.capstan.v1.ListUsersResponse;
 import io.capstan.v1.MarkRequest;
 import io.capstan.v1.MarkResponse;
+import io.capstan.v1.MeasureUsageRequest;
+import io.capstan.v1.MeasureUsageResponse;
 import io.capstan.v1.OverrideSettingRequest;
 import io.capstan.v1.OverrideSettingResponse;
 import io.capstan.v1.RaiseVersionsRequest;
@@ -128,6 +130,11 @@ public final class AdminCalls {
   public CompletableFuture<GetNodeStatusResponse> space(String address, Duration limit) {
     GetNodeStatusRequest request = GetNodeStatusRequest.newBuilder().setSpace(true).build();
     return call(stub(address, limit), AdminStub::getNodeStatus, request);
+  }
+
+  public CompletableFuture<MeasureUsageResponse> measureUsage(
+      String address, MeasureUsageRequest request, Duration limit) {
+    return call(stub(address, limit), AdminStub::measureUsage, request);
   }
 
   public CompletableFuture<Compaction> compact(String address, String keyspace, Duration limit) {

@@ -14,6 +14,10 @@ import io.capstan.server.cluster.status.ReplicaUsage;
 import io.capstan.server.cluster.status.RequestedCompactions;
 import io.capstan.server.cluster.status.UsageReport;
 import io.capstan.server.cluster.upgrade.Upgrade;
+import io.capstan.server.cluster.usage.KeyspaceMeter;
+import io.capstan.server.cluster.usage.LocalRows;
+import io.capstan.server.cluster.usage.ReplicaRows;
+import io.capstan.server.cluster.usage.UsagePages;
 import io.capstan.server.config.LiveSettings;
 import io.capstan.server.observability.logging.Logging;
 import io.capstan.server.observability.metrics.Metric;
@@ -22,7 +26,11 @@ import io.capstan.server.storage.files.DiskGuard;
 import io.capstan.server.strong.raft.host.RaftHost;
 
 /** The wiring of a node's health checks, status reports and administrative operations. */
-record Management(HealthChecks health, NodeStatus status, NodeAdministration administration) {
+record Management(
+    HealthChecks health,
+    NodeStatus status,
+    NodeAdministration administration,
+    KeyspaceMeter sizes) {
   /** Wires the components and registers their metrics. */
   static Management of(NodeComponents components) {
     Seams seams = components.seams;
@@ -36,10 +44,19 @@ record Management(HealthChecks health, NodeStatus status, NodeAdministration adm
     var compactions =
         new RequestedCompactions(
             space, disk::usableBytes, seams.random()::nextLong, components.threads.compacting());
+    LocalRows rows = localRows(components);
+    KeyspaceMeter sizes = sizes(components, rows);
     var usage =
         new UsageReport(
             disk,
             space,
+            sizes,
+            new UsagePages(
+                components.view,
+                rows,
+                seams.clock(),
+                components.storage.ioBudget(),
+                components.threads.summing()),
             compactions,
             components.requests,
             components.rates,
@@ -79,7 +96,34 @@ record Management(HealthChecks health, NodeStatus status, NodeAdministration adm
                 seams.timers()),
             compactions,
             settings,
-            upgrade));
+            upgrade),
+        sizes);
+  }
+
+  private static LocalRows localRows(NodeComponents components) {
+    return new ReplicaRows(
+        components.self.getId(),
+        components.storage.strong(),
+        components.strong.local(),
+        components.strong.restore(),
+        components.storage.eventual(),
+        components.eventual.status());
+  }
+
+  private static KeyspaceMeter sizes(NodeComponents components, LocalRows rows) {
+    Seams seams = components.seams;
+    NodeThreads threads = components.threads;
+    var environment =
+        new KeyspaceMeter.Environment(
+            seams.ticker(),
+            seams.clock(),
+            seams.timers(),
+            seams.random(),
+            threads.measuring(),
+            threads.workers());
+    var sizes = new KeyspaceMeter(components.view, rows, environment);
+    sizes.watch(components.metrics);
+    return sizes;
   }
 
   private static LiveSettings settings(NodeComponents components) {

@@ -30,6 +30,8 @@ import java.util.concurrent.TimeUnit;
  * @param migrating drives the migration of slices to another shard
  * @param copying fetches shard snapshots from other nodes
  * @param hashing computes replica digests
+ * @param measuring measures the sizes of keyspaces
+ * @param summing sums rows for {@code kv admin usage}
  * @param backup reads checkpoints for backups
  * @param workerThreads serve requests; see {@link #workers}
  * @param workerLag measures the queuing delay of the workers
@@ -45,6 +47,8 @@ record NodeThreads(
     ExecutorService migrating,
     ExecutorService copying,
     ExecutorService hashing,
+    ExecutorService measuring,
+    ExecutorService summing,
     ExecutorService backup,
     ExecutorService workerThreads,
     WorkerLagProbe workerLag)
@@ -64,6 +68,8 @@ record NodeThreads(
         fixed("capstan-migrate", 1),
         fixed("capstan-copy", 1),
         fixed("capstan-digest", counts.background()),
+        fixed("capstan-sizes", 1),
+        fixed("capstan-usage", 1),
         fixed("capstan-backup", 2),
         workers,
         new WorkerLagProbe(workers, ticker));
@@ -105,6 +111,8 @@ record NodeThreads(
             migrating,
             copying,
             hashing,
+            measuring,
+            summing,
             backup,
             workerThreads)
         .forEach(ExecutorService::shutdownNow);

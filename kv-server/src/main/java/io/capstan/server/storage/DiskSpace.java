@@ -3,6 +3,7 @@ package io.capstan.server.storage;
 import java.util.List;
 import java.util.function.LongConsumer;
 import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The accounting and reclamation of the disk space of a {@link RowStore}. The default methods suit
@@ -15,6 +16,16 @@ public interface DiskSpace {
   /** Returns the usage of the ranges, which must not overlap or split a shard of a keyspace. */
   default SpaceUsage usage(List<RowStore.KeyRange> ranges) {
     return SpaceUsage.NONE;
+  }
+
+  /** Returns the approximate size of any range, including its garbage. Reads no rows. */
+  default long approximateBytes(RowStore.KeyRange range) {
+    return 0;
+  }
+
+  /** Returns the writes to a keyspace's rows so far, or null if the store does not count them. */
+  default @Nullable Churn churn(int keyspaceIncarnation) {
+    return null;
   }
 
   /** Flushes the memtables, which frees the write-ahead log, and blocks until done. */

@@ -14,6 +14,7 @@ import io.capstan.v1.GetResponse;
 import io.capstan.v1.KeyValueGrpc;
 import io.capstan.v1.ListConflictsResponse;
 import io.capstan.v1.ListUsersResponse;
+import io.capstan.v1.MeasureUsageResponse;
 import io.capstan.v1.ReadMergesResponse;
 import io.capstan.v1.ScanResponse;
 import io.capstan.v1.TransactResponse;
@@ -47,6 +48,7 @@ final class DataPortPolicy implements PortPolicy {
           GetClusterResponse.class,
           GetNodeStatusResponse.class,
           ListUsersResponse.class,
+          MeasureUsageResponse.class,
           ListConflictsResponse.class,
           ReadMergesResponse.class,
           TransferResponse.class,

@@ -5,6 +5,7 @@ import io.capstan.client.shell.KvCommand;
 import io.capstan.client.shell.Terminal;
 import io.capstan.client.shell.admin.keyspace.CompactCommand;
 import io.capstan.client.shell.admin.keyspace.HotCommand;
+import io.capstan.client.shell.admin.keyspace.UsageCommand;
 import io.capstan.client.shell.admin.node.NodeCommand;
 import io.capstan.client.shell.admin.node.ReplicationCommand;
 import io.capstan.client.shell.admin.replica.DigestCommand;
@@ -29,7 +30,8 @@ import picocli.CommandLine.Command;
       "  kv admin node drain n1 moves all replicas off n1",
       "  kv admin rebuild n2    copies n2's replicas of STRONG shards from other nodes",
       "  kv admin setting       do the nodes' settings differ?",
-      "  kv admin shard list    how large and how busy is each STRONG shard?"
+      "  kv admin shard list    how large and how busy is each STRONG shard?",
+      "  kv admin usage files   which prefixes take up the keyspace?"
     })
 public final class AdminCommand extends CommandGroup {
   private AdminCommand() {}
@@ -49,7 +51,8 @@ public final class AdminCommand extends CommandGroup {
             .addSubcommand(new SettingCommand(terminal))
             .addSubcommand(ShardCommand.create(terminal))
             .addSubcommand(SnapshotCommand.create(terminal))
-            .addSubcommand(new UpgradeCommand(terminal));
+            .addSubcommand(new UpgradeCommand(terminal))
+            .addSubcommand(new UsageCommand(terminal));
     ServiceLoader.load(KvCommand.class).stream()
         .map(ServiceLoader.Provider::get)
         .filter(command -> command.group().equals("admin"))

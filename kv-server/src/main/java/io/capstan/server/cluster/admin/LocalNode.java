@@ -2,6 +2,8 @@ package io.capstan.server.cluster.admin;
 
 import io.capstan.v1.GetNodeStatusRequest;
 import io.capstan.v1.GetNodeStatusResponse;
+import io.capstan.v1.MeasureUsageRequest;
+import io.capstan.v1.MeasureUsageResponse;
 import io.capstan.v1.Node;
 import java.util.List;
 import java.util.concurrent.CompletionStage;
@@ -13,6 +15,13 @@ public interface LocalNode {
   String leader(int shard);
 
   GetNodeStatusResponse status(GetNodeStatusRequest request);
+
+  /** Adds the keyspaces' rows and logical bytes to a status that has their disk space. */
+  CompletionStage<GetNodeStatusResponse> withSizes(
+      GetNodeStatusRequest request, GetNodeStatusResponse status);
+
+  /** Returns a page of the sums of this node's rows in a keyspace, by group of keys. */
+  CompletionStage<MeasureUsageResponse> usage(MeasureUsageRequest request);
 
   /** Returns a stage that completes when the node is ready, or after a short timeout. */
   CompletionStage<Void> awaitReady();

@@ -72,6 +72,7 @@ public final class NodeSpace {
     SpaceUsage usage = usage(keyspace);
     return KeyspaceSpace.newBuilder()
         .setKeyspace(keyspace.getName())
+        .setIncarnation(keyspace.getIncarnation())
         .setLiveBytes(usage.liveBytes())
         .setReclaimableBytes(usage.reclaimableBytes())
         .setFeedBytes(FeedOptions.isOn(keyspace) ? feedBytes(keyspace) : 0)

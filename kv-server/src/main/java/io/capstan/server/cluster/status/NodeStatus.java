@@ -10,6 +10,8 @@ import io.capstan.server.metadata.MembershipView;
 import io.capstan.server.observability.progress.LongOperations;
 import io.capstan.v1.GetNodeStatusRequest;
 import io.capstan.v1.GetNodeStatusResponse;
+import io.capstan.v1.MeasureUsageRequest;
+import io.capstan.v1.MeasureUsageResponse;
 import io.capstan.v1.Node;
 import java.time.Duration;
 import java.util.List;
@@ -82,6 +84,17 @@ public final class NodeStatus implements LocalNode {
   @Override
   public CompletionStage<List<String>> unreachablePeers() {
     return peers.unreachable();
+  }
+
+  @Override
+  public CompletionStage<GetNodeStatusResponse> withSizes(
+      GetNodeStatusRequest request, GetNodeStatusResponse status) {
+    return usage.withSizes(request, status);
+  }
+
+  @Override
+  public CompletionStage<MeasureUsageResponse> usage(MeasureUsageRequest request) {
+    return usage.pages().page(request);
   }
 
   @Override

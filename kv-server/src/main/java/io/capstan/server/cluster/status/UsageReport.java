@@ -1,17 +1,28 @@
 package io.capstan.server.cluster.status;
 
+import io.capstan.server.cluster.usage.KeyspaceMeter;
+import io.capstan.server.cluster.usage.UsagePages;
 import io.capstan.server.coordinator.admission.RequestRates;
 import io.capstan.server.observability.metrics.RecentRequests;
 import io.capstan.server.observability.metrics.StalenessMeters;
 import io.capstan.server.storage.files.DiskGuard;
 import io.capstan.v1.GetNodeStatusRequest;
 import io.capstan.v1.GetNodeStatusResponse;
+import io.capstan.v1.KeyspaceSpace;
+import io.capstan.v1.SlicesSize;
+import io.capstan.v1.SpaceReport;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
 
 /** The part of a node's status that describes its disk usage and request load. Thread-safe. */
 public record UsageReport(
     DiskGuard disk,
     NodeSpace space,
+    KeyspaceMeter sizes,
+    UsagePages pages,
     RequestedCompactions compactions,
     RecentRequests requests,
     RequestRates rates,
@@ -28,5 +39,22 @@ public record UsageReport(
       status.getSpaceBuilder().addAllKeyspaces(space.keyspaces(request.getLimitedOnly()));
     }
     compactions.latest().ifPresent(status::setCompaction);
+  }
+
+  CompletionStage<GetNodeStatusResponse> withSizes(
+      GetNodeStatusRequest request, GetNodeStatusResponse status) {
+    return status.hasSpace()
+        ? sizes.measure(request.getLimitedOnly()).thenApply(measured -> merge(status, measured))
+        : CompletableFuture.completedFuture(status);
+  }
+
+  private static GetNodeStatusResponse merge(GetNodeStatusResponse status, SpaceReport measured) {
+    Map<Integer, List<SlicesSize>> sizes = new HashMap<>();
+    measured.getKeyspacesList().forEach(k -> sizes.put(k.getIncarnation(), k.getSizesList()));
+    GetNodeStatusResponse.Builder merged = status.toBuilder();
+    for (KeyspaceSpace.Builder space : merged.getSpaceBuilder().getKeyspacesBuilderList()) {
+      space.clearSizes().addAllSizes(sizes.getOrDefault(space.getIncarnation(), List.of()));
+    }
+    return merged.build();
   }
 }

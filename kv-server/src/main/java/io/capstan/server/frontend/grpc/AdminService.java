@@ -56,6 +56,8 @@ import io.capstan.v1.ListUsersRequest;
 import io.capstan.v1.ListUsersResponse;
 import io.capstan.v1.MarkRequest;
 import io.capstan.v1.MarkResponse;
+import io.capstan.v1.MeasureUsageRequest;
+import io.capstan.v1.MeasureUsageResponse;
 import io.capstan.v1.Mode;
 import io.capstan.v1.OverrideSettingRequest;
 import io.capstan.v1.OverrideSettingResponse;
@@ -172,9 +174,11 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
   }
 
   private CompletionStage<GetNodeStatusResponse> status(GetNodeStatusRequest request) {
-    return request.getProbe()
-        ? local.probe(request, workers)
-        : CompletableFuture.completedFuture(local.status(request));
+    CompletionStage<GetNodeStatusResponse> status =
+        request.getProbe()
+            ? local.probe(request, workers)
+            : CompletableFuture.completedFuture(local.status(request));
+    return status.thenCompose(known -> local.withSizes(request, known));
   }
 
   @Override
@@ -331,6 +335,15 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
         () ->
             CompletableFuture.completedFuture(
                 admin.compact(name.isEmpty() ? null : cluster.get().keyspace(name, 0))),
+        answer);
+  }
+
+  @Override
+  public void measureUsage(
+      MeasureUsageRequest request, StreamObserver<MeasureUsageResponse> answer) {
+    onWorker(
+        Need.of(Role.ROLE_READ, request.getKeyspace()),
+        () -> local.usage(request).thenApplyAsync(page -> page, workers),
         answer);
   }
 

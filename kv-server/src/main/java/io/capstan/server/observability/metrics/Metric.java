@@ -573,6 +573,16 @@ public enum Metric {
       Kind.GAUGE,
       Labels.NONE,
       "estimated space of deleted data that awaits compaction, including dropped keyspaces and hints"),
+  KEYSPACE_ROWS(
+      "capstan_keyspace_rows",
+      Kind.GAUGE,
+      Labels.KEYSPACE,
+      "live rows in this node's replicas of the keyspace, as of the previous scrape; absent if unknown"),
+  KEYSPACE_BYTES(
+      "capstan_keyspace_logical_bytes",
+      Kind.GAUGE,
+      Labels.KEYSPACE,
+      "size of the keys and values of those rows, before compression; absent if unknown"),
   KEYSPACE_LIVE(
       "capstan_keyspace_live_bytes",
       Kind.GAUGE,

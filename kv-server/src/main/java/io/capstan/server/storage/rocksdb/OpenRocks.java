@@ -3,6 +3,7 @@ package io.capstan.server.storage.rocksdb;
 import com.google.protobuf.ByteString;
 import io.capstan.runtime.Ticker;
 import io.capstan.server.storage.RowKey;
+import io.capstan.server.storage.RowStore.KeyRange;
 import io.capstan.server.storage.SyncMark;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -45,6 +46,7 @@ final class OpenRocks implements AutoCloseable {
   private final RocksSettings settings;
   private final RocksDB db;
   private final EmptyRanges emptyRanges = new EmptyRanges();
+  private final WriteTotals written = new WriteTotals();
   private final WriteOptions writeOptions;
   private final @Nullable SyncMark mark;
 
@@ -177,6 +179,10 @@ final class OpenRocks implements AutoCloseable {
     }
   }
 
+  WriteTotals written() {
+    return written;
+  }
+
   EmptyRanges emptyRanges() {
     return emptyRanges;
   }
@@ -188,6 +194,8 @@ final class OpenRocks implements AutoCloseable {
   void deleteFiles(List<byte[]> ends) throws RocksDBException {
     try (EmptyRanges.Write unused = emptyRanges.beginBulkChange()) {
       db.deleteFilesInRanges(db.getDefaultColumnFamily(), ends, false);
+    } finally {
+      written.beginEra();
     }
   }
 
@@ -239,6 +247,8 @@ final class OpenRocks implements AutoCloseable {
     try (IngestExternalFileOptions options = new IngestExternalFileOptions();
         EmptyRanges.Write unused = emptyRanges.beginBulkChange()) {
       db.ingestExternalFile(files, options.setMoveFiles(true));
+    } finally {
+      written.beginEra();
     }
     if (mark != null || (durablePuts != null && durablePuts.sequence() > 0)) {
       long before = db.getLatestSequenceNumber();
@@ -301,8 +311,10 @@ final class OpenRocks implements AutoCloseable {
 
   /** Returns the approximate size of the range [from, to) in files and memtables. */
   long approximateBytes(byte[] from, byte[] to) {
-    return approximateBytes(
-        from, to, SizeApproximationFlag.INCLUDE_FILES, SizeApproximationFlag.INCLUDE_MEMTABLES);
+    return approximateBytes(from, to, SizeApproximationFlag.INCLUDE_FILES)
+        + written
+            .memtableBytes(new KeyRange(from, to), new RocksMemtables(db))
+            .orElseGet(() -> approximateBytes(from, to, SizeApproximationFlag.INCLUDE_MEMTABLES));
   }
 
   long approximateBytes(byte[] from, byte[] to, SizeApproximationFlag... counted) {

@@ -126,14 +126,17 @@ public final class RocksRowStore implements RowStore {
             for (Shrinkage row : batch.shrinkage()) {
               sum.accept(GarbageLedger.ofRow(row.key(), row.bytes()));
             }
+            var totals = new WriteTotals.OfBatch();
             batch.forEach(
                 change -> {
                   add(change, nativeBatch, write);
                   observer.accept(change);
+                  totals.add(change);
                   RocksSpace.measure(change, open, sum);
                 });
             open.db().write(open.writeOptions(), nativeBatch);
             space.record(garbage.values());
+            open.written().add(totals, open.db()::getLatestSequenceNumber);
           }
         });
   }

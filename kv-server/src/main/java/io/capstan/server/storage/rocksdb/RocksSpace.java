@@ -1,6 +1,7 @@
 package io.capstan.server.storage.rocksdb;
 
 import com.google.protobuf.ByteString;
+import io.capstan.server.storage.Churn;
 import io.capstan.server.storage.DiskSpace;
 import io.capstan.server.storage.RowKey;
 import io.capstan.server.storage.RowStore.Change;
@@ -113,6 +114,16 @@ final class RocksSpace implements DiskSpace {
           }
           return usage;
         });
+  }
+
+  @Override
+  public long approximateBytes(KeyRange range) {
+    return store.whileOpen(open -> open.approximateBytes(range.from(), range.to()));
+  }
+
+  @Override
+  public Churn churn(int keyspaceIncarnation) {
+    return store.whileOpen(open -> open.written().churn(keyspaceIncarnation));
   }
 
   private SpaceUsage usage(OpenRocks open, Span span) throws RocksDBException {

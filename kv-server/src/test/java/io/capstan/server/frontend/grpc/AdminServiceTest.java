@@ -38,6 +38,8 @@ import io.capstan.v1.GetNodeStatusResponse;
 import io.capstan.v1.Keyspace;
 import io.capstan.v1.ListConflictsRequest;
 import io.capstan.v1.ListConflictsResponse;
+import io.capstan.v1.MeasureUsageRequest;
+import io.capstan.v1.MeasureUsageResponse;
 import io.capstan.v1.Node;
 import io.capstan.v1.OverrideSettingRequest;
 import io.capstan.v1.OverrideSettingResponse;
@@ -121,6 +123,17 @@ class AdminServiceTest {
     @Override
     public OverrideSettingResponse overrideSetting(OverrideSettingRequest request) {
       throw new AssertionError("no setting is overridden here");
+    }
+
+    @Override
+    public CompletionStage<GetNodeStatusResponse> withSizes(
+        GetNodeStatusRequest request, GetNodeStatusResponse status) {
+      return CompletableFuture.completedFuture(status);
+    }
+
+    @Override
+    public CompletionStage<MeasureUsageResponse> usage(MeasureUsageRequest request) {
+      return CompletableFuture.completedFuture(MeasureUsageResponse.getDefaultInstance());
     }
 
     @Override

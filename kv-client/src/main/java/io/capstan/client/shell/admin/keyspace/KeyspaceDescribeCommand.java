@@ -15,7 +15,7 @@ import picocli.CommandLine.Parameters;
 /** The {@code kv keyspace describe} command. */
 @Command(
     name = "describe",
-    description = "Shows one keyspace, with its estimated disk space on all nodes together.",
+    description = "Shows one keyspace, with its rows, bytes and disk space.",
     footer = {"%nExamples:", "  kv keyspace describe orders"})
 final class KeyspaceDescribeCommand implements Callable<Integer> {
   @Mixin private AdminFlags flags = new AdminFlags();
@@ -34,7 +34,10 @@ final class KeyspaceDescribeCommand implements Callable<Integer> {
     ClusterView view = flags.ask(terminal, CapstanClient::cluster);
     Keyspace keyspace = KeyspaceText.require(view, name);
     KeyspaceText.print(
-        terminal, flags.json(), List.of(keyspace), KeyspaceSizes.fetch(terminal, flags));
+        terminal,
+        flags.json(),
+        List.of(keyspace),
+        KeyspaceSizes.fetch(terminal, flags, List.of(keyspace)));
     return Exit.OK.code();
   }
 }

@@ -4,7 +4,7 @@ import io.capstan.client.CapstanClient;
 import io.capstan.client.shell.Exit;
 import io.capstan.client.shell.Terminal;
 import io.capstan.client.shell.admin.AdminFlags;
-import io.capstan.v1.KeyspaceSpace;
+import io.capstan.ring.KeyspaceSize;
 import java.util.Map;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
@@ -21,7 +21,8 @@ final class KeyspaceListCommand implements Callable<Integer> {
 
   @Option(
       names = "--space",
-      description = "Adds the estimated live and reclaimable bytes on all nodes together.")
+      description =
+          "Adds the live rows and the bytes of their keys and values, each counted once, and the disk space on all nodes together. A ~ marks an estimate.")
   private boolean space;
 
   private final Terminal terminal;
@@ -33,10 +34,8 @@ final class KeyspaceListCommand implements Callable<Integer> {
   @Override
   public Integer call() {
     var keyspaces = flags.ask(terminal, CapstanClient::cluster).keyspaces();
-    Map<String, KeyspaceSpace> sizes = space ? KeyspaceSizes.fetch(terminal, flags) : Map.of();
-    if (space && sizes.isEmpty() && !keyspaces.isEmpty()) {
-      terminal.warn("no node reported keyspace sizes; releases 1 and 2 do not");
-    }
+    Map<String, KeyspaceSize> sizes =
+        space ? KeyspaceSizes.fetch(terminal, flags, keyspaces) : Map.of();
     KeyspaceText.print(terminal, flags.json(), keyspaces, sizes);
     return Exit.OK.code();
   }

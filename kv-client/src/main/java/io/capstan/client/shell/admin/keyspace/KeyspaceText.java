@@ -18,19 +18,17 @@ import static io.capstan.protocol.KeyspaceOption.WRITE_QUORUM;
 
 import io.capstan.client.routing.ClusterView;
 import io.capstan.client.shell.Terminal;
-import io.capstan.client.shell.output.ByteSizes;
 import io.capstan.client.shell.output.ClosedKeyspaces;
 import io.capstan.client.shell.output.Table;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
-import io.capstan.protocol.FeedOptions;
 import io.capstan.protocol.KeyspaceDefinition;
 import io.capstan.protocol.KeyspaceOption;
 import io.capstan.protocol.OptionValues;
+import io.capstan.ring.KeyspaceSize;
 import io.capstan.util.JsonWriter;
 import io.capstan.util.Spelling;
 import io.capstan.v1.Keyspace;
-import io.capstan.v1.KeyspaceSpace;
 import io.capstan.v1.Mode;
 import java.util.ArrayList;
 import java.util.List;
@@ -65,7 +63,7 @@ final class KeyspaceText {
 
   /** Prints the keyspaces, with their sizes if any are given. */
   static void print(
-      Terminal terminal, boolean json, List<Keyspace> keyspaces, Map<String, KeyspaceSpace> sizes) {
+      Terminal terminal, boolean json, List<Keyspace> keyspaces, Map<String, KeyspaceSize> sizes) {
     if (json) {
       keyspaces.forEach(keyspace -> printJson(terminal, keyspace, sizes.get(keyspace.getName())));
       return;
@@ -75,20 +73,14 @@ final class KeyspaceText {
             List.of(
                 "KEYSPACE", "MODE", "DEFAULT LEVEL", "MAX VALUE BYTES", "QUORUMS", "INCARNATION"));
     if (!sizes.isEmpty()) {
-      headings.addAll(List.of("LIVE", "RECLAIMABLE"));
+      headings.addAll(KeyspaceSizes.HEADINGS);
     }
     var table = new Table(headings.toArray(String[]::new));
     for (Keyspace keyspace : keyspaces) {
       List<Object> cells = new ArrayList<>(settings(keyspace));
-      if (!sizes.isEmpty()) {
-        KeyspaceSpace size =
-            sizes.getOrDefault(keyspace.getName(), KeyspaceSpace.getDefaultInstance());
-        cells.add(
-            ByteSizes.text(size.getLiveBytes())
-                + (FeedOptions.isOn(keyspace)
-                    ? " (feed " + ByteSizes.text(size.getFeedBytes()) + ")"
-                    : ""));
-        cells.add(ByteSizes.text(size.getReclaimableBytes()));
+      KeyspaceSize size = sizes.get(keyspace.getName());
+      if (size != null) {
+        cells.addAll(KeyspaceSizes.cells(keyspace, size));
       }
       table.row(cells.toArray());
     }
@@ -138,8 +130,7 @@ final class KeyspaceText {
             });
   }
 
-  private static void printJson(
-      Terminal terminal, Keyspace keyspace, @Nullable KeyspaceSpace size) {
+  private static void printJson(Terminal terminal, Keyspace keyspace, @Nullable KeyspaceSize size) {
     JsonWriter.print(
         terminal.out(),
         json -> {
@@ -151,9 +142,7 @@ final class KeyspaceText {
           json.fieldIf(keyspace.getOverLimit(), "over_limit", true);
           json.field("incarnation", keyspace.getIncarnation());
           if (size != null) {
-            json.field("live_bytes", size.getLiveBytes())
-                .field("reclaimable_bytes", size.getReclaimableBytes())
-                .fieldIf(FeedOptions.isOn(keyspace), "feed_bytes", size.getFeedBytes());
+            KeyspaceSizes.writeJson(json, keyspace, size);
           }
         });
   }
