@@ -1,5 +1,6 @@
 package io.capstan.tuple;
 
+import com.google.protobuf.ByteString;
 import java.util.ArrayList;
 import java.util.HexFormat;
 import java.util.List;
@@ -75,6 +76,11 @@ public record Tuple(List<Object> components, int tagged) {
         text.append(c);
       }
     }
+  }
+
+  /** Returns the tuple that is stored under a key, or empty if the key is not a tuple's. */
+  public static Optional<Tuple> parse(ByteString key) {
+    return key.isValidUtf8() ? parse(key.toStringUtf8()) : Optional.empty();
   }
 
   /** Returns the tuple whose {@link #text} this is. An open tag lacks one component. */

@@ -1,5 +1,7 @@
 package io.capstan.client.shell.data;
 
+import com.google.protobuf.ByteString;
+import io.capstan.client.shell.output.TuplesFlag;
 import io.capstan.client.Row;
 import io.capstan.client.shell.Terminal;
 import io.capstan.client.shell.output.Bytes;
@@ -11,9 +13,15 @@ final class RowPrinter {
   private final boolean json;
   private final boolean keys;
   private final boolean values;
+  private final TuplesFlag tuples;
   private boolean hasUnprintable;
 
   RowPrinter(Terminal terminal, boolean json, boolean keysOnly, boolean valuesOnly) {
+    this(terminal, json, keysOnly, valuesOnly, new TuplesFlag());
+  }
+
+  RowPrinter(Terminal terminal, boolean json, boolean keysOnly, boolean valuesOnly, TuplesFlag tuples) {
+    this.tuples = tuples;
     this.terminal = terminal;
     this.json = json;
     this.keys = !valuesOnly;
@@ -21,12 +29,19 @@ final class RowPrinter {
   }
 
   void print(Row row) {
+    print(row, row.key().length);
+  }
+
+  /** Prints a row whose key is followed by the name of an element or a field. */
+  void print(Row row, int keyBytes) {
+    ByteString whole = ByteString.copyFrom(row.key());
+    ByteString key = whole.substring(0, keyBytes);
     if (json) {
-      printJson(row);
+      printJson(row, key);
       return;
     }
     if (keys) {
-      write(row.key());
+      write(tuples.readable(key).map(text -> ByteString.copyFromUtf8(text).concat(whole.substring(keyBytes))).orElse(whole).toByteArray());
     }
     if (keys && values) {
       terminal.out().write('\t');
@@ -49,12 +64,12 @@ final class RowPrinter {
     terminal.out().write(bytes, 0, bytes.length);
   }
 
-  private void printJson(Row row) {
+  private void printJson(Row row, ByteString key) {
     JsonWriter.print(
         terminal.out(),
         fields -> {
           if (keys) {
-            fields.bytes("key", row.key());
+            tuples.write(fields.bytes("key", row.key()), key);
           }
           if (values) {
             fields.bytes("value", row.value());

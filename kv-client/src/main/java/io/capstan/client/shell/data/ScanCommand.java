@@ -1,5 +1,6 @@
 package io.capstan.client.shell.data;
 
+import io.capstan.client.shell.output.TuplesFlag;
 import io.capstan.client.Keyspace;
 import io.capstan.client.Receipt;
 import io.capstan.client.Row;
@@ -32,6 +33,7 @@ import picocli.CommandLine.Parameters;
       "  kv scan user: --limit 20             rows whose key begins with user:",
       "  kv scan --start b --end d --keys-only",
       "  kv scan user: --count",
+      "  kv scan 'acme#' --tuples             tuple keys that begin with acme, decoded",
       "  kv scan log: --reverse --limit 5     the last five, the last one first",
       "  kv scan --limit 20 --continue AbCd   the next 20, from the position that the last run"
           + " gave",
@@ -51,6 +53,7 @@ import picocli.CommandLine.Parameters;
 public final class ScanCommand implements Callable<Integer>, TransactionStep {
   @Mixin private RequestFlags request = new RequestFlags();
   @Mixin private KeyForm form = new KeyForm();
+  @Mixin private TuplesFlag tuples = new TuplesFlag();
   @Mixin private SnapshotFlags snapshot = new SnapshotFlags();
 
   @Parameters(
@@ -115,7 +118,7 @@ public final class ScanCommand implements Callable<Integer>, TransactionStep {
   @Override
   public List<String> ownOptions() {
     return List.of(
-        "--start", "--end", "--reverse", "--limit", "--keys-only", "--values-only", "--count");
+        "--start", "--end", "--reverse", "--limit", "--keys-only", "--values-only", "--count", "--tuples");
   }
 
   @Override
@@ -125,7 +128,7 @@ public final class ScanCommand implements Callable<Integer>, TransactionStep {
     if (count) {
       printCount(new Answers(terminal, request.json()), rows.size(), List.of());
     } else {
-      var printer = new RowPrinter(terminal, request.json(), keysOnly, valuesOnly);
+      var printer = new RowPrinter(terminal, request.json(), keysOnly, valuesOnly, tuples);
       rows.forEach(printer::print);
       printer.finish();
     }
@@ -172,7 +175,7 @@ public final class ScanCommand implements Callable<Integer>, TransactionStep {
 
   private int print(Keyspace rows, Scanner scanner) {
     boolean siblings = SiblingValues.areIn(rows);
-    var printer = new RowPrinter(terminal, request.json(), keysOnly, valuesOnly);
+    var printer = new RowPrinter(terminal, request.json(), keysOnly, valuesOnly, tuples);
     var answers = new Answers(terminal, request.json());
     List<Receipt> receipts = new ArrayList<>();
     long total = 0;
@@ -181,9 +184,7 @@ public final class ScanCommand implements Callable<Integer>, TransactionStep {
       page = scanner.nextPage().toCompletableFuture().join();
       total += page.rows().size();
       if (!count) {
-        page.rows().stream()
-            .map(row -> siblings ? SiblingValues.shown(row) : row)
-            .forEach(printer::print);
+        page.rows().forEach(siblings ? row -> SiblingValues.printScanned(printer, row) : printer::print);
       }
       receipts.addAll(page.receipts());
     } while (!page.last()

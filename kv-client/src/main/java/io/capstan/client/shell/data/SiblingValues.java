@@ -37,11 +37,12 @@ record SiblingValues(Terminal terminal, boolean json, Keyspace rows) {
     return await(rows.async().described()).filter(keyspace -> keyspace.getSiblings()).isPresent();
   }
 
-  /** Returns a scanned row with its internal part key converted to the user-visible key. */
-  static Row shown(Row row) {
-    return PartKey.parse(ByteString.copyFrom(row.key()))
-        .map(part -> new Row(shown(part), row.value(), row.version(), row.expiresAt()))
-        .orElse(row);
+  /** Prints a scanned row with its internal part key converted to the user-visible key. */
+  static void printScanned(RowPrinter printer, Row row) {
+    PartKey.parse(ByteString.copyFrom(row.key()))
+        .ifPresentOrElse(
+            part -> printer.print(new Row(shown(part), row.value(), row.version(), row.expiresAt()), part.key().size()),
+            () -> printer.print(row));
   }
 
   private static byte[] shown(PartKey part) {

@@ -87,6 +87,27 @@ class SiblingValuesTest {
   }
 
   @Test
+  void scansDecodeTupleKeysOnlyOnRequest() {
+    String key = "acme#web%20app#%n0000000000000000001#";
+    run(0, "keyspace", "create", "plain");
+    run(0, "put", key, "v", "-k", "plain");
+    run(0, "put", "plain", "v", "-k", "plain");
+
+    assertEquals(key + "\tv\nplain\tv\n", run(0, "scan", "-k", "plain").out());
+    assertEquals("(acme, web app, 1)\tv\nplain\tv\n", run(0, "scan", "--tuples", "-k", "plain").out());
+    String json = run(0, "scan", "--tuples", "--json", "-k", "plain").out();
+    assertTrue(json.contains(key + "\",\"key_tuple\":[\"acme\",\"web app\",1],"), json);
+    assertTrue(json.contains("\"plain\",\"value\""), json);
+  }
+
+  @Test
+  void aScanDecodesTheKeyOfAnElementButNotItsName() {
+    run(0, "set", "add", "acme#", "x#", "-k", "carts");
+
+    assertEquals("(acme)/x#\n", run(0, "scan", "--tuples", "--keys-only", "-k", "carts").out());
+  }
+
+  @Test
   void anAdditionWithARequestIdCountsOnce() {
     assertEquals("5\n", run(0, "incr", "sold", "5", "-k", "carts", "--request-id", "a").out());
     assertEquals("5\n", run(0, "incr", "sold", "5", "-k", "carts", "--request-id", "a").out());

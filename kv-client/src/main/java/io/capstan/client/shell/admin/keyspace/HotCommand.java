@@ -1,5 +1,6 @@
 package io.capstan.client.shell.admin.keyspace;
 
+import io.capstan.client.shell.output.TuplesFlag;
 import io.capstan.client.shell.Exit;
 import io.capstan.client.shell.Terminal;
 import io.capstan.client.shell.admin.AdminFlags;
@@ -28,6 +29,7 @@ import picocli.CommandLine.Mixin;
     footer = {
       "%nExamples:",
       "  kv admin hot",
+      "  kv admin hot --tuples",
       "  kv admin hot --json",
       "%nReads of a hot key spread over its replicas at any level but strong. The node setting",
       "limit-key-rate refuses requests beyond a rate."
@@ -36,6 +38,8 @@ public final class HotCommand implements Callable<Integer> {
   private static final int SHOWN_MAX = 20;
 
   @Mixin private AdminFlags flags = new AdminFlags();
+
+  @Mixin private TuplesFlag tuples = new TuplesFlag();
 
   private final Terminal terminal;
 
@@ -91,7 +95,7 @@ public final class HotCommand implements Callable<Integer> {
           String.format(Locale.ROOT, "%,d", each.total()),
           String.join(",", each.byNode().keySet()),
           each.key().getKeyspace(),
-          Bytes.visible(each.key().getKey().toByteArray()));
+          tuples.readable(each.key().getKey()).orElseGet(() -> Bytes.visible(each.key().getKey().toByteArray())));
     }
     table.print(terminal.out());
   }
@@ -102,6 +106,7 @@ public final class HotCommand implements Callable<Integer> {
         json ->
             json.field("keyspace", each.key().getKeyspace())
                 .bytes("key", each.key().getKey())
+.include(fields -> tuples.write(fields, each.key().getKey()))
                 .field("requests_per_second", each.total())
                 .map("nodes", each.byNode()));
   }
