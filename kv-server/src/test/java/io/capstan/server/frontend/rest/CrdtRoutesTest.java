@@ -85,6 +85,22 @@ class CrdtRoutesTest {
   }
 
   @Test
+  void aScanNamesTheKeyAndTypeOfEachPart() {
+    api.put("carts/sets/parts%23?element=milk", "").expect(200);
+    api.put("carts/maps/parts%23?field=%FF", "v").expect(200);
+    api.post("carts/counters/parts%23?by=2").expect(200);
+
+    api.get("carts/keys?prefix=parts")
+        .expect(
+            200,
+            "'part_of':{'type':'set','key':'parts#','element':'milk'}",
+            "'part_of':{'type':'map','key':'parts#','field_base64':'/w=='}",
+            "'part_of':{'type':'counter','key':'parts#'}");
+    api.get("carts/keys?prefix=parts&tuples&keys_only")
+        .expect(200, "'type':'counter','key':'parts#','key_tuple':['parts']}");
+  }
+
+  @Test
   void setsAndMapsHoldAnyBytesAndKeepOneEntryPerName() {
     for (String name : List.of("b", "%FF%00", "", "b")) {
       api.put("carts/sets/k%00?element=" + name, "").expect(200);

@@ -1,5 +1,6 @@
 package io.capstan.server.frontend.rest.rows;
 
+import io.capstan.ring.PartKey;
 import com.google.protobuf.ByteString;
 import io.capstan.limits.Limits;
 import io.capstan.protocol.SnapshotRequests;
@@ -85,10 +86,35 @@ public final class ScanRoute {
 
   private static JsonWriter.Fields page(
       Call call, PagedRange range, ScanResult page, boolean keysOnly) {
+    boolean siblings = call.keyspace().getSiblings();
     return json -> {
-      json.objects("rows", page.getRowsList(), (out, row) -> row(out, call.keyForm, row, keysOnly));
+      json.objects(
+          "rows",
+          page.getRowsList(),
+          (out, row) -> {
+            row(out, call.keyForm, row, keysOnly);
+            if (siblings) {
+              PartKey.parse(row.getKey())
+                  .ifPresent(part -> out.object("part_of", owner -> part(owner, call.keyForm, part)));
+            }
+          });
       range.writeCursor(json, page.getNext());
     };
+  }
+
+  /** Decodes the internal key of a row in a keyspace with siblings. */
+  private static void part(JsonWriter json, KeyForm form, PartKey part) {
+    String type =
+        switch (part.kind()) {
+          case VALUE -> "siblings";
+          case COUNT, FOLDED_REQUEST -> "counter";
+          case ELEMENT -> "set";
+          case FIELD -> "map";
+        };
+    form.write(json.field("type", type), part.key());
+    if (part.kind() == PartKey.Kind.ELEMENT || part.kind() == PartKey.Kind.FIELD) {
+      json.bytes(part.kind() == PartKey.Kind.ELEMENT ? "element" : "field", part.name());
+    }
   }
 
   static void row(JsonWriter json, KeyForm form, ScanResult.Row row, boolean keysOnly) {
