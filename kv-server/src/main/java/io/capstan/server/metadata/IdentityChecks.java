@@ -67,6 +67,12 @@ final class IdentityChecks {
 
   /** Returns the error for a node that claims another node's ID. */
   static CapstanException taken(Node known, Node caller) {
+    if (known.getMayRejoin()) {
+      return CapstanException.of(
+          Failure.DISK_REPLACED,
+          "node '%s' has permission to rejoin with a new disk, and the node at %s is not a member until it has rejoined"
+              .formatted(known.getId(), caller.getAddress()));
+    }
     if (known.getAddress().equals(caller.getAddress())) {
       return CapstanException.of(
           Failure.DISK_REPLACED,

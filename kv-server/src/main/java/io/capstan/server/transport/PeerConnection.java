@@ -1,5 +1,6 @@
 package io.capstan.server.transport;
 
+import org.slf4j.event.Level;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.error.GrpcErrors;
@@ -178,7 +179,9 @@ final class PeerConnection implements PeerLinks.Link, AutoCloseable {
     if (refusal.isPresent()) {
       boolean isTransient = refusal.get().failure() == Failure.DISK_REPLACED;
       if (!isTransient || diskRefusal == null) {
-        LOG.error("Handshake with {} was rejected: {}", address, refusal.get().getMessage());
+        // A node that cannot rejoin logs the error when it stops.
+        LOG.atLevel(isTransient ? Level.WARN : Level.ERROR)
+            .log("Handshake with {} was rejected: {}", address, refusal.get().getMessage());
       }
       if (isTransient) {
         diskRefusal = new DiskRefusal(handshake, ticker.nanos());

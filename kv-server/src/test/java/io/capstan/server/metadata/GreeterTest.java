@@ -1,5 +1,6 @@
 package io.capstan.server.metadata;
 
+import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
@@ -58,6 +59,19 @@ class GreeterTest {
     assertRefused(Failure.DISK_REPLACED, hello(wiped));
     assertRefused(Failure.NODE_ID_TAKEN, hello(wiped.toBuilder().setAddress("x:7400").build()));
     greeter.answer(hello(Clusters.node(9)));
+  }
+
+  @Test
+  void aMemberThatMayRejoinIsNotToldThatItsIdIsTaken() {
+    var permitted = Clusters.formed().toBuilder();
+    permitted.getNodesBuilder(1).setMayRejoin(true);
+    view.advance(permitted.build());
+    Node wiped = Clusters.node(2).toBuilder().setIncarnation("new").setAddress("x:7400").build();
+
+    var refusal = assertThrows(CapstanException.class, () -> greeter.answer(hello(wiped)));
+
+    assertEquals(Failure.DISK_REPLACED, refusal.failure());
+    assertTrue(refusal.toString().contains("has permission to rejoin"), refusal::toString);
   }
 
   @Test
