@@ -87,19 +87,22 @@ public final class PendingWrite {
         request,
         callbacks,
         null,
-        () -> {},
+        () -> Futures.onCompletion(result, (answer, failure) -> handleIn(failure).ifPresent(PendingWrite::forget)),
         limit ->
             result
                 .<WriteOutcome>thenApply(WriteOutcome::answered)
                 .exceptionallyCompose(
                     failure ->
-                        Futures.unwrap(failure) instanceof OutcomeUnknownException unknown
-                                && unknown.pendingWrite().isPresent()
-                            ? unknown
-                                .pendingWrite()
-                                .get()
-                                .call(limit, answer -> answer, Runnable::run)
-                            : CompletableFuture.failedFuture(failure)));
+                        handleIn(failure)
+                            .<CompletableFuture<WriteOutcome>>map(own -> own.call(limit, answer -> answer, Runnable::run))
+                            .orElseGet(() -> CompletableFuture.failedFuture(failure))));
+  }
+
+  /** Returns the handle of a write that ended with an unknown outcome. */
+  private static Optional<PendingWrite> handleIn(@Nullable Throwable failure) {
+    return failure != null && Futures.unwrap(failure) instanceof OutcomeUnknownException unknown
+        ? unknown.pendingWrite()
+        : Optional.empty();
   }
 
   /**
@@ -197,7 +200,10 @@ public final class PendingWrite {
     return Optional.ofNullable(write).map(UnknownWrite::requestId);
   }
 
-  /** Abandons the write. Its outcome can no longer be determined from its request id. */
+  /**
+   * Abandons the write. Its outcome can no longer be determined from its request id. A write that is
+   * still in flight continues, and is released when it ends.
+   */
   public void forget() {
     CompletableFuture<WriteOutcome> last;
     synchronized (this) {

@@ -23,7 +23,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** Tests writes whose responses are withheld, and each kind of handle that resolves them. */
+/** Tests writes whose outcome is unknown, and each kind of handle that resolves them. */
 @SharedNode
 @Timeout(120)
 class PendingWriteTest {
@@ -43,6 +43,7 @@ class PendingWriteTest {
                   .filter(OutcomeUnknownException.class::isInstance)
                   .flatMap(unknown -> ((OutcomeUnknownException) unknown).requestId())
                   .ifPresent(unknownId::complete);
+  private CompletableFuture<Boolean> inFlight = new CompletableFuture<>();
   private Capstan client;
 
   enum Kind {
@@ -72,8 +73,7 @@ class PendingWriteTest {
             .listener(listener)
             .build();
     client.connect();
-    // An update also loads the classes that a short deadline must not wait for.
-    var unused = client.keyspace("strong").update(KEY, old -> Optional.of("text"));
+    client.keyspace("strong").put(KEY, "text");
   }
 
   @AfterEach
@@ -82,10 +82,13 @@ class PendingWriteTest {
     gate.close();
   }
 
-  /** Returns the handle of a compare-and-set whose responses are withheld from now on. */
+  /** Returns the handle of a compare-and-set, which stays in flight until it is released. */
   private PendingWrite unknown(Kind kind) {
-    var unused = gate.hold(KindCase.COMPARE_AND_SET);
-    Keyspace<String, String> rows = client.keyspace("strong").within(SHORT);
+    gate.failWrites = true;
+    if (kind == Kind.IN_FLIGHT) {
+      inFlight = gate.hold(KindCase.COMPARE_AND_SET);
+    }
+    Keyspace<String, String> rows = client.keyspace("strong");
     if (kind == Kind.COMBINED) {
       return handle(() -> rows.update(KEY, old -> Optional.of("new")));
     }
@@ -111,9 +114,11 @@ class PendingWriteTest {
   void aRefusalIsReportedToEveryCaller(Kind kind) {
     gate.dropWrites = true;
     PendingWrite write = unknown(kind);
+    inFlight.complete(true);
     assertEquals(WriteOutcome.State.NOT_APPLIED, other.outcome(unknownId.join()).state());
 
     gate.dropWrites = false;
+    gate.failWrites = false;
     var release = gate.hold(KindCase.COMPARE_AND_SET);
     CompletableFuture<Boolean> first = write.settleAsync(LIMIT);
     CompletableFuture<Boolean> joined = write.settleAsync(LIMIT);
@@ -149,8 +154,23 @@ class PendingWriteTest {
   void aForgottenWriteCannotBeSettled(Kind kind) {
     PendingWrite write = unknown(kind);
     write.forget();
-    var failure = assertThrows(IllegalStateException.class, () -> write.settle(SHORT));
+    var failure = assertThrows(IllegalStateException.class, () -> write.settle(LIMIT));
     assertTrue(failure.toString().contains("was forgotten"), failure::toString);
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  void theClusterReleasesAForgottenWrite(Kind kind) {
+    unknown(kind).forget();
+    inFlight.complete(true);
+    String id = unknownId.join();
+
+    Await.until(
+        "a later write has told the shard to release the record",
+        () -> {
+          client.keyspace("strong").put(KEY, "later");
+          return other.outcome(id).state() == WriteOutcome.State.UNKNOWN;
+        });
   }
 
   @Test

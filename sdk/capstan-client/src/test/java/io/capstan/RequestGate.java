@@ -1,5 +1,8 @@
 package io.capstan;
 
+import java.util.function.Consumer;
+import io.capstan.v1.ResponseFrame;
+import io.capstan.error.Failure;
 import io.capstan.transport.ChannelFactory;
 import io.capstan.v1.Operation.KindCase;
 import io.capstan.v1.RequestFrame;
@@ -41,6 +44,12 @@ final class RequestGate implements ChannelFactory {
   /** Whether compare-and-set requests are discarded instead of sent. */
   volatile boolean dropWrites;
 
+  /**
+   * Whether compare-and-set requests get an error that leaves their outcome unknown and is not
+   * retried, also if they are discarded. Unlike a deadline, that works at any speed.
+   */
+  volatile boolean failWrites;
+
   /** Withholds the responses to further operations of a kind, until the result is completed. */
   CompletableFuture<Boolean> hold(KindCase kind) {
     CompletableFuture<Boolean> release = new CompletableFuture<>();
@@ -73,6 +82,7 @@ final class RequestGate implements ChannelFactory {
   private final class GatedCall<Q, R>
       extends ForwardingClientCall.SimpleForwardingClientCall<Q, R> {
     private volatile KindCase latest = KindCase.KIND_NOT_SET;
+    private volatile Consumer<ResponseFrame> responses = frame -> {};
 
     GatedCall(ClientCall<Q, R> call) {
       super(call);
@@ -89,16 +99,30 @@ final class RequestGate implements ChannelFactory {
       }
       if (!dropWrites || latest != KindCase.COMPARE_AND_SET) {
         super.sendMessage(message);
+      } else if (failWrites && message instanceof RequestFrame frame) {
+        var response = ResponseFrame.newBuilder().setFormat(frame.getFormat());
+        frame.getItemsList().forEach(item -> response.addItemsBuilder().setId(item.getId()));
+        delays.execute(() -> responses.accept(response.build()));
       }
     }
 
     @Override
+    @SuppressWarnings("unchecked") // Only a stream of response frames receives one.
     public void start(Listener<R> listener, Metadata headers) {
+      responses =
+          frame -> {
+            boolean fails = failWrites && latest == KindCase.COMPARE_AND_SET;
+            deliver(() -> listener.onMessage((R) (fails ? failed(frame) : frame)));
+          };
       super.start(
           new ForwardingClientCallListener.SimpleForwardingClientCallListener<>(listener) {
             @Override
             public void onMessage(R message) {
-              deliver(() -> listener.onMessage(message));
+              if (message instanceof ResponseFrame frame) {
+                responses.accept(frame);
+              } else {
+                deliver(() -> listener.onMessage(message));
+              }
             }
           },
           headers);
@@ -115,6 +139,13 @@ final class RequestGate implements ChannelFactory {
         response.run();
       }
     }
+  }
+
+  private static ResponseFrame failed(ResponseFrame frame) {
+    var error = io.capstan.error.CapstanException.of(Failure.INTERNAL, "injected").error();
+    var failed = frame.toBuilder();
+    failed.getItemsBuilderList().forEach(item -> item.getOutcomeBuilder().setError(error));
+    return failed.build();
   }
 
   @Override
