@@ -41,6 +41,9 @@ public final class NettyChannels implements ChannelFactory {
   /** Limits TCP's backoff between SYNs, which delays reconnecting after a partition. */
   private static final int CONNECT_TIMEOUT_MILLIS = 5_000;
 
+  private static final int CLOSE_CHECK_MILLIS = 5;
+  private static final int CLOSE_CHECKS_MAX = 1_000;
+
   private final ChannelCredentials credentials;
   private final List<ClientInterceptor> interceptors;
   private final Optional<ProxyDetector> proxy = HttpProxy.detector();
@@ -131,10 +134,28 @@ public final class NettyChannels implements ChannelFactory {
     return eventLoops;
   }
 
+  /** Closes the channels without blocking. The threads end shortly afterward. */
   @Override
   public void close() {
     closed = true;
     channels.forEach(ManagedChannel::shutdownNow);
-    var unused = eventLoops.shutdownGracefully(0, 0, TimeUnit.SECONDS);
+    stopOnceTerminated(CLOSE_CHECKS_MAX);
+  }
+
+  /**
+   * Stops the event loops after the channels. A channel that was connecting may still start a
+   * socket, and on a stopped loop that makes Netty and gRPC log errors.
+   */
+  private synchronized void stopOnceTerminated(int checksLeft) {
+    if (eventLoops.isShuttingDown()) {
+      return;
+    }
+    if (checksLeft == 0 || channels.stream().allMatch(ManagedChannel::isTerminated)) {
+      var unused = eventLoops.shutdownGracefully(0, 0, TimeUnit.SECONDS);
+    } else {
+      var unused =
+          eventLoops.schedule(
+              () -> stopOnceTerminated(checksLeft - 1), CLOSE_CHECK_MILLIS, TimeUnit.MILLISECONDS);
+    }
   }
 }

@@ -18,7 +18,9 @@ import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;
+import java.util.List;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -37,6 +39,25 @@ class PlaintextChannelsTest {
           failureOf(channels.open("127.0.0.1:" + server.getPort())).failure());
     } finally {
       server.shutdownNow();
+    }
+  }
+
+  /** A connection that starts on a stopped event loop logs errors, and its channel never ends. */
+  @Test
+  void channelsThatAreClosedWhileTheyConnectTerminate() throws IOException, InterruptedException {
+    try (var server = new ServerSocket(0, 1000, LOOPBACK)) {
+      for (int round = 0; round < 300; round++) {
+        ChannelFactory channels = new PlaintextChannels(1);
+        List<ManagedChannel> opened =
+            Stream.generate(() -> channels.open("127.0.0.1:" + server.getLocalPort()))
+                .limit(3)
+                .toList();
+        opened.forEach(channel -> channel.getState(/* requestConnection= */ true));
+        channels.close();
+        for (ManagedChannel channel : opened) {
+          assertTrue(channel.awaitTermination(30, TimeUnit.SECONDS), "round " + round);
+        }
+      }
     }
   }
 

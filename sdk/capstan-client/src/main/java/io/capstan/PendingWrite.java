@@ -87,14 +87,17 @@ public final class PendingWrite {
         request,
         callbacks,
         null,
-        () -> Futures.onCompletion(result, (answer, failure) -> handleIn(failure).ifPresent(PendingWrite::forget)),
+        () ->
+            Futures.onCompletion(
+                result, (answer, failure) -> handleIn(failure).ifPresent(PendingWrite::forget)),
         limit ->
             result
                 .<WriteOutcome>thenApply(WriteOutcome::answered)
                 .exceptionallyCompose(
                     failure ->
                         handleIn(failure)
-                            .<CompletableFuture<WriteOutcome>>map(own -> own.call(limit, answer -> answer, Runnable::run))
+                            .<CompletableFuture<WriteOutcome>>map(
+                                own -> own.call(limit, answer -> answer, Runnable::run))
                             .orElseGet(() -> CompletableFuture.failedFuture(failure))));
   }
 
@@ -201,8 +204,8 @@ public final class PendingWrite {
   }
 
   /**
-   * Abandons the write. Its outcome can no longer be determined from its request id. A write that is
-   * still in flight continues, and is released when it ends.
+   * Abandons the write. Its outcome can no longer be determined from its request id. A write that
+   * is still in flight continues, and is released when it ends.
    */
   public void forget() {
     CompletableFuture<WriteOutcome> last;

@@ -1,11 +1,10 @@
 package io.capstan;
 
-import java.util.function.Consumer;
-import io.capstan.v1.ResponseFrame;
 import io.capstan.error.Failure;
 import io.capstan.transport.ChannelFactory;
 import io.capstan.v1.Operation.KindCase;
 import io.capstan.v1.RequestFrame;
+import io.capstan.v1.ResponseFrame;
 import io.grpc.CallOptions;
 import io.grpc.Channel;
 import io.grpc.ClientCall;
@@ -25,6 +24,7 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Consumer;
 
 /**
  * Channels that count a client's operations, and can withhold or delay compare-and-set responses.

@@ -1,10 +1,10 @@
 package io.capstan.client.shell.data;
 
 import com.google.protobuf.ByteString;
-import io.capstan.client.shell.output.TuplesFlag;
 import io.capstan.client.Row;
 import io.capstan.client.shell.Terminal;
 import io.capstan.client.shell.output.Bytes;
+import io.capstan.client.shell.output.TuplesFlag;
 import io.capstan.util.JsonWriter;
 
 /** A printer for rows that warns once if some do not fit line-based output. Not thread-safe. */
@@ -20,7 +20,8 @@ final class RowPrinter {
     this(terminal, json, keysOnly, valuesOnly, new TuplesFlag());
   }
 
-  RowPrinter(Terminal terminal, boolean json, boolean keysOnly, boolean valuesOnly, TuplesFlag tuples) {
+  RowPrinter(
+      Terminal terminal, boolean json, boolean keysOnly, boolean valuesOnly, TuplesFlag tuples) {
     this.tuples = tuples;
     this.terminal = terminal;
     this.json = json;
@@ -41,7 +42,12 @@ final class RowPrinter {
       return;
     }
     if (keys) {
-      write(tuples.readable(key).map(text -> ByteString.copyFromUtf8(text).concat(whole.substring(keyBytes))).orElse(whole).toByteArray());
+      write(
+          tuples
+              .readable(key)
+              .map(text -> ByteString.copyFromUtf8(text).concat(whole.substring(keyBytes)))
+              .orElse(whole)
+              .toByteArray());
     }
     if (keys && values) {
       terminal.out().write('\t');

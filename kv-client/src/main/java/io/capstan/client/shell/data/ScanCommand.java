@@ -1,6 +1,5 @@
 package io.capstan.client.shell.data;
 
-import io.capstan.client.shell.output.TuplesFlag;
 import io.capstan.client.Keyspace;
 import io.capstan.client.Receipt;
 import io.capstan.client.Row;
@@ -12,6 +11,7 @@ import io.capstan.client.TransactionContext;
 import io.capstan.client.shell.CommandFailed;
 import io.capstan.client.shell.Exit;
 import io.capstan.client.shell.Terminal;
+import io.capstan.client.shell.output.TuplesFlag;
 import io.capstan.limits.Limits;
 import io.capstan.util.JsonWriter;
 import java.util.ArrayList;
@@ -118,7 +118,14 @@ public final class ScanCommand implements Callable<Integer>, TransactionStep {
   @Override
   public List<String> ownOptions() {
     return List.of(
-        "--start", "--end", "--reverse", "--limit", "--keys-only", "--values-only", "--count", "--tuples");
+        "--start",
+        "--end",
+        "--reverse",
+        "--limit",
+        "--keys-only",
+        "--values-only",
+        "--count",
+        "--tuples");
   }
 
   @Override
@@ -184,7 +191,8 @@ public final class ScanCommand implements Callable<Integer>, TransactionStep {
       page = scanner.nextPage().toCompletableFuture().join();
       total += page.rows().size();
       if (!count) {
-        page.rows().forEach(siblings ? row -> SiblingValues.printScanned(printer, row) : printer::print);
+        page.rows()
+            .forEach(siblings ? row -> SiblingValues.printScanned(printer, row) : printer::print);
       }
       receipts.addAll(page.receipts());
     } while (!page.last()

@@ -41,7 +41,10 @@ record SiblingValues(Terminal terminal, boolean json, Keyspace rows) {
   static void printScanned(RowPrinter printer, Row row) {
     PartKey.parse(ByteString.copyFrom(row.key()))
         .ifPresentOrElse(
-            part -> printer.print(new Row(shown(part), row.value(), row.version(), row.expiresAt()), part.key().size()),
+            part ->
+                printer.print(
+                    new Row(shown(part), row.value(), row.version(), row.expiresAt()),
+                    part.key().size()),
             () -> printer.print(row));
   }
 

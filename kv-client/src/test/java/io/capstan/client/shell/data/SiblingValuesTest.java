@@ -94,7 +94,8 @@ class SiblingValuesTest {
     run(0, "put", "plain", "v", "-k", "plain");
 
     assertEquals(key + "\tv\nplain\tv\n", run(0, "scan", "-k", "plain").out());
-    assertEquals("(acme, web app, 1)\tv\nplain\tv\n", run(0, "scan", "--tuples", "-k", "plain").out());
+    assertEquals(
+        "(acme, web app, 1)\tv\nplain\tv\n", run(0, "scan", "--tuples", "-k", "plain").out());
     String json = run(0, "scan", "--tuples", "--json", "-k", "plain").out();
     assertTrue(json.contains(key + "\",\"key_tuple\":[\"acme\",\"web app\",1],"), json);
     assertTrue(json.contains("\"plain\",\"value\""), json);

@@ -1,12 +1,12 @@
 package io.capstan.client.shell.admin.keyspace;
 
-import io.capstan.client.shell.output.TuplesFlag;
 import io.capstan.client.shell.Exit;
 import io.capstan.client.shell.Terminal;
 import io.capstan.client.shell.admin.AdminFlags;
 import io.capstan.client.shell.admin.NodeAnswers;
 import io.capstan.client.shell.output.Bytes;
 import io.capstan.client.shell.output.Table;
+import io.capstan.client.shell.output.TuplesFlag;
 import io.capstan.util.JsonWriter;
 import io.capstan.v1.HotKey;
 import java.util.Comparator;
@@ -95,7 +95,9 @@ public final class HotCommand implements Callable<Integer> {
           String.format(Locale.ROOT, "%,d", each.total()),
           String.join(",", each.byNode().keySet()),
           each.key().getKeyspace(),
-          tuples.readable(each.key().getKey()).orElseGet(() -> Bytes.visible(each.key().getKey().toByteArray())));
+          tuples
+              .readable(each.key().getKey())
+              .orElseGet(() -> Bytes.visible(each.key().getKey().toByteArray())));
     }
     table.print(terminal.out());
   }
@@ -106,7 +108,7 @@ public final class HotCommand implements Callable<Integer> {
         json ->
             json.field("keyspace", each.key().getKeyspace())
                 .bytes("key", each.key().getKey())
-.include(fields -> tuples.write(fields, each.key().getKey()))
+                .include(fields -> tuples.write(fields, each.key().getKey()))
                 .field("requests_per_second", each.total())
                 .map("nodes", each.byNode()));
   }

@@ -1,8 +1,8 @@
 package io.capstan.server.frontend.rest.call;
 
-import io.capstan.tuple.TupleNotation;
 import com.google.protobuf.ByteString;
 import io.capstan.tuple.Tuple;
+import io.capstan.tuple.TupleNotation;
 import io.capstan.util.JsonWriter;
 import java.util.Optional;
 

@@ -1,9 +1,9 @@
 package io.capstan.server.frontend.rest.rows;
 
-import io.capstan.ring.PartKey;
 import com.google.protobuf.ByteString;
 import io.capstan.limits.Limits;
 import io.capstan.protocol.SnapshotRequests;
+import io.capstan.ring.PartKey;
 import io.capstan.server.coordinator.gateway.SnapshotScans;
 import io.capstan.server.frontend.http.BodyBuffer;
 import io.capstan.server.frontend.http.WebResponse;
@@ -95,7 +95,8 @@ public final class ScanRoute {
             row(out, call.keyForm, row, keysOnly);
             if (siblings) {
               PartKey.parse(row.getKey())
-                  .ifPresent(part -> out.object("part_of", owner -> part(owner, call.keyForm, part)));
+                  .ifPresent(
+                      part -> out.object("part_of", owner -> part(owner, call.keyForm, part)));
             }
           });
       range.writeCursor(json, page.getNext());
