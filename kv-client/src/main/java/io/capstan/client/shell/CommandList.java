@@ -13,7 +13,7 @@ import picocli.CommandLine.IHelpSectionRenderer;
 final class CommandList implements IHelpSectionRenderer {
   private static final List<Group> GROUPS =
       List.of(
-          new Group("Local cluster", "up down status logs doctor region demo"),
+          new Group("Local cluster", "up down status logs region demo"),
           new Group("One node in the foreground", "server"),
           new Group("Rows", "get put del scan watch outcome"),
           new Group("Atomic changes", "cas incr touch getset getdel"),
@@ -21,7 +21,7 @@ final class CommandList implements IHelpSectionRenderer {
           new Group("CRDTs", "set map"),
           new Group("Files", "load export"),
           new Group("Keyspaces", "keyspace consumer"),
-          new Group("Inspection", "conflicts staleness explain"),
+          new Group("Inspection", "doctor conflicts staleness explain"),
           new Group("Membership, shards, maintenance and repair", "admin backup"),
           new Group("Security", "user cert"),
           new Group("Capacity", "bench plan"),

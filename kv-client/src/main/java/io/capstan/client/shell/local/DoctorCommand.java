@@ -2,33 +2,44 @@ package io.capstan.client.shell.local;
 
 import io.capstan.client.shell.Exit;
 import io.capstan.client.shell.Terminal;
+import io.capstan.client.shell.admin.ClusterSurvey;
+import io.capstan.client.shell.data.ConnectionFlags;
 import io.capstan.client.shell.local.Finding.Grade;
+import io.capstan.client.shell.output.Bytes;
 import io.capstan.client.shell.output.Table;
+import io.capstan.error.CapstanException;
 import io.capstan.util.JsonWriter;
-import io.capstan.v1.GetNodeStatusResponse;
+import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.Callable;
+import java.util.concurrent.CompletionException;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/** The {@code kv doctor} command, which diagnoses a local cluster and suggests fixes. */
+/** The {@code kv doctor} command, which lists a cluster's problems and their remedies. */
 @Command(
     name = "doctor",
-    description = "Checks the prerequisites of a local cluster, and suggests fixes.",
+    description = {
+      "Checks a cluster, and lists what is wrong, most urgent first, each with its remedy.",
+      "",
+      "For a local cluster, it also checks this machine's Java, disk, file limit and ports."
+    },
     footer = {
       "%nExamples:",
-      "  kv doctor              before the first kv up, or when something does not work",
+      "  kv doctor                         before the first kv up, or when something does not work",
+      "  kv doctor --server db1.example",
       "  kv doctor --json",
       "%nExits with 0 when nothing failed (warnings are allowed), with 5 otherwise."
     })
 public final class DoctorCommand implements Callable<Integer> {
-  @Mixin private DirectoryFlag flag = new DirectoryFlag();
+  @Mixin private ConnectionFlags connection = new ConnectionFlags();
 
   @Option(names = "--json", description = "Prints one JSON object.")
   private boolean json;
@@ -41,7 +52,25 @@ public final class DoctorCommand implements Callable<Integer> {
 
   @Override
   public Integer call() {
-    ClusterDirectory directory = flag.choose(terminal);
+    List<Finding> findings = new ArrayList<>(connection.isRemote(terminal) ? remote() : local());
+    findings.sort(Comparator.comparing(Finding::grade));
+    report(findings);
+    boolean failed = findings.stream().anyMatch(finding -> finding.grade() == Grade.FAIL);
+    return (failed ? Exit.UNAVAILABLE : Exit.OK).code();
+  }
+
+  private List<Finding> remote() {
+    try {
+      return ClusterFindings.of(survey(), Map.of());
+    } catch (CompletionException e) {
+      return List.of(unanswered(e, "check the address and the network, or name another node"));
+    }
+  }
+
+  private List<Finding> local() {
+    ClusterDirectory directory =
+        ClusterDirectory.choose(
+            connection.withDefaults(terminal).directory().orElse(null), terminal);
     List<Finding> findings = new ArrayList<>();
     findings.add(MachineChecks.java());
     findings.add(MachineChecks.directory(directory.root()));
@@ -53,9 +82,7 @@ public final class DoctorCommand implements Callable<Integer> {
     findings.addAll(ports(directory, nodes));
     cluster.ifPresent(existing -> findings.addAll(serving(directory, existing)));
     new RegionNetwork(directory).problem().ifPresent(findings::add);
-    report(findings);
-    boolean failed = findings.stream().anyMatch(finding -> finding.grade() == Grade.FAIL);
-    return (failed ? Exit.UNAVAILABLE : Exit.OK).code();
+    return findings;
   }
 
   /** Checks that the ports of all nodes that are not running are free. */
@@ -78,52 +105,53 @@ public final class DoctorCommand implements Callable<Integer> {
     return taken.isEmpty() ? List.of(Finding.ok("ports", "free or the cluster's own")) : taken;
   }
 
-  private static List<Finding> serving(ClusterDirectory directory, LocalCluster cluster) {
-    Map<LocalNode, ProcessHandle> running = new LinkedHashMap<>();
+  private List<Finding> serving(ClusterDirectory directory, LocalCluster cluster) {
+    List<String> running = new ArrayList<>();
+    Map<String, Finding> processes = new LinkedHashMap<>();
     for (LocalNode node : cluster.nodes()) {
-      NodeProcess.find(directory, node).ifPresent(process -> running.put(node, process));
+      String id = node.id();
+      Optional<ProcessHandle> process = NodeProcess.find(directory, node);
+      if (process.isEmpty()) {
+        processes.put(id, Finding.fail(id, "is not running", "kv up starts it"));
+      } else {
+        running.add(id);
+        NodeProcess.hangs(process.get())
+            .ifPresent(why -> processes.put(id, Finding.fail(id, why.what(), why.remedy())));
+      }
     }
-    if (running.isEmpty()) {
-      return List.of(Finding.warn("cluster", "no node is running", "start it with kv up"));
-    }
+    return running.isEmpty()
+        ? List.of(Finding.warn("cluster", "no node is running", "start it with kv up"))
+        : diagnose(running, processes);
+  }
+
+  private List<Finding> diagnose(List<String> running, Map<String, Finding> processes) {
     List<Finding> found = new ArrayList<>();
-    found.add(readiness(directory, cluster));
-    if (found.get(0).grade() == Grade.FAIL) {
-      cluster.nodes().stream()
-          .filter(node -> !running.containsKey(node))
-          .forEach(node -> found.add(Finding.fail(node.id(), "is not running", "kv up starts it")));
-      running.forEach(
-          (node, process) ->
-              NodeProcess.hangs(process)
-                  .map(why -> Finding.fail(node.id(), why.what(), why.remedy()))
-                  .ifPresent(found::add));
+    try {
+      ClusterSurvey.Result survey = survey();
+      running.stream()
+          .filter(id -> !ClusterFindings.isMember(survey, id))
+          .forEach(id -> found.add(Finding.fail(id, "has not joined the cluster", "see kv logs")));
+      found.addAll(ClusterFindings.of(survey, processes));
+    } catch (CompletionException e) {
+      found.addAll(processes.values());
+      found.add(unanswered(e, "see kv status and kv logs"));
     }
     return found;
   }
 
-  private static Finding readiness(ClusterDirectory directory, LocalCluster cluster) {
-    try (var channels = directory.channels()) {
-      var probe = new NodeProbe(channels, NodeProbe.DEFAULT_TIMEOUT);
-      List<String> missing = new Readiness(probe).missing(cluster.nodes());
-      List<String> full =
-          cluster.nodes().stream()
-              .filter(
-                  node ->
-                      probe
-                          .status(node.address())
-                          .get()
-                          .filter(GetNodeStatusResponse::getWritesRefusedForDisk)
-                          .isPresent())
-              .map(LocalNode::id)
-              .toList();
-      if (missing.isEmpty() && !full.isEmpty()) {
-        return Finding.fail(
-            "cluster", "writes are refused: the disk is full on " + full, "free some space");
-      }
-      return missing.isEmpty()
-          ? Finding.ok("cluster", "all " + cluster.nodes().size() + " nodes are ready")
-          : Finding.fail("cluster", String.join("; ", missing), "see kv status and kv logs");
+  private ClusterSurvey.Result survey() {
+    Duration timeout =
+        connection.withDefaults(terminal).timeout().orElse(NodeProbe.DEFAULT_TIMEOUT);
+    return connection.use(terminal, client -> new ClusterSurvey(client, timeout).run());
+  }
+
+  /** Rethrows a refusal, such as of wrong credentials, which says nothing about the cluster. */
+  private static Finding unanswered(CompletionException e, String advice) {
+    CapstanException cause = CapstanException.from(e);
+    if (!cause.failure().mayPass()) {
+      throw e;
     }
+    return Finding.fail("cluster", "no node answers: " + cause.error().getMessage(), advice);
   }
 
   private void report(List<Finding> findings) {
@@ -133,10 +161,13 @@ public final class DoctorCommand implements Callable<Integer> {
           fields -> fields.objects("findings", findings, (item, finding) -> finding.writeTo(item)));
       return;
     }
-    var table = new Table("CHECK", "RESULT", "FOUND", "WHAT TO DO");
+    var table = new Table("CHECK", "RESULT", "FOUND, AND WHAT TO DO");
     for (Finding finding : findings) {
       String grade = finding.grade().name().toLowerCase(Locale.ROOT);
-      table.row(finding.check(), grade, finding.found(), finding.advice());
+      table.row(finding.check(), grade, Bytes.visible(finding.found()));
+      if (!finding.advice().isEmpty()) {
+        table.row("", "", "-> " + Bytes.visible(finding.advice()));
+      }
     }
     table.print(terminal.out());
   }

@@ -10,11 +10,13 @@ import java.util.Locale;
  * @param advice the suggested fix, or empty if the check passed
  */
 record Finding(String check, Grade grade, String found, String advice) {
-  /** The severity. A cluster works despite a WARN, but not with a FAIL. */
+  /** The severity, in the order of the output. Only a FAIL changes the exit code. */
   enum Grade {
-    OK,
+    FAIL,
     WARN,
-    FAIL
+    NOTE,
+    SKIPPED,
+    OK
   }
 
   static Finding ok(String check, String found) {
