@@ -14,8 +14,14 @@ import java.util.function.Predicate;
 
 /** The observations of one diagnosis, by node, and its findings so far. Not thread-safe. */
 final class Examination {
-  /** The uptime in which a node still connects to its peers and compiles its code. */
-  private static final long WARM_UP_MILLIS = 15_000;
+  /** The number of samples that must agree before a value counts. */
+  static final int SUSTAINED = 3;
+
+  /** The uptime in which a node still connects to its peers. */
+  private static final long CONNECTING_MILLIS = 15_000;
+
+  /** The uptime in which the JIT compiler inflates the CPU usage and the round trips. */
+  private static final long WARM_UP_MILLIS = 30_000;
 
   final Observations observed;
   final GetClusterResponse cluster;
@@ -53,7 +59,7 @@ final class Examination {
 
   /** Returns true if a node responds, and has had time to connect to its peers. */
   boolean isWarm(String node) {
-    return status(node).getUptimeMillis() >= WARM_UP_MILLIS;
+    return status(node).getUptimeMillis() >= CONNECTING_MILLIS;
   }
 
   /** Returns a node's samples of the last minute, without those of its start, oldest first. */

@@ -88,7 +88,7 @@ final class LinkChecks {
           "network",
           describe("The network is slow between %s and %s: ", sides)
               + "a round trip takes at least %s.".formatted(Words.micros(least)),
-          "Check the links for delay and congestion. If the nodes are far apart, assign regions.");
+          "Look for delay or congestion on these links, and for saturated CPUs at their ends.");
     }
   }
 
@@ -106,7 +106,7 @@ final class LinkChecks {
 
   private long measured(String from, String to) {
     List<ResourceSample> samples = Examination.recentSamples(exam.status(from));
-    return samples.isEmpty()
+    return samples.size() < Examination.SUSTAINED
         ? 0
         : samples.get(samples.size() - 1).getRoundTripMicrosOrDefault(to, 0);
   }

@@ -20,17 +20,17 @@ final class NodeChecks {
   private NodeChecks() {}
 
   static void run(Examination exam) {
-    for (Node member : exam.cluster.getNodesList()) {
-      String id = member.getId();
-      if (exam.responds(id)) {
-        readiness(exam, id, exam.status(id));
-        disk(exam, id, exam.status(id));
-        clock(exam, id, exam.status(id).getClockAheadMillis());
-        certificate(exam, id, exam.status(id).getCertificateExpiresMillis());
-      } else {
-        silent(exam, id);
-      }
-    }
+    exam.cluster.getNodesList().stream()
+        .map(Node::getId)
+        .filter(id -> !exam.responds(id))
+        .forEach(id -> silent(exam, id));
+    exam.statuses.forEach(
+        (id, status) -> {
+          readiness(exam, id, status);
+          disk(exam, id, status);
+          clock(exam, id, status.getClockAheadMillis());
+          certificate(exam, id, status.getCertificateExpiresMillis());
+        });
     hints(exam);
   }
 
@@ -60,7 +60,7 @@ final class NodeChecks {
           "Node %s is not ready: %s.".formatted(id, status.getNotReadyBecause()),
           status.getDiskStalled()
               ? "Check its disk. The node returns to service when the disk recovers."
-              : "Wait if it is starting or catching up. Otherwise, read its log.");
+              : "Wait if it is starting or catching up. Otherwise, fix the other problems, or read its log.");
     }
   }
 

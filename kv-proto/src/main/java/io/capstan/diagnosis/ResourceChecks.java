@@ -1,5 +1,6 @@
 package io.capstan.diagnosis;
 
+import static io.capstan.diagnosis.Examination.SUSTAINED;
 import static io.capstan.diagnosis.Problem.Severity.WARNING;
 
 import io.capstan.v1.ResourceSample;
@@ -12,7 +13,6 @@ import java.util.function.ToDoubleFunction;
  * that each of the last three samples has reached it.
  */
 final class ResourceChecks {
-  private static final int SUSTAINED = 3;
   private static final double CPU_MAX = 0.9;
   private static final double GC_PAUSES_MAX = 0.1;
   private static final double LIVE_HEAP_MAX = 0.85;

@@ -68,7 +68,8 @@ public final class ClusterSurvey {
           CompletableFuture<HeldSnapshots> held = pendingSnapshots.get(node);
           if (status != null && held != null) {
             statuses.add(status);
-            await("Held snapshots", held).ifPresent(own -> snapshots.addAll(own.getSnapshotsList()));
+            await("Held snapshots", held)
+                .ifPresent(own -> snapshots.addAll(own.getSnapshotsList()));
           }
         });
     var consumers = await("Consumers", pendingConsumers).orElse(List.of());

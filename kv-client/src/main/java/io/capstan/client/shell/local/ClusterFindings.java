@@ -29,7 +29,8 @@ final class ClusterFindings {
       boolean isSilent =
           survey.observations().statuses().stream()
               .noneMatch(status -> status.getNodeId().equals(problem.check()));
-      Finding found = new Finding(problem.check(), grade(problem), problem.text(), problem.remedy());
+      Finding found =
+          new Finding(problem.check(), grade(problem), problem.text(), problem.remedy());
       findings.add(isSilent ? processes.getOrDefault(problem.check(), found) : found);
     }
     Stream.concat(diagnosis.notChecked().stream(), survey.notChecked().stream())

@@ -19,11 +19,6 @@ final class Readiness {
     this.probe = probe;
   }
 
-  /** Returns one line per node that is not ready, or an empty list if all are. */
-  List<String> missing(List<LocalNode> nodes) {
-    return missing(nodes, GetNodeStatusRequest.getDefaultInstance());
-  }
-
   /** Like {@link #missing}, but each listening node briefly waits to become ready (long poll). */
   List<String> await(List<LocalNode> nodes) {
     List<String> starting = notListening(nodes);
@@ -39,7 +34,8 @@ final class Readiness {
         .toList();
   }
 
-  private List<String> missing(List<LocalNode> nodes, GetNodeStatusRequest request) {
+  /** Returns one line per node that is not ready, or an empty list if all are. */
+  List<String> missing(List<LocalNode> nodes, GetNodeStatusRequest request) {
     var statuses = nodes.stream().map(node -> probe.status(node.address(), request)).toList();
     List<String> missing = new ArrayList<>();
     for (int i = 0; i < nodes.size(); i++) {

@@ -3,6 +3,7 @@ package io.capstan.client.shell.local;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.capstan.v1.GetClusterResponse;
+import io.capstan.v1.GetNodeStatusRequest;
 import io.capstan.v1.GetNodeStatusResponse;
 import io.capstan.v1.Shard;
 import java.util.List;
@@ -65,7 +66,8 @@ class ReadinessTest {
   }
 
   private List<String> missing() {
-    return new Readiness(new NodeProbe(node.channels(), NodeProbe.DEFAULT_TIMEOUT)).missing(ONE);
+    return new Readiness(new NodeProbe(node.channels(), NodeProbe.DEFAULT_TIMEOUT))
+        .missing(ONE, GetNodeStatusRequest.getDefaultInstance());
   }
 
   private static GetNodeStatusResponse status(boolean ready, String because) {

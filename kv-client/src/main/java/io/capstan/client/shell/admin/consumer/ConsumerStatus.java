@@ -32,7 +32,8 @@ public record ConsumerStatus(
     return store.list().stream().flatMap(id -> status(client, store, id).stream()).toList();
   }
 
-  private static Optional<ConsumerStatus> status(CapstanClient client, ConsumerStore store, ConsumerId id) {
+  private static Optional<ConsumerStatus> status(
+      CapstanClient client, ConsumerStore store, ConsumerId id) {
     Optional<ConsumerState> stored = Optional.empty();
     try {
       stored = store.read(id);
@@ -49,7 +50,8 @@ public record ConsumerStatus(
     }
   }
 
-  private static ConsumerStatus measure(CapstanClient client, ConsumerStore store, ConsumerState state) {
+  private static ConsumerStatus measure(
+      CapstanClient client, ConsumerStore store, ConsumerState state) {
     Duration lag =
         new ConsumerFeed(client, store, state.id(), state.record()).lag(state.bookmark());
     String error =
