@@ -71,6 +71,7 @@
     <reactor.version>3.8.0</reactor.version>
     <rocksdb.version>11.8.1</rocksdb.version>
     <slf4j.version>2.0.20</slf4j.version>
+    <uplot.version>1.6.30</uplot.version> <!-- also in the resource path in ConsoleFiles -->
     <spring-boot.version>4.2.0</spring-boot.version>
     <spring-boot-3.version>3.5.16</spring-boot-3.version>
     <spring-session-3.version>3.5.7</spring-session-3.version>
@@ -260,6 +261,11 @@
         <groupId>com.github.ben-manes.caffeine</groupId>
         <artifactId>caffeine</artifactId>
         <version>${caffeine.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>org.webjars.npm</groupId>
+        <artifactId>uplot</artifactId>
+        <version>${uplot.version}</version>
       </dependency>
       <dependency>
         <groupId>com.netflix.concurrency-limits</groupId>

@@ -10,6 +10,7 @@ import io.capstan.server.frontend.console.AdminHttp;
 import io.capstan.server.frontend.console.AdminPages;
 import io.capstan.server.frontend.console.CanStopRoute;
 import io.capstan.server.frontend.console.ConsoleApi;
+import io.capstan.server.frontend.console.RestrictedApi;
 import io.capstan.server.frontend.console.RingApi;
 import io.capstan.server.frontend.console.playground.Playground;
 import io.capstan.server.frontend.grpc.ClusterDiscovery;
@@ -74,19 +75,22 @@ record AdminListener(AdminHttp http) implements AutoCloseable {
             components.runtime.clock(),
             ticker,
             components.seams.timers());
+    ConsoleApi console =
+        new ConsoleApi(
+            components.self.getId(),
+            components.view,
+            (node, request) -> status(components, node, request),
+            workers,
+            ticker,
+            components.runtime.clock());
     return new AdminPages(
         components.metrics::scrape,
         components.liveness::notLive,
         components.management.health()::notReady,
         new CanStopRoute(components.self.getId(), stopSurvey(components)::check),
+        new RestrictedApi(components.config, backend, console, members(components), workers),
         new RingApi(components.self.getId(), components.view, probe(components), workers, ticker),
-        new ConsoleApi(
-            components.self.getId(),
-            components.view,
-            components.management.status()::status,
-            components.cluster.peers()::nodeStatus,
-            workers,
-            ticker),
+        console,
         new Playground(
             components.config,
             backend,
@@ -104,6 +108,33 @@ record AdminListener(AdminHttp http) implements AutoCloseable {
                 users,
                 components.backups.drops(),
                 workers)));
+  }
+
+  private static CompletionStage<GetNodeStatusResponse> status(
+      NodeComponents components, String node, GetNodeStatusRequest request) {
+    NodeStatus local = components.management.status();
+    return node.equals(components.self.getId())
+        ? supplyAsync(
+                () -> local.withSizes(request, local.status(request)), components.threads.workers())
+            .thenCompose(measured -> measured)
+        : components.cluster.peers().nodeStatus(node, request);
+  }
+
+  private static RestrictedApi.Members members(NodeComponents components) {
+    String self = components.self.getId();
+    Executor workers = components.threads.workers();
+    var local = components.management.administration();
+    return new RestrictedApi.Members(
+        node ->
+            node.equals(self)
+                ? supplyAsync(components.transactions.readViews().table()::held, workers)
+                : components.cluster.peers().listSnapshots(node),
+        (node, request) -> {
+          int keyspace = components.view.get().keyspace(request.getKeyspace(), 0).getIncarnation();
+          return node.equals(self)
+              ? supplyAsync(() -> local.conflicts(keyspace, request), workers)
+              : components.cluster.peers().listConflicts(node, request);
+        });
   }
 
   /** Uses this node's own metadata, because a read through the leader would write to its log. */

@@ -37,6 +37,10 @@ import io.capstan.v1.AdminGrpc;
 import io.capstan.v1.BeginCheckpointResponse;
 import io.capstan.v1.GetNodeStatusRequest;
 import io.capstan.v1.GetNodeStatusResponse;
+import io.capstan.v1.HeldSnapshots;
+import io.capstan.v1.ListConflictsRequest;
+import io.capstan.v1.ListConflictsResponse;
+import io.capstan.v1.ListSnapshotsRequest;
 import io.capstan.v1.ReadMergesRequest;
 import io.capstan.v1.ReadMergesResponse;
 import io.grpc.Deadline;
@@ -60,6 +64,10 @@ import org.jspecify.annotations.Nullable;
  */
 public final class GrpcPeerClient implements PeerClient {
   private static final Duration STATUS_TIMEOUT = Duration.ofSeconds(1);
+
+  /** For the reports that read storage. */
+  private static final Duration REPORT_TIMEOUT = Duration.ofSeconds(3);
+
   private static final Duration RECOVERY_TIMEOUT = Duration.ofHours(1);
   private static final Duration CHECKPOINT_TIMEOUT = Duration.ofMinutes(1);
 
@@ -145,10 +153,22 @@ public final class GrpcPeerClient implements PeerClient {
   @Override
   public CompletionStage<GetNodeStatusResponse> nodeStatus(
       String nodeId, GetNodeStatusRequest request) {
-    // Measuring the keyspaces with limits can also take seconds.
+    // Measuring the keyspaces can also take seconds.
     Duration timeout =
-        request.getProbe() || request.getLimitedOnly() ? StopSurvey.PROBE_TIMEOUT : STATUS_TIMEOUT;
+        request.getProbe() || request.getSpace() ? StopSurvey.PROBE_TIMEOUT : STATUS_TIMEOUT;
     return member(nodeId, AdminGrpc.getGetNodeStatusMethod(), request, timeout);
+  }
+
+  @Override
+  public CompletionStage<HeldSnapshots> listSnapshots(String nodeId) {
+    var request = ListSnapshotsRequest.getDefaultInstance();
+    return member(nodeId, AdminGrpc.getListSnapshotsMethod(), request, REPORT_TIMEOUT);
+  }
+
+  @Override
+  public CompletionStage<ListConflictsResponse> listConflicts(
+      String nodeId, ListConflictsRequest request) {
+    return member(nodeId, AdminGrpc.getListConflictsMethod(), request, REPORT_TIMEOUT);
   }
 
   @Override

@@ -25,6 +25,9 @@ import io.capstan.peer.v1.TransferResponse;
 import io.capstan.v1.BeginCheckpointResponse;
 import io.capstan.v1.GetNodeStatusRequest;
 import io.capstan.v1.GetNodeStatusResponse;
+import io.capstan.v1.HeldSnapshots;
+import io.capstan.v1.ListConflictsRequest;
+import io.capstan.v1.ListConflictsResponse;
 import io.capstan.v1.ReadMergesRequest;
 import io.capstan.v1.ReadMergesResponse;
 import java.util.concurrent.CompletionStage;
@@ -53,6 +56,12 @@ public interface PeerClient extends AutoCloseable {
 
   /** Fetches a member's status, with a timeout of one second, or a few for a probe. */
   CompletionStage<GetNodeStatusResponse> nodeStatus(String nodeId, GetNodeStatusRequest request);
+
+  /** Fetches a member's parts of the held snapshots. */
+  CompletionStage<HeldSnapshots> listSnapshots(String nodeId);
+
+  /** Reads a page of a member's conflict journal. */
+  CompletionStage<ListConflictsResponse> listConflicts(String nodeId, ListConflictsRequest request);
 
   /** Reads a page of a member's merge feed (conflicts.md Q12). */
   CompletionStage<ReadMergesResponse> readMerges(String nodeId, ReadMergesRequest request);

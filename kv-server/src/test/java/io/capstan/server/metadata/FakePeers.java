@@ -28,6 +28,9 @@ import io.capstan.server.transport.PeerClient;
 import io.capstan.v1.BeginCheckpointResponse;
 import io.capstan.v1.GetNodeStatusRequest;
 import io.capstan.v1.GetNodeStatusResponse;
+import io.capstan.v1.HeldSnapshots;
+import io.capstan.v1.ListConflictsRequest;
+import io.capstan.v1.ListConflictsResponse;
 import io.capstan.v1.Node;
 import io.capstan.v1.ReadMergesRequest;
 import io.capstan.v1.ReadMergesResponse;
@@ -116,6 +119,17 @@ public final class FakePeers implements PeerClient {
   public CompletionStage<GetNodeStatusResponse> nodeStatus(
       String nodeId, GetNodeStatusRequest request) {
     throw new AssertionError("unexpected call of nodeStatus");
+  }
+
+  @Override
+  public CompletionStage<HeldSnapshots> listSnapshots(String nodeId) {
+    throw new AssertionError("unexpected call of listSnapshots");
+  }
+
+  @Override
+  public CompletionStage<ListConflictsResponse> listConflicts(
+      String nodeId, ListConflictsRequest request) {
+    throw new AssertionError("unexpected call of listConflicts");
   }
 
   @Override

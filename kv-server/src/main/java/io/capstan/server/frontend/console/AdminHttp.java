@@ -39,8 +39,8 @@ import org.jspecify.annotations.Nullable;
  *   <li>{@code GET /ready}: 200 if the node should receive requests, otherwise 503 with the reason
  *   <li>{@code GET /can-stop}: 200 if the cluster can do without the node; see {@link CanStopRoute}
  *   <li>{@code GET /console}: the web console, with its static files under that path
- *   <li>{@code GET /api/...}: the console's data as JSON; see {@link ConsoleApi} and {@link
- *       RingApi}
+ *   <li>{@code GET /api/...}: the console's data as JSON; see {@link ConsoleApi}, {@link
+ *       RestrictedApi} and {@link RingApi}
  *   <li>{@code POST /api/playground...}: the console's actions; see {@code Playground}
  *   <li>{@code /v1/...}: the HTTP API; see {@link RestApi}
  * </ul>
@@ -221,6 +221,7 @@ public final class AdminHttp implements AutoCloseable {
         .console()
         .get(path)
         .map(json -> json.thenApply(text -> response(200, JSON, text)))
+        .or(() -> pages.restricted().get(request))
         .or(() -> pages.ring().get(request).map(reply -> reply.thenApply(AdminHttp::reply)))
         .or(() -> pages.playground().get(path).map(reply -> reply.thenApply(AdminHttp::reply)))
         .orElseGet(() -> completedFuture(page(request)));

@@ -18,6 +18,7 @@ public record AdminPages(
     Supplier<Optional<String>> notLive,
     Supplier<Optional<String>> notReady,
     CanStopRoute canStop,
+    RestrictedApi restricted,
     RingApi ring,
     ConsoleApi console,
     Playground playground,

@@ -1,15 +1,22 @@
 package io.capstan.server.frontend.console;
 
+import io.capstan.diagnosis.Problem;
+import io.capstan.diagnosis.Problem.Severity;
 import io.capstan.ring.RegionPair;
 import io.capstan.ring.ShardUsages;
 import io.capstan.ring.SliceRanges;
 import io.capstan.server.frontend.console.ClusterAnswers.Member;
 import io.capstan.server.frontend.console.ShardReport.Replica;
 import io.capstan.util.JsonWriter;
+import io.capstan.v1.Compaction;
 import io.capstan.v1.GetNodeStatusResponse;
+import io.capstan.v1.Keyspace;
+import io.capstan.v1.LongOperation;
 import io.capstan.v1.Migration;
+import io.capstan.v1.ResourceSample;
 import io.capstan.v1.Shard;
 import io.capstan.v1.ShardUsage;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
@@ -20,15 +27,20 @@ final class ClusterJson {
 
   static void write(JsonWriter json, ClusterAnswers answers) {
     List<ShardReport> shards = ShardReport.of(answers);
+    List<Problem> alarms =
+        answers.diagnosis().problems().stream()
+            .filter(problem -> problem.severity() != Severity.NOTICE)
+            .toList();
     json.field("cluster_id", answers.state().clusterId())
         .field("epoch", answers.state().epoch())
         .field("answered_by", answers.askedNode())
         .field("moves_left", answers.state().movesLeft())
-        .array("alarms", ClusterProblems.of(answers, shards))
+        .array("alarms", alarms.stream().map(Problem::text).toList())
+        .field("critical", alarms.stream().anyMatch(alarm -> alarm.severity() == Severity.CRITICAL))
+        .array("journals", journals(answers))
         .objects("nodes", answers.members(), ClusterJson::member)
         .objects("region_links", answers.regionPairs(), ClusterJson::regionPair);
-    Map<Integer, ShardUsage> usages =
-        ShardUsages.of(answers.members().stream().flatMap(each -> each.status().stream()).toList());
+    Map<Integer, ShardUsage> usages = ShardUsages.of(answers.statuses());
     json.objects("shards", shards, (item, shard) -> shard(item, shard, usages));
     migrations(json, answers.state().migrations());
     json.objects(
@@ -38,6 +50,15 @@ final class ClusterJson {
             item.array("replicas", slice.getReplicasList())
                 .array("next_replicas", slice.getNextReplicasList())
                 .array("planned_replicas", slice.getPlannedReplicasList()));
+  }
+
+  /** Returns the keyspaces that have a conflict journal. */
+  private static List<String> journals(ClusterAnswers answers) {
+    return answers.state().metadata().getKeyspacesList().stream()
+        .filter(keyspace -> keyspace.getOptions().getConflictJournal() > 0)
+        .map(Keyspace::getName)
+        .sorted()
+        .toList();
   }
 
   private static void member(JsonWriter json, Member member) {
@@ -55,6 +76,7 @@ final class ClusterJson {
 
   private static void status(JsonWriter json, GetNodeStatusResponse status) {
     json.field("version", status.getVersion())
+        .field("release", status.getRelease())
         .field("uptime_millis", status.getUptimeMillis())
         .field("ready", status.getReady())
         .field("not_ready_because", status.getNotReadyBecause())
@@ -67,6 +89,38 @@ final class ClusterJson {
             status.getHintsList(),
             (item, hint) -> item.field("node", hint.getNode()).field("rows", hint.getRows()));
     RequestsJson.samples(json, status);
+    json.objects("operations", operations(status), ClusterJson::operation);
+    if (status.getResourcesCount() > 0) {
+      ResourceSample latest = status.getResources(status.getResourcesCount() - 1);
+      json.object("resources", item -> OverviewJson.sample(item, latest));
+    }
+  }
+
+  /** Returns the node's long operations, including a requested compaction. */
+  private static List<LongOperation> operations(GetNodeStatusResponse status) {
+    List<LongOperation> all = new ArrayList<>(status.getOperationsList());
+    Compaction compaction = status.getCompaction();
+    if (compaction.getRunning()) {
+      String keyspace = compaction.getKeyspace();
+      all.add(
+          LongOperation.newBuilder()
+              .setKind("compaction")
+              .setSubject(keyspace.isEmpty() ? "all keyspaces" : "keyspace " + keyspace)
+              .setUnit("bytes")
+              .setDone(compaction.getBytesDone())
+              .setTotal(compaction.getBytesBefore())
+              .build());
+    }
+    return all;
+  }
+
+  private static void operation(JsonWriter json, LongOperation operation) {
+    json.field("kind", operation.getKind())
+        .field("subject", operation.getSubject())
+        .field("unit", operation.getUnit())
+        .field("done", operation.getDone())
+        .field("total", operation.getTotal())
+        .fieldIf(operation.hasMillisLeft(), "millis_left", operation.getMillisLeft());
   }
 
   private static void regionPair(JsonWriter json, RegionPair pair) {

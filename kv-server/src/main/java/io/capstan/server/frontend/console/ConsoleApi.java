@@ -1,5 +1,6 @@
 package io.capstan.server.frontend.console;
 
+import io.capstan.diagnosis.Observations;
 import io.capstan.runtime.Ticker;
 import io.capstan.server.frontend.console.ClusterAnswers.Member;
 import io.capstan.server.metadata.ClusterState;
@@ -7,23 +8,25 @@ import io.capstan.util.JsonWriter;
 import io.capstan.v1.GetNodeStatusRequest;
 import io.capstan.v1.GetNodeStatusResponse;
 import io.capstan.v1.Node;
+import java.time.InstantSource;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
 import java.util.function.BiFunction;
-import java.util.function.Function;
 import java.util.function.Supplier;
 
 /**
- * The JSON API of the web console. This node reports on the whole cluster by querying all members
- * in parallel.
+ * The console's routes that need no authentication, and so contain no keys or user names. This node
+ * reports on the whole cluster by querying all members in parallel.
  *
  * <ul>
  *   <li>{@code /api/cluster}: members, shards, slices and alarms
+ *   <li>{@code /api/overview}: problems with remedies, events, and samples of resources
  *   <li>{@code /api/requests}: request counts sampled over the last few minutes
- *   <li>{@code /api/keyspaces}: options and sizes, which cost more to collect
+ *   <li>{@code /api/keyspaces}: options, sizes and latencies, which cost more to collect
  * </ul>
  *
  * <p>Thread safety: safe for concurrent use.
@@ -36,81 +39,82 @@ public final class ConsoleApi {
 
   private final String self;
   private final Supplier<ClusterState> cluster;
-  private final Function<GetNodeStatusRequest, GetNodeStatusResponse> localStatus;
   private final BiFunction<String, GetNodeStatusRequest, CompletionStage<GetNodeStatusResponse>>
       members;
   private final Executor workers;
-  private final CachedResponse clusterJson;
-  private final CachedResponse requestsJson;
-  private final CachedResponse keyspacesJson;
+  private final InstantSource clock;
+  private final CachedResponse<ClusterAnswers> answers;
+  private final Map<String, CachedResponse<String>> routes;
 
   /**
    * Creates the API.
    *
    * @param self this node's id
-   * @param localStatus returns this node's status
-   * @param members fetches another member's status by id; must fail quickly if the member does not
-   *     respond
+   * @param members fetches the status of this node or another; must fail quickly if the member does
+   *     not respond
    * @param workers the executor that builds the JSON
    */
   public ConsoleApi(
       String self,
       Supplier<ClusterState> cluster,
-      Function<GetNodeStatusRequest, GetNodeStatusResponse> localStatus,
       BiFunction<String, GetNodeStatusRequest, CompletionStage<GetNodeStatusResponse>> members,
       Executor workers,
-      Ticker ticker) {
+      Ticker ticker,
+      InstantSource clock) {
     this.self = self;
     this.cluster = cluster;
-    this.localStatus = localStatus;
+    this.clock = clock;
     this.members = members;
     this.workers = workers;
-    this.clusterJson =
-        new CachedResponse(
-            () -> answer(GetNodeStatusRequest.newBuilder(), ClusterJson::write), ticker);
-    this.requestsJson =
-        new CachedResponse(
-            () ->
-                answer(
-                    GetNodeStatusRequest.newBuilder().setRecentRequests(true), RequestsJson::write),
-            ticker);
-    this.keyspacesJson =
-        new CachedResponse(
-            () -> answer(GetNodeStatusRequest.newBuilder().setSpace(true), KeyspacesJson::write),
-            ticker);
+    var resources = GetNodeStatusRequest.newBuilder().setResources(true).build();
+    var requests = GetNodeStatusRequest.newBuilder().setRecentRequests(true).build();
+    var keyspaces = GetNodeStatusRequest.newBuilder().setSpace(true).setLatencies(true).build();
+    this.answers = new CachedResponse<>(() -> ask(resources), ticker);
+    this.routes =
+        Map.of(
+            "/api/cluster", cached(answers::get, ClusterJson::write, ticker),
+            "/api/overview", cached(() -> ask(Observations.REQUEST), OverviewJson::write, ticker),
+            "/api/requests", cached(() -> ask(requests), RequestsJson::write, ticker),
+            "/api/keyspaces", cached(() -> ask(keyspaces), KeyspacesJson::write, ticker));
   }
 
   /** Returns the JSON for a path, or empty if the path is unknown. */
   Optional<CompletionStage<String>> get(String path) {
-    return switch (path) {
-      case "/api/cluster" -> Optional.of(clusterJson.get());
-      case "/api/requests" -> Optional.of(requestsJson.get());
-      case "/api/keyspaces" -> Optional.of(keyspacesJson.get());
-      default -> Optional.empty();
-    };
+    return Optional.ofNullable(routes.get(path)).map(CachedResponse::get);
   }
 
-  private CompletableFuture<String> answer(GetNodeStatusRequest.Builder wanted, Content content) {
+  /** Returns the members' recent statuses. */
+  CompletableFuture<ClusterAnswers> answers() {
+    return answers.get();
+  }
+
+  /** Fetches the status of this node or another. */
+  CompletionStage<GetNodeStatusResponse> status(String node, GetNodeStatusRequest request) {
+    return members.apply(node, request);
+  }
+
+  private CachedResponse<String> cached(
+      Supplier<CompletableFuture<ClusterAnswers>> source, Content content, Ticker ticker) {
+    return new CachedResponse<>(
+        () -> source.get().thenApplyAsync(all -> json(content, all), workers), ticker);
+  }
+
+  private CompletableFuture<ClusterAnswers> ask(GetNodeStatusRequest request) {
     ClusterState state = cluster.get();
-    GetNodeStatusRequest request = wanted.build();
     List<CompletableFuture<Member>> pending =
         state.nodes().stream().map(node -> fetchStatus(node, request)).toList();
     return CompletableFuture.allOf(pending.toArray(CompletableFuture[]::new))
-        .thenApplyAsync(
+        .thenApply(
             done ->
-                json(
-                    content,
-                    new ClusterAnswers(
-                        state, self, pending.stream().map(CompletableFuture::join).toList())),
-            workers);
+                new ClusterAnswers(
+                    state,
+                    self,
+                    pending.stream().map(CompletableFuture::join).toList(),
+                    clock.millis()));
   }
 
   private CompletableFuture<Member> fetchStatus(Node node, GetNodeStatusRequest request) {
-    CompletionStage<GetNodeStatusResponse> status =
-        node.getId().equals(self)
-            ? CompletableFuture.supplyAsync(() -> localStatus.apply(request), workers)
-            : members.apply(node.getId(), request);
-    return status
+    return status(node.getId(), request)
         .handle(
             (answer, failure) ->
                 failure == null

@@ -16,6 +16,12 @@ final class ConsoleFiles {
 
   private static final Pattern PATH = Pattern.compile("/console/((?:[a-z]+/)?[a-z-]+\\.([a-z]+))");
 
+  /** The chart library's directory in its WebJar. The version is that of the root POM. */
+  private static final String CHARTS = "/META-INF/resources/webjars/uplot/1.6.30/dist/";
+
+  private static final Pattern CHART_PATH =
+      Pattern.compile("/console/uplot/(uPlot\\.(?:esm|min)\\.(js|css))");
+
   /** A line of the page that stands for the markup of one view. */
   private static final Pattern INCLUDE = Pattern.compile("<!-- include \"\\./(\\S+)\" -->");
 
@@ -49,12 +55,20 @@ final class ConsoleFiles {
   }
 
   private static Optional<File> file(String path) {
-    Matcher name = PATH.matcher(path);
-    String type = name.matches() ? TYPES.get(name.group(2)) : null;
+    Matcher chart = CHART_PATH.matcher(path);
+    if (chart.matches()) {
+      return resource(CHARTS + chart.group(1), chart.group(2));
+    }
+    Matcher own = PATH.matcher(path);
+    return own.matches() ? resource("page/" + own.group(1), own.group(2)) : Optional.empty();
+  }
+
+  private static Optional<File> resource(String name, String extension) {
+    String type = TYPES.get(extension);
     if (type == null) {
       return Optional.empty();
     }
-    try (InputStream file = ConsoleFiles.class.getResourceAsStream("page/" + name.group(1))) {
+    try (InputStream file = ConsoleFiles.class.getResourceAsStream(name)) {
       return file == null
           ? Optional.empty()
           : Optional.of(new File(type, new String(file.readAllBytes(), UTF_8)));

@@ -35,6 +35,7 @@ final class RequestsJson {
             "within_micros",
             totals.getWithinList().stream()
                 .map(within -> List.of(within.getMicros(), within.getRequests()))
-                .toList());
+                .toList())
+        .fieldIf(totals.hasErrors(), "errors", totals.getErrors());
   }
 }

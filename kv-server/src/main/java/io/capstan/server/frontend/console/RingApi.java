@@ -43,7 +43,7 @@ public final class RingApi {
   private final Supplier<ClusterState> cluster;
   private final Function<String, CompletionStage<GetNodeStatusResponse>> probe;
   private final Executor workers;
-  private final CachedResponse ring;
+  private final CachedResponse<String> ring;
 
   /**
    * Creates the API.
@@ -60,7 +60,7 @@ public final class RingApi {
     this.cluster = cluster;
     this.probe = probe;
     this.workers = workers;
-    this.ring = new CachedResponse(this::survey, ticker);
+    this.ring = new CachedResponse<>(this::survey, ticker);
   }
 
   /** Handles a GET request, or returns empty if the path is unknown. */

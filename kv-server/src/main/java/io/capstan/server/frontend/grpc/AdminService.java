@@ -163,9 +163,10 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
   public void getNodeStatus(
       GetNodeStatusRequest request, StreamObserver<GetNodeStatusResponse> answer) {
     onWorker(
-        request.getHotKeys()
-            ? Need.admin("list hot keys")
-            : request.getSettings() ? Need.of(Role.ROLE_ADMIN, "") : Need.KNOWN,
+        unlessNode(
+            request.getHotKeys()
+                ? Need.admin("list hot keys")
+                : request.getSettings() ? Need.of(Role.ROLE_ADMIN, "") : Need.KNOWN),
         () ->
             request.getAwaitReady()
                 ? local.awaitReady().thenComposeAsync(done -> status(request), workers)
@@ -350,7 +351,7 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
   @Override
   public void listSnapshots(ListSnapshotsRequest request, StreamObserver<HeldSnapshots> answer) {
     onWorker(
-        Need.of(Role.ROLE_ADMIN, ""),
+        unlessNode(Need.of(Role.ROLE_ADMIN, "")),
         () -> CompletableFuture.completedFuture(readViews.held()),
         answer);
   }
@@ -492,7 +493,7 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
   public void listConflicts(
       ListConflictsRequest request, StreamObserver<ListConflictsResponse> answer) {
     onWorker(
-        Need.of(Role.ROLE_READ, request.getKeyspace()),
+        unlessNode(Need.of(Role.ROLE_READ, request.getKeyspace())),
         () -> {
           Keyspace keyspace = cluster.get().keyspace(request.getKeyspace(), 0);
           requireJournal(keyspace);
@@ -504,10 +505,8 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
 
   @Override
   public void readMerges(ReadMergesRequest request, StreamObserver<ReadMergesResponse> answer) {
-    // A node reads the feed for its thin clients, which it authorizes itself.
-    boolean fromNode = Caller.current().proof() == Caller.Proof.NODE;
     onWorker(
-        fromNode ? Need.KNOWN : Need.of(Role.ROLE_READ, request.getKeyspace()),
+        unlessNode(Need.of(Role.ROLE_READ, request.getKeyspace())),
         () -> {
           Keyspace keyspace =
               cluster.get().keyspace(request.getKeyspace(), request.getKeyspaceIncarnation());
@@ -520,6 +519,13 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
               .thenApply(page -> page.toBuilder().setEpoch(cluster.get().epoch()).build());
         },
         answer);
+  }
+
+  /**
+   * Admits a node, which reads for its thin clients and its console, and authorizes them itself.
+   */
+  private static Need unlessNode(Need need) {
+    return Caller.current().proof() == Caller.Proof.NODE ? Need.KNOWN : need;
   }
 
   private static void requireJournal(Keyspace keyspace) {

@@ -25,6 +25,7 @@ import java.net.http.HttpResponse;
 import java.net.http.HttpResponse.BodyHandlers;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -52,6 +53,7 @@ class AdminHttpTest {
           () -> notLive,
           () -> notReady,
           new CanStopRoute("n1", nodes -> new CompletableFuture<>()),
+          new Playgrounds().restricted(console()),
           ring(),
           console(),
           Playgrounds.on(),
@@ -138,6 +140,7 @@ class AdminHttpTest {
             Optional::empty,
             Optional::empty,
             new CanStopRoute("n1", nodes -> new CompletableFuture<>()),
+            new Playgrounds().restricted(console()),
             ring(),
             console(),
             Playgrounds.off(),
@@ -202,6 +205,7 @@ class AdminHttpTest {
             Optional::empty,
             Optional::empty,
             new CanStopRoute("n1", nodes -> new CompletableFuture<>()),
+            new Playgrounds().restricted(console()),
             ring(),
             console(),
             Playgrounds.on(),
@@ -264,10 +268,13 @@ class AdminHttpTest {
     return new ConsoleApi(
         "n1",
         () -> two,
-        request -> GetNodeStatusResponse.getDefaultInstance(),
-        (node, request) -> other,
+        (node, request) ->
+            node.equals("n1")
+                ? CompletableFuture.completedFuture(GetNodeStatusResponse.getDefaultInstance())
+                : other,
         Runnable::run,
-        Ticker.system());
+        Ticker.system(),
+        InstantSource.system());
   }
 
   private void assertPage(String path, int status, String body) throws Exception {

@@ -1,26 +1,35 @@
 package io.capstan.server.frontend.console;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertSame;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import com.google.protobuf.ByteString;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.log.v1.ClusterMetadata;
 import io.capstan.ring.SliceRanges;
 import io.capstan.server.metadata.ClusterState;
+import io.capstan.v1.ClusterEvent;
 import io.capstan.v1.GetNodeStatusRequest;
 import io.capstan.v1.GetNodeStatusResponse;
 import io.capstan.v1.HintStatus;
+import io.capstan.v1.Keyspace;
+import io.capstan.v1.Mode;
 import io.capstan.v1.Node;
 import io.capstan.v1.RegionLink;
 import io.capstan.v1.RequestSample;
 import io.capstan.v1.RequestTotals;
 import io.capstan.v1.RequestsWithin;
+import io.capstan.v1.ResourceSample;
 import io.capstan.v1.Shard;
 import io.capstan.v1.ShardStatus;
 import io.capstan.v1.ShardUsage;
 import io.capstan.v1.Slice;
+import io.capstan.v1.SlowRequest;
+import java.time.Instant;
+import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -56,10 +65,10 @@ class ConsoleApiTest {
       new ConsoleApi(
           "n1",
           () -> state,
-          request -> answer("n1", request),
           this::ask,
           Runnable::run,
-          nanos::get);
+          nanos::get,
+          InstantSource.fixed(Instant.EPOCH));
 
   ConsoleApiTest() {
     nodes.put("n1", ready().addShards(shard("n2", 5, 90, 90)).setMetadata(shard("n1", 1, 3, 3)));
@@ -114,7 +123,8 @@ class ConsoleApiTest {
   @Test
   void anUnresponsiveNodeRaisesAnAlarm() {
     nodes.remove("n3");
-    assertShows("\"alarms\":[\"Node n3 is not responding.\"]");
+    assertShows(
+        "\"alarms\":[\"Node n3 is not responding.\",\"One more failure can stop shard 0.\",");
     assertShows("\"answers\":false,\"silent_because\":\"UNAVAILABLE: n3 is down\"}");
     assertShows("{\"node\":\"n3\",\"placed\":true}");
   }
@@ -131,10 +141,10 @@ class ConsoleApiTest {
     assertShows(
         "\"alarms\":[\"Node n1 is not ready: it restores rows.\","
             + "\"Node n2 refuses writes: its disk is too full.\","
-            + "\"Replicas on node n2 differed from the others: 2 times since it started.\","
             + "\"Shard 0 has no leader.\","
             + "\"Shard 0: the replica on node n1 has stopped: the disk failed.\","
-            + "\"Metadata has no leader.\"]");
+            + "\"Metadata has no leader.\","
+            + "\"Replicas on node n2 differed from the others: 2 times since it started.\"]");
   }
 
   @Test
@@ -182,6 +192,45 @@ class ConsoleApiTest {
   }
 
   @Test
+  void theOverviewHasRemediesAndEventsButNoKeysOrUsers() {
+    nodes.remove("n3");
+    var slow =
+        SlowRequest.newBuilder()
+            .addKeyspaces("orders")
+            .setUser("secret")
+            .setKey(ByteString.copyFromUtf8("secret"));
+    var event = ClusterEvent.newBuilder().setId("e").setKind("failure").setText("n3 is silent.");
+    nodes.put(
+        "n2",
+        ready()
+            .addSlowRequests(slow)
+            .addEvents(event)
+            .addResources(ResourceSample.newBuilder().setHeapBytes(5)));
+    String json = get("/api/overview");
+    assertTrue(
+        json.contains(
+            "{\"severity\":\"critical\",\"text\":\"Node n3 is not responding.\",\"remedy\":\""),
+        json);
+    assertTrue(json.contains("\"kind\":\"failure\",\"text\":\"n3 is silent.\""), json);
+    assertTrue(
+        json.contains("[{\"uptime_millis\":0,\"heap_bytes\":5,"), "an unknown CPU is omitted");
+    assertFalse(json.contains("secret"), json);
+  }
+
+  @Test
+  void figuresThatNoNodeReportsAreNull() {
+    state =
+        new ClusterState(
+            THREE.metadata().toBuilder()
+                .addKeyspaces(Keyspace.newBuilder().setName("orders").setMode(Mode.MODE_STRONG))
+                .build());
+    String json = get("/api/keyspaces");
+    for (String field : List.of("rows", "bytes", "live_bytes", "reclaimable_bytes", "latencies")) {
+      assertTrue(json.contains("\"" + field + "\":null"), json);
+    }
+  }
+
+  @Test
   void otherPathsAreNotAnswered() {
     assertTrue(api.get("/api/").isEmpty());
     assertTrue(api.get("/api/cluster/").isEmpty());
@@ -197,7 +246,9 @@ class ConsoleApiTest {
   }
 
   private CompletionStage<GetNodeStatusResponse> ask(String node, GetNodeStatusRequest request) {
-    asked.add(request.getRecentRequests() ? node + " recent" : node);
+    if (!node.equals("n1")) {
+      asked.add(request.getRecentRequests() ? node + " recent" : node);
+    }
     return nodes.containsKey(node)
         ? CompletableFuture.completedFuture(answer(node, request))
         : CompletableFuture.failedFuture(
@@ -209,7 +260,7 @@ class ConsoleApiTest {
     if (status == null) {
       throw new AssertionError("this node itself always answers: " + request);
     }
-    return status.build();
+    return status.setNodeId(node).build();
   }
 
   private static Node.Builder node(String id) {

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import com.google.protobuf.ByteString;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.error.GrpcErrors;
@@ -24,6 +25,8 @@ import io.capstan.server.metadata.MemberChanges;
 import io.capstan.server.metadata.MembershipView;
 import io.capstan.server.metadata.MetadataGroup;
 import io.capstan.server.security.Access;
+import io.capstan.server.security.Caller;
+import io.capstan.server.security.Caller.Proof;
 import io.capstan.server.security.KnownUser;
 import io.capstan.server.security.UserAccounts;
 import io.capstan.server.testing.Await;
@@ -35,9 +38,11 @@ import io.capstan.v1.DigestRequest;
 import io.capstan.v1.DigestResponse;
 import io.capstan.v1.GetNodeStatusRequest;
 import io.capstan.v1.GetNodeStatusResponse;
+import io.capstan.v1.HeldSnapshots;
 import io.capstan.v1.Keyspace;
 import io.capstan.v1.ListConflictsRequest;
 import io.capstan.v1.ListConflictsResponse;
+import io.capstan.v1.ListSnapshotsRequest;
 import io.capstan.v1.MeasureUsageRequest;
 import io.capstan.v1.MeasureUsageResponse;
 import io.capstan.v1.Node;
@@ -46,6 +51,7 @@ import io.capstan.v1.OverrideSettingResponse;
 import io.capstan.v1.RaiseVersionsRequest;
 import io.capstan.v1.ReadMergesRequest;
 import io.capstan.v1.ReadMergesResponse;
+import io.capstan.v1.ReleaseSnapshotRequest;
 import io.capstan.v1.Role;
 import io.capstan.v1.SetLeaderRegionsRequest;
 import io.capstan.v1.SetLeaderRegionsResponse;
@@ -67,6 +73,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.ExecutionException;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -248,6 +255,48 @@ class AdminServiceTest {
   void stop() {
     channel.shutdownNow();
     server.shutdownNow();
+  }
+
+  @Test
+  void aNodeMayReadTheConsolesReportsButNotAdminister() {
+    var reports = GetNodeStatusRequest.newBuilder().setHotKeys(true).setSettings(true).build();
+    var snapshots = ListSnapshotsRequest.getDefaultInstance();
+    var release = ReleaseSnapshotRequest.getDefaultInstance();
+    AdminService service = service();
+    assertTrue(
+        this.<GetNodeStatusResponse>admits(Proof.NODE, out -> service.getNodeStatus(reports, out)));
+    assertTrue(
+        this.<HeldSnapshots>admits(Proof.NODE, out -> service.listSnapshots(snapshots, out)));
+    assertFalse(
+        this.<HeldSnapshots>admits(Proof.NODE, out -> service.releaseSnapshot(release, out)));
+    assertFalse(
+        this.<GetNodeStatusResponse>admits(
+            Proof.CERTIFICATE, out -> service.getNodeStatus(reports, out)));
+    assertFalse(
+        this.<HeldSnapshots>admits(
+            Proof.CERTIFICATE, out -> service.listSnapshots(snapshots, out)));
+  }
+
+  private <R> boolean admits(Proof proof, Consumer<StreamObserver<R>> call) {
+    CompletableFuture<Boolean> answered = new CompletableFuture<>();
+    StreamObserver<R> observer =
+        new StreamObserver<>() {
+          @Override
+          public void onNext(R response) {}
+
+          @Override
+          public void onError(Throwable failure) {
+            answered.complete(false);
+          }
+
+          @Override
+          public void onCompleted() {
+            answered.complete(true);
+          }
+        };
+    new Caller("node", proof, ByteString.EMPTY, "").asCurrent().run(() -> call.accept(observer));
+    work.remove().run();
+    return Await.result(answered);
   }
 
   @Test

@@ -18,6 +18,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.regex.Pattern;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -85,6 +86,31 @@ class ConsumerRoutesTest {
       assertEquals(result, api.transact(source, steps, "Idempotency-Key", key).expect(200).text());
     }
     assertEquals("2", counted());
+  }
+
+  @Test
+  void theConsoleListsAConsumersStateLagAndFailure() {
+    PollingInstance instance = started(1, "");
+    assertListed("'state':'running','lag_millis':0,'instances':1,'failures':\\[]");
+    put("a");
+    Polled polled = instance.next(1);
+    instance.fail(polled, "no such customer").expect(200);
+    assertListed(
+        "'state':'failing','lag_millis':[1-9][^}]*'key_base64':'YQ==','error':'no such customer'");
+    instance.commit(polled).expect(200);
+    instance.leave().expect(200);
+    assertListed("'state':'stopped','lag_millis':0,'instances':0,'failures':\\[]");
+    api.delete("/v1/keyspaces/" + source + "?confirm=" + source).expect(200);
+    assertListed("'state':'needs-reset','error':'the consumer may have missed changes");
+  }
+
+  private void assertListed(String fields) {
+    String json = node.page("/api/consumers").body().replace('"', '\'');
+    assertTrue(
+        Pattern.compile("'keyspace':'" + source + "','name':'[^']+'," + fields)
+            .matcher(json)
+            .find(),
+        json);
   }
 
   @Test

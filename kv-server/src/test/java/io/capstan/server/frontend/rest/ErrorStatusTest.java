@@ -33,7 +33,6 @@ import io.capstan.server.security.Access;
 import io.capstan.server.security.Caller;
 import io.capstan.server.testing.Await;
 import io.capstan.server.testing.LeaderlessMetadata;
-import io.capstan.v1.GetNodeStatusResponse;
 import io.capstan.v1.Level;
 import io.capstan.v1.Outcome;
 import io.capstan.v1.OutcomeHeader;
@@ -249,16 +248,17 @@ class ErrorStatusTest implements LocalOperations {
         new ConsoleApi(
             "n1",
             cluster,
-            read -> GetNodeStatusResponse.getDefaultInstance(),
             (node, read) -> new CompletableFuture<>(),
             Runnable::run,
-            ticker);
+            ticker,
+            backend.clock());
     AdminPages pages =
         new AdminPages(
             () -> "",
             Optional::empty,
             Optional::empty,
             new CanStopRoute("n1", nodes -> new CompletableFuture<>()),
+            new Playgrounds().restricted(console),
             new RingApi(
                 "n1", backend.cluster(), node -> new CompletableFuture<>(), Runnable::run, () -> 0),
             console,

@@ -2,7 +2,6 @@ package io.capstan.server.frontend.rest.consumers;
 
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
-import com.google.protobuf.ByteString;
 import io.capstan.consumer.Backlog;
 import io.capstan.consumer.ConsumerCursors;
 import io.capstan.server.frontend.rest.call.BulkWork;
@@ -140,19 +139,6 @@ record ShareReader(
   }
 
   private CompletionStage<ChangePage> fetch(FeedBookmark from, int limit, boolean keysOnly) {
-    if (!Backlog.isIn(from)) {
-      return feed.read(FeedRead.newBuilder().setFrom(from).setLimit(limit).setKeysOnly(keysOnly));
-    }
-    return store
-        .scanAll(Backlog.pagePrefix(poll.id(), record.getBacklog().getId(), from))
-        .thenApply(
-            rows ->
-                new Backlog(
-                    poll.id(),
-                    record.getBacklog(),
-                    key ->
-                        Optional.ofNullable(rows.get(ByteString.copyFrom(key)))
-                            .map(row -> row.getValue().toByteArray())))
-        .thenApply(backlog -> ChangePage.of(from, backlog.read(from)));
+    return new ConsumerPages(poll.id(), record, feed, store).fetch(from, limit, keysOnly);
   }
 }

@@ -3,6 +3,9 @@
 import {Api, failure, getJson, PLAYGROUND} from './api.js';
 import {Colors} from './dom.js';
 
+const REFUSAL_MILLIS = 60_000;
+const PROBLEMS_MILLIS = 10_000;
+
 export class App {
   api = new Api();
 
@@ -14,6 +17,8 @@ export class App {
   features = null;
 
   #keyspaces = null;
+  #documents = new Map();
+  #reported = {problems: [], time: 0};
 
   /** Returns true if the cluster requires a token and the user has yet to sign in. */
   get locked() {
@@ -34,8 +39,34 @@ export class App {
     if (!error) {
       this.api.token = token;
       this.#keyspaces = null;
+      this.#documents.clear();
     }
     return error;
+  }
+
+  /** Returns a JSON document as the user may see it, from a cache if that is younger than `millis`. */
+  async read(path, millis) {
+    let entry = this.#documents.get(path);
+    // A refusal is rarely retried, because each attempt may add a line to the audit log.
+    if (!entry || performance.now() - entry.time >= (entry.refused ? REFUSAL_MILLIS : millis)) {
+      entry = {response: this.api.get(path), time: performance.now()};
+      this.#documents.set(path, entry);
+    }
+    const response = await entry.response;
+    if (response.error) {
+      entry.refused = response.error.code === 'PERMISSION_DENIED';
+      throw failure(response.error);
+    }
+    return response;
+  }
+
+  /** Records the overview's problems, which come from more checks than the alarms of each poll. */
+  report(problems) {
+    this.#reported = {problems, time: performance.now()};
+  }
+
+  get problems() {
+    return performance.now() - this.#reported.time < PROBLEMS_MILLIS ? this.#reported.problems : [];
   }
 
   /** Returns the keyspaces that the user may access, which are fetched once per metadata epoch. */

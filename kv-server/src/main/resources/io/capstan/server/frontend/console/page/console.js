@@ -44,9 +44,9 @@ async function update() {
   lastResponse = Date.now();
   const {cluster} = app;
   find('main').classList.remove('stale');
-  showHealth(healthOf(cluster));
+  showHealth(healthOf(cluster, app.problems));
   showConnection(isMinority(cluster) ? 'bad' : 'warning', reachOf(cluster));
-  show(find('#cluster'), `Cluster ${cluster.cluster_id}, epoch ${cluster.epoch}`);
+  show(find('#cluster'), `Cluster ${cluster.cluster_id}\nEpoch ${cluster.epoch}`);
   const paused = opened && isSelecting();
   show(find('#summary'), paused ? 'Paused while text is selected' : `As seen by ${cluster.answered_by}`);
   if (!paused) {
@@ -119,6 +119,9 @@ async function refresh(view, parameters) {
   try {
     await instances.get(view).refresh(app.cluster);
     showProblem(view, '');
+    if (!find('main.stale')) {
+      showHealth(healthOf(app.cluster, app.problems));
+    }
   } catch (failure) {
     if (failure.code === 'UNAUTHENTICATED' && app.api.token) {
       signOut();
@@ -159,7 +162,8 @@ addEventListener('hashchange', () => {
   opened = null;
   show(find('#problem'), '');
   showView();
-  if (moved) {
+  // A link within a view may have hidden itself, and so lost the focus.
+  if (moved || document.activeElement === document.body || !document.activeElement.offsetParent) {
     find('#title').focus();
     scrollTo(0, 0);
     find('nav [aria-current]')?.scrollIntoView({block: 'nearest', inline: 'center'});

@@ -38,6 +38,22 @@ export function show(element, text) {
   }
 }
 
+/** Replaces the children that differ from the content. One that has the focus stays as it is. */
+export function patch(element, ...content) {
+  const wanted = [...html('div', '', ...content).childNodes];
+  while (element.childNodes.length > wanted.length) {
+    element.lastChild.remove();
+  }
+  wanted.forEach((node, i) => {
+    const present = element.childNodes[i];
+    if (!present) {
+      element.append(node);
+    } else if (!present.isEqualNode(node) && !present.contains(document.activeElement)) {
+      present.replaceWith(node);
+    }
+  });
+}
+
 /** Shows a name after its color swatch. */
 export function showName(element, name, color) {
   if (!element.firstElementChild) {

@@ -3,7 +3,7 @@
 import {list} from './format.js';
 
 /** Returns the cluster's health as a tone (good, warning or bad), a title and a sentence. */
-export function healthOf(cluster) {
+export function healthOf(cluster, problems) {
   const {nodes, shards, alarms} = cluster;
   if (shards.length === 0) {
     return {tone: 'warning', title: 'Waiting for a cluster', detail: ''};
@@ -19,7 +19,11 @@ export function healthOf(cluster) {
   if (led < serving.length) {
     return {tone: 'bad', title: 'Leader unavailable', detail};
   }
-  return alarms.length > 0 ? {tone: 'warning', title: 'Degraded', detail} : {tone: 'good', title: 'Healthy', detail};
+  const severities = problems.map(problem => problem.severity);
+  if (alarms.length > 0 || severities.some(severity => severity !== 'notice')) {
+    return {tone: cluster.critical || severities.includes('critical') ? 'bad' : 'warning', title: 'Degraded', detail};
+  }
+  return {tone: 'good', title: 'Healthy', detail};
 }
 
 /** Returns true if the node that serves the page reaches at most half of the nodes, itself included. */

@@ -8,18 +8,28 @@
 //
 // `needs` names a feature of /api/playground, and `token` marks the views that show nothing without one.
 
+import {Consumers} from './activity/consumers.js';
+import {Operations} from './activity/operations.js';
+import {Nodes} from './cluster/nodes.js';
+import {Overview} from './cluster/overview.js';
+import {Settings} from './cluster/settings.js';
 import {KeyBrowser} from './keys/keys.js';
-import {KeyspaceTable} from './keyspaces.js';
-import {Nodes} from './nodes.js';
-import {Overview} from './overview.js';
+import {Keyspaces} from './keyspaces/keyspaces.js';
 import {Playground} from './playground/playground.js';
+import {HotKeys} from './requests/hot.js';
+import {SlowRequests} from './requests/slow.js';
 import {Ring} from './ring/ring.js';
 
 export const VIEWS = [
   {id: 'overview', title: 'Overview', group: 'Cluster', View: Overview},
   {id: 'ring', title: 'Ring', group: 'Cluster', View: Ring},
   {id: 'nodes', title: 'Nodes and shards', group: 'Cluster', View: Nodes},
-  {id: 'keyspaces', title: 'Keyspaces', group: 'Data', View: KeyspaceTable},
+  {id: 'operations', title: 'Operations', group: 'Cluster', View: Operations},
+  {id: 'settings', title: 'Settings', group: 'Cluster', View: Settings},
+  {id: 'slow', title: 'Slow requests', group: 'Requests', View: SlowRequests},
+  {id: 'hot', title: 'Hot keys and conflicts', group: 'Requests', View: HotKeys},
+  {id: 'keyspaces', title: 'Keyspaces', group: 'Data', View: Keyspaces},
+  {id: 'consumers', title: 'Consumers', group: 'Data', View: Consumers},
   {id: 'keys', title: 'Keys', group: 'Data', View: KeyBrowser, needs: 'api', token: true},
   {id: 'playground', title: 'Playground', group: 'Data', View: Playground, needs: 'on', token: true},
 ];

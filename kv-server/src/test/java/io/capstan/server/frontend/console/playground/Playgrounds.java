@@ -8,6 +8,8 @@ import io.capstan.server.config.ServerConfig;
 import io.capstan.server.coordinator.OneNode;
 import io.capstan.server.coordinator.gateway.Gateway;
 import io.capstan.server.coordinator.gateway.Gateways;
+import io.capstan.server.frontend.console.ConsoleApi;
+import io.capstan.server.frontend.console.RestrictedApi;
 import io.capstan.server.frontend.grpc.CheckedOperations;
 import io.capstan.server.frontend.rest.RestApi;
 import io.capstan.server.frontend.rest.call.Backend;
@@ -22,6 +24,7 @@ import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 
 /**
  * A playground in front of a coordinator over fake replicas, and requests as its page sends them.
@@ -45,7 +48,7 @@ public final class Playgrounds {
     return new Playgrounds().with("--playground=true").open();
   }
 
-  Playgrounds with(String... more) {
+  public Playgrounds with(String... more) {
     flags.addAll(List.of(more));
     return this;
   }
@@ -57,7 +60,7 @@ public final class Playgrounds {
   }
 
   /** Enables authentication, with these users. */
-  Playgrounds withUsers(KnownUser... known) {
+  public Playgrounds withUsers(KnownUser... known) {
     users.addAll(List.of(known));
     return with("--tls-ca=ca.crt", "--tls-cert=node.crt", "--tls-key=node.key");
   }
@@ -77,7 +80,15 @@ public final class Playgrounds {
     return new RestApi(config(), backend(), new LeaderlessMetadata());
   }
 
-  private Backend backend() {
+  /** Returns the console's restricted routes, for which no other node responds. */
+  public RestrictedApi restricted(ConsoleApi console) {
+    var silent =
+        new RestrictedApi.Members(
+            id -> new CompletableFuture<>(), (id, request) -> new CompletableFuture<>());
+    return new RestrictedApi(config(), backend(), console, silent, Runnable::run);
+  }
+
+  public Backend backend() {
     Gateway gateway = Gateways.isolated(this::state, operations, Runnable::run, Ticker.system());
     return new Backend(
         gateway,

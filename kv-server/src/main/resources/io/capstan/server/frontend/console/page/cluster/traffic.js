@@ -1,9 +1,12 @@
 // Requests over time. Nodes report cumulative counts, as /metrics does. This module converts the
 // increase between two samples into rates and percentiles, in steps of a few seconds.
 
-const STEP_SECONDS = 5;
-const STEPS = 60;
+export const STEP_SECONDS = 5;
+export const STEPS = 60;
 const PERCENTILE = 0.99;
+
+/** The label of requests without a keyspace, such as those that open a session. Only their errors count. */
+const NO_KEYSPACE = 'none';
 
 /** The charts stop waiting for a node that has been silent for this long. */
 const SILENCE_SECONDS = 10;
@@ -16,7 +19,7 @@ export class Traffic {
   #steps = new Map();
 
   /** Adds a node's samples, oldest first. Samples that were already added are ignored. */
-  add(id, samples, nowSeconds) {
+  add(id, samples, nowSeconds = performance.now() / 1000) {
     if (samples.length === 0) {
       return;
     }
@@ -25,7 +28,7 @@ export class Traffic {
     let node = this.#nodes.get(id);
     if (!node || latest < node.last.uptime_millis) {
       // A known node has restarted, so its counters began again at zero.
-      node = {started, last: node ? {uptime_millis: 0, keyspaces: []} : samples[0]};
+      node = {id, started, last: node ? {uptime_millis: 0, keyspaces: []} : samples[0]};
       this.#nodes.set(id, node);
     } else if (started < node.started) {
       if (node.started - started > DELAY_SECONDS) {
@@ -42,30 +45,31 @@ export class Traffic {
   }
 
   /**
-   * Returns each keyspace's requests per second and 99th percentile latency in seconds,
-   * oldest first; null for steps without requests.
+   * Returns the requests and errors per second, and the 99th percentile latency in microseconds, oldest
+   * first. The latency is null for steps without requests. `by` is "keyspace", "node" or "cluster".
    */
-  series(nowSeconds) {
+  series(by, nowSeconds = performance.now() / 1000) {
     const heard = [...this.#nodes.values()]
       .map(node => node.started + node.last.uptime_millis / 1000)
       .filter(time => time > nowSeconds - SILENCE_SECONDS);
     const last = Math.floor(Math.min(nowSeconds, ...heard) / STEP_SECONDS) - 1; // the last complete step
     const first = last - STEPS + 1;
     const names = new Set();
-    for (const [step, keyspaces] of this.#steps) {
+    for (const [step, groups] of this.#steps) {
       if (step < first) {
         this.#steps.delete(step);
       } else {
-        keyspaces.forEach((_, name) => names.add(name));
+        groups[by].forEach((_, name) => names.add(name));
       }
     }
-    return [...names].sort().map(name => {
+    return [...names].sort((a, b) => a.localeCompare(b, 'en', {numeric: true})).map(name => {
       const counted = Array.from(
-        {length: STEPS}, (_, i) => this.#steps.get(first + i)?.get(name));
+        {length: STEPS}, (_, i) => this.#steps.get(first + i)?.[by].get(name));
       return {
         name,
         rates: counted.map(each => (each ? each.requests / STEP_SECONDS : 0)),
-        percentiles: counted.map(each => (each ? percentile(each) : null)),
+        errors: counted.map(each => (each ? each.errors / STEP_SECONDS : 0)),
+        percentiles: counted.map(each => (each?.requests > 0 ? percentile(each) : null)),
       };
     });
   }
@@ -78,7 +82,8 @@ export class Traffic {
     for (const keyspace of sample.keyspaces) {
       const known = before.get(keyspace.keyspace);
       const requests = keyspace.requests - (known?.requests ?? 0);
-      if (requests <= 0) {
+      const errors = (keyspace.errors ?? 0) - (known?.errors ?? 0);
+      if (requests <= 0 && errors <= 0) {
         continue;
       }
       const within = keyspace.within_micros.map(
@@ -86,22 +91,29 @@ export class Traffic {
       for (let step = Math.floor(from / STEP_SECONDS); step * STEP_SECONDS < to; step++) {
         const overlap =
           Math.min(to, (step + 1) * STEP_SECONDS) - Math.max(from, step * STEP_SECONDS);
-        this.#addTo(step, keyspace.keyspace, requests, within, overlap / (to - from));
+        const part = overlap / (to - from);
+        if (keyspace.keyspace === NO_KEYSPACE) {
+          this.#addTo(step, 'cluster', '', {requests: 0, errors, within: []}, part);
+        } else {
+          Object.entries({keyspace: keyspace.keyspace, node: node.id, cluster: ''})
+            .forEach(([by, name]) => this.#addTo(step, by, name, {requests, errors, within}, part));
+        }
       }
     }
   }
 
-  #addTo(step, name, requests, within, part) {
+  #addTo(step, by, name, {requests, errors, within}, part) {
     if (!this.#steps.has(step)) {
-      this.#steps.set(step, new Map());
+      this.#steps.set(step, {keyspace: new Map(), node: new Map(), cluster: new Map()});
     }
-    const keyspaces = this.#steps.get(step);
-    const sum = keyspaces.get(name) ?? {requests: 0, within: within.map(([micros]) => [micros, 0])};
+    const sums = this.#steps.get(step)[by];
+    const sum = sums.get(name) ?? {requests: 0, errors: 0, within: []};
+    sum.errors += errors * part;
     sum.requests += requests * part;
-    within.forEach(([, count], i) => {
-      sum.within[i][1] += count * part;
+    within.forEach(([micros, count], i) => {
+      sum.within[i] = [micros, (sum.within[i]?.[1] ?? 0) + count * part];
     });
-    keyspaces.set(name, sum);
+    sums.set(name, sum);
   }
 }
 
@@ -113,10 +125,10 @@ function percentile({requests, within}) {
   for (const [micros, count] of within) {
     if (count >= rank) {
       const part = count > below ? (rank - below) / (count - below) : 1;
-      return (lower + (micros - lower) * part) / 1e6;
+      return lower + (micros - lower) * part;
     }
     lower = micros;
     below = count;
   }
-  return lower / 1e6;
+  return lower;
 }

@@ -1,0 +1,71 @@
+// The columns of the tables of keyspaces and of their latencies.
+
+import {bytes, count, micros, percent, period, rate} from '../format.js';
+import {badge, keyspaceLink, meter, muted, note, toneOf} from '../widgets.js';
+
+// The formats of the types of options. Other types are shown as they are.
+const FORMATS = {count, bytes, size: bytes, millis: period, period};
+
+export function optionsOf({default_level: level, options}) {
+  const notes = options.map(({label, type, value}) => label.replace('%s', (FORMATS[type] ?? String)(value)));
+  return [`default level ${level}`, ...notes].slice(level === 'session' ? 1 : 0).join(', ');
+}
+
+/** Formats a size or a row count, which is null if unknown, and marked if it comes from a sample. */
+export function estimate(keyspace, field, format) {
+  return keyspace[field] === null ? 'unknown' : `${keyspace.sampled && (field === 'rows' || field === 'bytes') ? '~' : ''}${format(keyspace[field])}`;
+}
+
+/** Returns the used share of the size limit and of the rate limit: undefined without one, and null if unknown. */
+export function sharesOf({limits, bytes: size, busiest_node_rate: busiest}) {
+  const share = (used, limit) => (limit === 0 ? undefined : used && used / limit);
+  return {size: share(size, limits.bytes), rate: share(busiest, limits.rate)};
+}
+
+export const rateOf = ({latencies}) => latencies?.reduce((sum, row) => sum + row.per_second, 0);
+
+const slowestOf = ({latencies}) => (latencies?.length > 0 ? Math.max(...latencies.map(row => row.p99_micros)) : null);
+
+function measured(title, hint, field, format) {
+  const cell = keyspace => (keyspace[field] ? estimate(keyspace, field, format) : muted(keyspace[field] === undefined ? '–' : estimate(keyspace, field, format)));
+  return {title, hint, kind: 'number', by: keyspace => keyspace[field], cell};
+}
+
+function limitCell(keyspace) {
+  if (keyspace.limits.exceeded) {
+    return badge('bad', 'over its limit');
+  }
+  const used = Object.entries(sharesOf(keyspace)).filter(([, share]) => share !== undefined);
+  return used.length === 0 ? muted('–') : used.map(([name, share]) => (
+    share === null ? note(`${name} unknown`) : meter(share, `${name} ${percent(share)}`, toneOf(share))));
+}
+
+function highestShare(keyspace) {
+  const shares = Object.values(sharesOf(keyspace)).filter(Number.isFinite);
+  return shares.length > 0 ? Math.max(...shares) : null;
+}
+
+export const KEYSPACE_COLUMNS = [
+  {title: 'Keyspace', kind: 'subject', by: keyspace => keyspace.name, cell: keyspace => [keyspaceLink(keyspace.name), note(optionsOf(keyspace))]},
+  {title: 'Mode', kind: 'id', by: keyspace => keyspace.mode, cell: keyspace => badge('', keyspace.mode.toUpperCase())},
+  measured('Rows', 'Live rows', 'rows', count),
+  measured('Size', 'The keys and values of the live rows, in one copy', 'bytes', bytes),
+  {title: 'Limits', hint: 'The used share of --max-bytes and --max-rate', kind: 'number', by: highestShare, cell: limitCell},
+  measured('On disk', 'All replicas, with the feed and without garbage', 'live_bytes', bytes),
+  measured('Feed', 'The change feed on all replicas', 'feed_bytes', bytes),
+  measured('Garbage', 'The space that a compaction would free', 'reclaimable_bytes', bytes),
+  {title: 'Requests/s', hint: 'The mean of the last minute', kind: 'number', by: rateOf, cell: keyspace => (rateOf(keyspace) ? rate(rateOf(keyspace)) : muted(rate(rateOf(keyspace))))},
+  {title: 'Slowest p99', hint: 'The 99th percentile of the slowest operation', kind: 'number', by: slowestOf, cell: keyspace => (slowestOf(keyspace) === null ? muted('–') : micros(slowestOf(keyspace)))},
+];
+
+/** Each row also has `longest`, the highest value of each percentile in the table. */
+const percentile = (title, field) => ({title, kind: 'number', by: row => row[field], cell: row => meter(row[field] / row.longest[field], micros(row[field]))});
+
+export const LATENCY_COLUMNS = [
+  {title: 'Operation', kind: 'id', by: row => row.operation, cell: row => row.operation},
+  {title: 'Level', kind: 'id', by: row => row.level, cell: row => row.level || muted('–')},
+  percentile('Median', 'p50_micros'),
+  percentile('99th percentile', 'p99_micros'),
+  {title: 'Mean', kind: 'number', by: row => row.mean_micros, cell: row => micros(row.mean_micros)},
+  {title: 'Requests/s', kind: 'number', by: row => row.per_second, cell: row => rate(row.per_second)},
+];
