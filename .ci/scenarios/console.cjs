@@ -1,12 +1,12 @@
 // The scenarios of .ci/scenarios/console, which starts a suitable cluster for each.
 //
 // A scenario takes the cluster through stages. At each, it runs the function of that name in every
-// group of views that has one. CONSOLE_GROUPS selects groups, for example "shell,data".
+// group of views that has one. CONSOLE_GROUPS selects groups, for example "shell,ring".
 
 const {run} = require('../support/browser.cjs');
 const {ConsolePage, kill, kv} = require('../support/console/page.cjs');
 
-const GROUPS = (process.env.CONSOLE_GROUPS ?? 'shell,data').split(',').map(name => require(`../support/console/${name}.cjs`));
+const GROUPS = (process.env.CONSOLE_GROUPS ?? 'shell,keys,playground,ring').split(',').map(name => require(`../support/console/${name}.cjs`));
 
 async function stage(name, ui) {
   for (const group of GROUPS) {
@@ -33,6 +33,14 @@ const scenarios = {
     await stage('minority', ui);
     kill('n1');
     await ui.sees('#health', 'Disconnected');
+  },
+
+  async regions(ui) {
+    await stage('connected', ui);
+    kv('region', 'cut', 'ap');
+    await stage('partitioned', ui);
+    kv('region', 'heal');
+    await stage('healed', ui);
   },
 
   async playgroundOnly(ui) {

@@ -1,9 +1,12 @@
 // The playground: puts, gets and deletes rows through any node, and explains each response.
 
 import {each, set, show, showName, showOptions} from '../dom.js';
+import {link} from '../routes.js';
+import {row, titlesOf} from '../tables.js';
+import {parseKey} from '../tuple.js';
 import {Links} from './links.js';
 import {Picture} from './picture.js';
-import {row, titlesOf} from '../tables.js';
+import {showStages} from './stages.js';
 import {agreement, basis, comparison, describeRequest, explain, outcome} from './words.js';
 
 const ANSWERS = 8;
@@ -47,6 +50,7 @@ export class Playground {
         this.#form.requestSubmit(this.#form.querySelector('[value=put]'));
       }
     });
+    this.#form.elements.key.addEventListener('input', ({target}) => target.setCustomValidity(problemOf(target.value)));
     this.#form.elements.keyspace.addEventListener('change', () => this.#showChoices());
     this.#find('#forget').addEventListener('click', () => {
       this.#session = '';
@@ -108,6 +112,7 @@ export class Playground {
       this.#add(answer);
     }
     set(this.#section, {'aria-busy': null});
+    set(this.#find('#answer a'), {href: link('ring', {keyspace: request.keyspace, key: request.key}), hidden: request.key ? null : ''});
   }
 
   /** Queries each node without advancing the session, which would make lagging nodes reject reads. */
@@ -121,6 +126,7 @@ export class Playground {
     set(this.#find('#outcome'), {class: null});
     show(this.#find('#why'), agreement(answers));
     this.#picture.compare(answers);
+    showStages(this.#find('#request-stages'), null);
   }
 
   /** Sends a request that only `target` may serve, or any node if `target` is empty. */
@@ -130,7 +136,7 @@ export class Playground {
     const mode = this.#mode();
     const started = performance.now();
     const result = await this.#api.execute(
-      request, {session: this.#session, forward: !target, proxyTo: receivedBy === self ? '' : target});
+      {...request, key: parseKey(request.key)}, {session: this.#session, forward: !target, proxyTo: receivedBy === self ? '' : target});
     const node = result.receipt?.served_by || receivedBy;
     return {...result, request, mode, receivedBy, node, millis: performance.now() - started};
   }
@@ -140,10 +146,10 @@ export class Playground {
     set(this.#find('#outcome'), {class: answer.error ? 'bad' : null});
     show(this.#find('#why'), explain(answer, this.#nodes));
     this.#picture.update(answer, this.#links.state);
+    showStages(this.#find('#request-stages'), answer.receipt);
     this.#answers = [answer, ...this.#answers].slice(0, ANSWERS);
-    const table = this.#find('#answers');
-    table.hidden = false;
-    const body = table.querySelector('tbody');
+    this.#find('#answers').hidden = false;
+    const body = this.#find('#answers tbody');
     const titles = titlesOf(body);
     each(body, this.#answers, () => row(titles), (line, each) => {
       const [node, request, answered, base] = line.children;
@@ -152,5 +158,14 @@ export class Playground {
       show(answered, outcome(each));
       show(base, basis(each));
     });
+  }
+}
+
+function problemOf(key) {
+  try {
+    parseKey(key);
+    return '';
+  } catch (failure) {
+    return failure.message;
   }
 }

@@ -1,12 +1,11 @@
 // Pure functions that explain the playground's responses in words.
 
 import {truncate} from '../bytes.js';
+import {count, list} from '../format.js';
 
 const VALUE_LENGTH_MAX = 300;
 
-const list = names => new Intl.ListFormat('en', {type: 'conjunction'}).format(names);
 const verb = (names, one, more) => `${list(names)} ${names.length === 1 ? one : more}`;
-const count = number => number.toLocaleString('en');
 
 /** Describes a request. */
 export function describeRequest({verb: what, keyspace, key, value, level, quorum, region}) {

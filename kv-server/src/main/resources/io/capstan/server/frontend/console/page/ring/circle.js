@@ -189,7 +189,9 @@ export class Circle {
       const [cx, cy] = point((inner + outer) / 2, angle);
       return shape('circle', {cx, cy, r: Math.min(5.5, this.#pitch / 2), 'data-node': node.id});
     });
-    const d = ray(replicas ? this.#center - 3 : middle, shard === undefined ? middle : this.#outer, angle);
+    // The shard of a pinned key may be elsewhere on the ring.
+    const inShard = shard === this.#model.shardOf(slice)?.id;
+    const d = ray(replicas ? this.#center - 3 : middle, inShard ? this.#outer : middle, angle);
     return shape('g', {class: 'needle'},
       shape('path', {class: 'halo', d}), shape('path', {d}), ...dots,
       shape('g', {transform: `translate(${point(middle, angle)})`},

@@ -40,7 +40,7 @@ export function drawNetwork(model, colors, focus, room) {
       return shape('g', {'data-select': `node=${id}`},
         shape('title', {}, responds ? id : `${id}: no response`),
         id === model.self && shape('circle', {class: 'self', cx, cy, r: radius + 3.5}),
-        chip({distance, angle: angleOf(node), radius}, model.label(id),
+        chip({distance, angle: angleOf(node), radius, markAngle: angleOf(node) + 0.9}, model.label(id),
           classes(colors.of(id), !responds && 'silent', lit?.includes(id) && 'lit'), !responds && '?'));
     }));
 }

@@ -34,11 +34,11 @@ export function curvedText(id, text, radius, angle, className) {
     shape('text', {class: className}, shape('textPath', {href: `#${id}`, startOffset: '50%'}, text)));
 }
 
-/** Returns a node's symbol: its label in a circle, and a mark such as ★ on its outer side if there is one. */
-export function chip({distance, angle, radius}, label, className, mark) {
+/** Returns a node's symbol: its label in a circle, and a mark such as ★ if there is one. */
+export function chip({distance, angle, radius, markAngle = angle}, label, className, mark) {
   return shape('g', {class: `chip ${className}`, transform: `translate(${point(distance, angle)})`},
     shape('circle', {r: radius}),
     shape('text', {'font-size': round(radius * (label.length > 2 ? 0.76 : 0.92))}, label),
-    mark && shape('g', {class: 'mark', transform: `translate(${point(radius * 1.2, angle)})`},
+    mark && shape('g', {class: 'mark', transform: `translate(${point(radius * 1.2, markAngle)})`},
       shape('circle', {r: round(radius * 0.52)}), shape('text', {'font-size': round(radius * 0.8)}, mark)));
 }
