@@ -32,7 +32,6 @@ async function playground(ui) {
   const leader = await leaderOfShard0();
   await send(ui, 'Put', {keyspace: 'strong'});
   await ui.sees('#why', `${leader} is the leader`);
-  //STAGES
   await send(ui, 'Get', {level: 'strong', node: leader === 'n2' ? 'n3' : 'n2'});
   await ui.sees('#outcome', 'Refused: NOT_LEADER');
   await ui.sees('#why', `Only the leader, ${leader}`);

@@ -82,18 +82,18 @@ export class KeyBrowser {
     this.#find('fieldset').disabled = names.length === 0;
     if (names.length === 0) {
       this.#reset('No keyspaces are accessible.');
-    } else if (this.#linked !== null || this.#mode() === undefined || this.#searched !== wanted) {
+    } else if (this.#linked !== null || !this.#keyspace() || this.#searched !== wanted) {
       this.#search(false);
     }
   }
 
-  #mode() {
-    return this.#keyspaces.find(({name}) => name === this.#fields.keyspace.value)?.mode;
+  #keyspace() {
+    return this.#keyspaces.find(({name}) => name === this.#fields.keyspace.value);
   }
 
   #search(push) {
     const {keyspace, prefix, stale} = this.#fields;
-    const mode = this.#mode();
+    const mode = this.#keyspace()?.mode;
     this.#linked = null;
     this.#remember(push);
     if (!mode) {
@@ -189,7 +189,7 @@ export class KeyBrowser {
       if (error) {
         this.#value.showMessage(`Could not read the value. ${describe(error)}`, true);
       } else if (rows.length > 0 && equal(rows[0].key, key)) {
-        this.#value.showRow(this.#query.keyspace, rows[0]);
+        this.#value.showRow(this.#keyspace(), rows[0]);
       } else {
         this.#value.showMessage('This key was deleted or has expired.');
       }

@@ -41,7 +41,8 @@ export class ValueView {
     show(this.#find('h3'), formatKey(key));
     show(this.#find('.raw span'), formatRaw(key));
     this.#find('.raw').hidden = formatTuple(key) === null;
-    set(this.#find('.locate'), {href: link('ring', {keyspace, key: formatKey(key)})});
+    // With siblings, a row is one part of a key's value, and the ring expects the key.
+    set(this.#find('.locate'), {href: link('ring', {keyspace: keyspace.name, key: formatKey(key)}), hidden: keyspace.siblings ? '' : null});
     show(this.#find('.size'), value.length === 0 ? 'Empty' : `${bytes(value.length)}, ${binary ? 'binary' : kind}`);
     show(this.#find('.version'), version);
     show(this.#find('.expiry'), expiresAt?.toLocaleString('en', {dateStyle: 'medium', timeStyle: 'long'}) ?? 'Never');

@@ -96,7 +96,8 @@ export class Circle {
     const {step, scale} = this.#sizes;
     const middle = this.#inner - scale / 2;
     const borders = Array.from({length: SLICES - 1}, (_, i) => ray(this.#center, this.#tracksOuter, this.#angle(i + 1)));
-    const numbers = [...Array.from({length: SLICES / step}, (_, i) => i * step), SLICES - 1].map(slice => {
+    const covered = slice => Math.abs(this.#angle(slice) - this.#angle(this.#focus.slice)) * middle < 32;
+    const numbers = [...Array.from({length: SLICES / step}, (_, i) => i * step), SLICES - 1].filter(slice => !covered(slice)).map(slice => {
       const ends = {0: 4, [SLICES - 1]: -11}[slice] ?? 0;
       return curvedText(`ring-slice-${slice}`, String(slice), middle, this.#angle(slice + 0.5) + ends / middle, 'number');
     });
