@@ -26,6 +26,7 @@ export interface Receipt {
   shard?: number;
   log_index?: number;
   term?: number;
+  stages?: { stage: string; micros: number; waited_for?: string }[];
 }
 
 export interface RequestOptions extends CallOptions {

@@ -6,6 +6,7 @@ import java.io.OutputStream;
 import java.io.PrintStream;
 import java.nio.charset.StandardCharsets;
 import java.util.Optional;
+import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -14,15 +15,30 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Output extends PrintStream {
   private final Sink sink;
+  private final BooleanSupplier receivesErrors;
 
   /** Creates a stream that writes to {@code to} and does not flush automatically. */
   public Output(OutputStream to) {
-    this(new Sink(to));
+    this(to, () -> false);
   }
 
-  private Output(Sink sink) {
+  /** Creates a stream, given a test of whether standard error goes to the same place. */
+  Output(OutputStream to, BooleanSupplier receivesErrors) {
+    this(new Sink(to), receivesErrors);
+  }
+
+  private Output(Sink sink, BooleanSupplier receivesErrors) {
     super(sink, false, StandardCharsets.UTF_8);
     this.sink = sink;
+    this.receivesErrors = receivesErrors;
+  }
+
+  /** Flushes, and returns true if a message on standard error must first end an open line. */
+  boolean flushBeforeMessage() {
+    flush();
+    boolean isOpen = sink.hasOpenLine;
+    sink.hasOpenLine = false;
+    return isOpen && receivesErrors.getAsBoolean();
   }
 
   /** Flushes the stream and returns the first I/O exception, if any. */
@@ -33,6 +49,7 @@ public final class Output extends PrintStream {
 
   private static final class Sink extends FilterOutputStream {
     private volatile @Nullable IOException failure;
+    private volatile boolean hasOpenLine;
 
     Sink(OutputStream to) {
       super(to);
@@ -41,11 +58,15 @@ public final class Output extends PrintStream {
     @Override
     public void write(byte[] bytes, int offset, int length) throws IOException {
       recordFailure(() -> out.write(bytes, offset, length));
+ if (length > 0) {
+ hasOpenLine = bytes[offset + length - 1] != '\n';
+}
     }
 
     @Override
     public void write(int b) throws IOException {
       recordFailure(() -> out.write(b));
+ hasOpenLine = b != '\n';
     }
 
     @Override

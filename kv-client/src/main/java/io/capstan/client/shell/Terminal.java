@@ -4,9 +4,11 @@ import io.capstan.client.shell.data.SharedClient;
 import java.io.BufferedOutputStream;
 import java.io.FileDescriptor;
 import java.io.FileOutputStream;
+import java.io.IOException;
 import java.io.InputStream;
 import java.io.PrintStream;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.List;
@@ -60,10 +62,18 @@ public record Terminal(
     var buffered = new BufferedOutputStream(new FileOutputStream(FileDescriptor.out), 1 << 16);
     return new Terminal(
         System.in,
-        new Output(buffered),
+        new Output(buffered, Terminal::areStreamsJoined),
         new PrintStream(new FileOutputStream(FileDescriptor.err), true, StandardCharsets.UTF_8),
         Interactive.ofProcess(),
         System.getenv());
+  }
+
+  private static boolean areStreamsJoined() {
+    try {
+      return Files.isSameFile(Path.of("/dev/stdout"), Path.of("/dev/stderr"));
+    } catch (IOException unknown) {
+      return false;
+    }
   }
 
   /** Returns true if output may be colored (no-color.org). */
@@ -90,7 +100,9 @@ public record Terminal(
 
   /** Flushes standard output, then prints a line to standard error. */
   public void say(String line) {
-    out.flush();
+ if (out.flushBeforeMessage()) {
+ err.println();
+}
     err.println(line);
   }
 

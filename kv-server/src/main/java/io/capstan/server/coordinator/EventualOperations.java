@@ -30,6 +30,8 @@ import io.capstan.server.eventual.quorum.InFlightRuns;
 import io.capstan.server.eventual.quorum.SliceQuorums;
 import io.capstan.server.metadata.ClusterState;
 import io.capstan.server.metadata.Placements;
+import io.capstan.server.observability.stages.Stages;
+import io.capstan.server.observability.stages.Wait;
 import io.capstan.server.scheduling.KeyspaceScheduler;
 import io.capstan.v1.Keyspace;
 import io.capstan.v1.Operation;
@@ -185,11 +187,13 @@ public final class EventualOperations implements EventualPath {
       EventualContext context,
       long reservedBytes,
       Function<EventualContext, CompletionStage<T>> read) {
-    return readBudget.admit(
-        context.incarnation(),
-        reservedBytes,
-        context.request().deadlineNanos(),
-        memory -> read.apply(context.charging(memory)));
+    // A get almost never waits for memory, so it saves the clock readings.
+    Stages stages = reservedBytes == 0 ? Stages.NONE : context.request().stages();
+    Stages.Interval queued = stages.begin(Wait.QUEUE);
+    return readBudget.admit(context.incarnation(), reservedBytes, context.request().deadlineNanos(), memory -> {
+      queued.end();
+      return read.apply(context.charging(memory));
+    });
   }
 
   private CompletionStage<OperationResponse> write(EventualContext context) {

@@ -22,7 +22,6 @@ import io.capstan.server.eventual.ingest.SliceSource;
 import io.capstan.server.eventual.merkle.KeyspaceSlice;
 import io.capstan.server.eventual.merkle.MerkleTree;
 import io.capstan.server.eventual.quorum.PeerTimeout;
-import io.capstan.server.eventual.quorum.ReplicaTimes;
 import io.capstan.server.eventual.remote.ReplicaRequests;
 import io.capstan.server.eventual.remote.WriteRelay;
 import io.capstan.server.eventual.replica.ConflictPages;
@@ -200,9 +199,7 @@ final class EventualShards implements AutoCloseable {
     return status;
   }
 
-  ReplicaTimes replicaTimes() {
-    return quorums.operations().times();
-  }
+  
 
   void beginShutdown() {
     quorums.operations().beginShutdown();

@@ -170,7 +170,7 @@ final class NodeComponents {
     load = new SliceLoad(view, seams.ticker());
     rates = new RequestRates(limits.keyRate(), limits.keyspaceRates(), seams.ticker(), load::count);
     requests = new RecentRequests(metrics::requests, seams.ticker());
-    slowRequests = new SlowRequests(config.log().slowRequests(), eventual.replicaTimes()::longest);
+    slowRequests = new SlowRequests(config.log().slowRequests(), seams.clock());
     liveness = new LivenessCheck(seams.ticker());
     access = new Access(view, seams.clock(), Audit.writer());
     // These come last, because they read the other fields.

@@ -62,7 +62,6 @@ import io.capstan.v1.PackedPuts;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
-import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
@@ -199,7 +198,7 @@ public final class StrongNode {
             new InFlight(limits.inFlightBytes(), limits.latency(), ticker),
             rates,
             machine.metrics(),
-            new SlowRequests(Duration.ZERO, Map::of),
+            SlowRequests.off(),
             Tracing.OFF,
             ticker),
         transactions.operations(),

@@ -16,6 +16,7 @@ import io.capstan.server.observability.metrics.Metric;
 import io.capstan.server.observability.metrics.Metrics;
 import io.capstan.server.storage.files.DiskGuard;
 import io.capstan.server.strong.log.ReplicaRuntime;
+import io.capstan.server.strong.request.LockHolders;
 import io.capstan.server.strong.request.LockWaits;
 import io.capstan.server.strong.shard.KeyspaceCommands;
 import io.capstan.server.strong.shard.LeaderCalls;
@@ -54,8 +55,8 @@ record Transactions(
     Executor workers = runtime.replies();
     InstantSource shardTime = () -> Instant.ofEpochMilli(runtime.shardClock().millis());
     LockWaits lockWaits =
-        new LockWaits(seams.ticker(), seams.timers(), workers, runtime.roundTrips());
-    StrongReads reads = new StrongReads(id, workers, shardTime, seams.timers(), lockWaits);
+        new LockWaits(seams.ticker(), seams.timers(), workers, runtime.roundTrips(), new LockHolders(shards::leader, shardTime));
+ StrongReads reads = new StrongReads(id, workers, shardTime, seams.timers(), lockWaits);
     Leaders known = new Leaders(id, shards::leader, runtime.roundTrips());
     RunningAttempts running = new RunningAttempts();
     Participant participant =

@@ -1,5 +1,6 @@
 package io.capstan.server.security;
 
+import io.capstan.v1.GetNodeStatusResponse;
 import io.capstan.v1.Role;
 import io.capstan.v1.SlowRequest;
 import java.util.List;
@@ -19,6 +20,14 @@ public final class SlowRequestVisibility {
       return requests;
     }
     return requests.stream().map(request -> forUser(request, caller, access)).toList();
+  }
+
+  /** Returns a node's status with its slow requests as the caller may see them. */
+  public static GetNodeStatusResponse forCaller(GetNodeStatusResponse status, Caller caller, Access access) {
+    if (status.getSlowRequestsCount() == 0) {
+      return status;
+    }
+    return status.toBuilder().clearSlowRequests().addAllSlowRequests(forCaller(status.getSlowRequestsList(), caller, access)).build();
   }
 
   /** Returns the requests without any key or user name. */

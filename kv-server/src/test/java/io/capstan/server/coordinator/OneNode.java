@@ -176,7 +176,7 @@ public final class OneNode {
                 new InFlight(IN_FLIGHT_BYTES, Duration.ZERO, Ticker.system()),
                 rates,
                 metrics,
-                new SlowRequests(Duration.ZERO, Map::of),
+                SlowRequests.off(),
                 Tracing.OFF,
                 Ticker.system()),
             strong,

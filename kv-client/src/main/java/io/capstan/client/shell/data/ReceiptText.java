@@ -2,7 +2,10 @@ package io.capstan.client.shell.data;
 
 import io.capstan.client.Receipt;
 import io.capstan.client.shell.output.Bytes;
+import io.capstan.protocol.StageText;
 import io.capstan.util.JsonWriter;
+import io.capstan.v1.StageTime;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 
@@ -10,8 +13,18 @@ import java.util.Locale;
 public final class ReceiptText {
   private ReceiptText() {}
 
-  /** Formats a receipt as three lines of text. */
+  /** Formats a receipt as three lines of text, and a fourth if the node has reported stages. */
   static List<String> lines(Receipt receipt) {
+    List<String> lines = new ArrayList<>(guarantees(receipt));
+    List<StageTime> stages = receipt.served().getStagesList();
+    if (!stages.isEmpty()) {
+      long micros = stages.stream().mapToLong(StageTime::getMicros).sum();
+      lines.add("         " + millis(micros) + " ms on the node: " + Bytes.visible(StageText.of(stages)));
+    }
+    return lines;
+  }
+
+  private static List<String> guarantees(Receipt receipt) {
     io.capstan.v1.Receipt served = receipt.served();
     return List.of(
         "receipt: asked "
@@ -108,6 +121,14 @@ public final class ReceiptText {
     json.field("waited_micros", served.getWaitedMicros())
         .field("attempts", receipt.attempts())
         .field("elapsed_micros", receipt.elapsed().toNanos() / 1000);
+    if (served.getStagesCount() > 0) {
+      writeStages(json, served.getStagesList());
+    }
+  }
+
+  /** Writes the field {@code stages} into the caller's open JSON object. */
+  public static void writeStages(JsonWriter json, List<StageTime> stages) {
+    json.objects("stages", stages, (out, time) -> out.field("stage", StageText.id(time.getStage())).field("micros", time.getMicros()).fieldIf(!time.getWaitedFor().isEmpty(), "waited_for", time.getWaitedFor()));
   }
 
   private static String path(io.capstan.v1.Receipt served) {

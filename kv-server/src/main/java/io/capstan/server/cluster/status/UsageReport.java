@@ -3,6 +3,7 @@ package io.capstan.server.cluster.status;
 import io.capstan.server.cluster.usage.KeyspaceMeter;
 import io.capstan.server.cluster.usage.UsagePages;
 import io.capstan.server.coordinator.admission.RequestRates;
+import io.capstan.server.coordinator.admission.SlowRequests;
 import io.capstan.server.observability.metrics.RecentRequests;
 import io.capstan.server.observability.metrics.StalenessMeters;
 import io.capstan.server.storage.files.DiskGuard;
@@ -16,6 +17,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.TimeUnit;
 
 /** The part of a node's status that describes its disk usage and request load. Thread-safe. */
 public record UsageReport(
@@ -26,6 +28,7 @@ public record UsageReport(
     RequestedCompactions compactions,
     RecentRequests requests,
     RequestRates rates,
+ SlowRequests slow,
     StalenessMeters staleness) {
   void addTo(GetNodeStatusResponse.Builder status, GetNodeStatusRequest request) {
     status
@@ -37,6 +40,10 @@ public record UsageReport(
         .addAllRequests(request.getRecentRequests() ? requests.all() : List.of(requests.now()));
     if (request.getSpace()) {
       status.getSpaceBuilder().addAllKeyspaces(space.keyspaces(request.getLimitedOnly()));
+    }
+    status.setSlowRequestMicros(TimeUnit.MICROSECONDS.convert(slow.threshold()));
+    if (request.getSlowRequests()) {
+      status.addAllSlowRequests(slow.list());
     }
     compactions.latest().ifPresent(status::setCompaction);
   }

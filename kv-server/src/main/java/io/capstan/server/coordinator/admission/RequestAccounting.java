@@ -2,6 +2,7 @@ package io.capstan.server.coordinator.admission;
 
 import com.google.protobuf.ByteString;
 import io.capstan.error.CapstanException;
+import io.capstan.protocol.OperationTraits;
 import io.capstan.protocol.SnapshotRequests;
 import io.capstan.runtime.Ticker;
 import io.capstan.server.coordinator.request.OperationRequest;
@@ -16,8 +17,11 @@ import io.capstan.server.coordinator.request.RequestSpans;
 import io.capstan.server.coordinator.request.Subpack;
 import io.capstan.server.metadata.ClusterState;
 import io.capstan.server.observability.metrics.Metrics;
+import io.capstan.server.observability.stages.Breakdown;
+import io.capstan.server.observability.stages.Stages;
 import io.capstan.server.observability.tracing.Tracing;
 import io.capstan.v1.Error;
+import io.capstan.v1.GetResult;
 import io.capstan.v1.Outcome;
 import io.capstan.v1.OutcomeHeader;
 import io.capstan.v1.PackedGets;
@@ -30,11 +34,12 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.BiConsumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
+import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
  * The admission and measurement that surround every request, single or packed: the in-flight
- * limits, the trace span, the metrics and the slow request log. Thread-safe.
+ * limits, the trace span, the metrics, the time per stage and the slow request log. Thread-safe.
  *
  * <p>Work runs if the node has capacity, and is otherwise answered with OVERLOADED. The work must
  * report errors in its response: if it throws or its stage fails, the capacity is released, but
@@ -81,7 +86,7 @@ public final class RequestAccounting {
       long beganNanos,
       Subpack<PackedGetsResponse> subpack) {
     var charge = new GetsCharge(first, gets.getKeysList(), subpack.positions(), beganNanos);
-    return new Subpack<>(subpack.positions(), () -> charge.run(request -> charge.start(subpack)));
+    return new Subpack<>(subpack.positions(), unused -> charge.run(request -> charge.start(subpack)));
   }
 
   /** Wraps a subpack of packed puts, which are likewise recorded unless they are deferred. */
@@ -91,15 +96,17 @@ public final class RequestAccounting {
       long beganNanos,
       Subpack<PackedPutsResponse> subpack) {
     var charge = new PutsCharge(first, puts, subpack.positions(), beganNanos);
-    return new Subpack<>(subpack.positions(), () -> charge.run(request -> charge.start(subpack)));
+    return new Subpack<>(subpack.positions(), unused -> charge.run(request -> charge.start(subpack)));
   }
 
   /** One request's share of the in-flight limits. It is its own callback, to save an allocation. */
   private abstract class Charge<R> implements BiConsumer<R, @Nullable Throwable> {
     final OperationRequest request;
     final int operations;
-    private final long bytes;
+    final long bytes;
     private final long beganNanos;
+    Stages stages = Stages.NONE;
+    private long endedNanos;
 
     Charge(OperationRequest request, int operations, long bytes, long beganNanos) {
       this.request = request;
@@ -118,29 +125,57 @@ public final class RequestAccounting {
 
     abstract void record(R response, long nowNanos);
 
+    /** Returns the description of a slow request, which served {@code count} operations. */
+    abstract FinishedRequest finished(R response, Outcome outcome, int count);
+
+    /** Returns the response with a changed header, if it has one. */
+    abstract R withHeader(R response, UnaryOperator<OutcomeHeader> change);
+
+    /** Returns the request that the work receives. */
+    OperationRequest timedRequest() {
+      return request;
+    }
+
     final CompletionStage<R> run(Function<OperationRequest, CompletionStage<R>> work) {
       long now = ticker.nanos();
-      try {
-        inFlight.enter(keyspace(), operations, bytes, now);
+      boolean wantsReceipt = request.header().getWantReceipt();
+      if (wantsReceipt || slow.isOn()) {
+        stages = new Stages(ticker, now, OperationTraits.mutates(request.operation()));
+      }
+      try { inFlight.enter(keyspace(), operations, bytes, now);
       } catch (CapstanException overloaded) {
         R refusal = refusal(overloaded.error());
+ endedNanos = now;
         record(refusal, now);
         return CompletableFuture.completedFuture(refusal);
       }
       CompletionStage<R> response;
       try {
-        response = work.apply(request);
+        response = work.apply(timedRequest());
       } catch (Throwable failure) {
         release(0, now);
         throw failure;
       }
-      return response.whenComplete(this);
+      CompletionStage<R> recorded = response.whenComplete(this);
+      return wantsReceipt ? recorded.thenApply(done -> withHeader(done, this::withStages)) : recorded;
+    }
+
+    private OutcomeHeader withStages(OutcomeHeader header) {
+      if (!header.hasReceipt()) {
+        return header;
+      }
+      return header.toBuilder().setReceipt(header.getReceipt().toBuilder().addAllStages(breakdown().stages())).build();
+    }
+
+    final Breakdown breakdown() {
+      return stages.breakdown(beganNanos, endedNanos);
     }
 
     @Override
     public final void accept(R response, @Nullable Throwable failure) {
       long now = ticker.nanos();
-      release(failure == null ? successes(response) : 0, now);
+      endedNanos = now;
+ release(failure == null ? successes(response) : 0, now);
       if (failure == null) {
         settle(response);
         record(response, now);
@@ -155,15 +190,22 @@ public final class RequestAccounting {
       return request.header().getKeyspace();
     }
 
-    final void recordServed(OutcomeHeader shared, int count, long nowNanos) {
+    final void recordServed(R response, int count, long nowNanos) {
       if (count > 0) {
-        recordLatency(new OperationResponse(shared, Outcome.getDefaultInstance()), count, nowNanos);
+        recordLatency(response, Outcome.getDefaultInstance(), count, nowNanos);
+      }
+    }
+
+    final void noteIfSlow(R response, Outcome outcome, int count, long nowNanos) {
+      // A request that began while the log was off has no stages.
+      if (slow.isSlow(nowNanos - beganNanos) && stages.isOn()) {
+        slow.note(cluster.get(), request, nowNanos - beganNanos, nowNanos, () -> finished(response, outcome, count));
       }
     }
 
     /** Records {@code count} operations with the same outcome in the metrics and the slow log. */
-    final void recordLatency(OperationResponse response, int count, long nowNanos) {
-      slow.note(request, response, beganNanos, nowNanos);
+    final void recordLatency(R response, Outcome outcome, int count, long nowNanos) {
+ noteIfSlow(response, outcome, count, nowNanos);
       // Unknown keyspace names would exhaust the metric labels.
       String label = cluster.get().hasKeyspace(keyspace()) ? keyspace() : "";
       metrics.requestsDone(
@@ -201,8 +243,25 @@ public final class RequestAccounting {
       metrics.history().record(request.operation(), response.outcome());
       // Long polls would distort the latency metrics.
       if (response.outcome().hasError() || !InFlight.isLongPoll(request.operation())) {
-        recordLatency(response, 1, nowNanos);
+        recordLatency(response, response.outcome(), 1, nowNanos);
+      } else if (request.operation().getTransact().hasReserve()) {
+        noteIfSlow(response, response.outcome(), 1, nowNanos);
       }
+    }
+
+    @Override
+    OperationRequest timedRequest() {
+      return request.with(stages);
+    }
+
+    @Override
+    FinishedRequest finished(OperationResponse response, Outcome outcome, int count) {
+      return new FinishedRequest(request, outcome, RequestRows.firstKey(request.operation()), RequestRows.count(request.operation(), outcome), bytes + outcome.getSerializedSize(), breakdown());
+    }
+
+    @Override
+    OperationResponse withHeader(OperationResponse response, UnaryOperator<OutcomeHeader> change) {
+      return new OperationResponse(change.apply(response.header()), response.outcome());
     }
   }
 
@@ -229,7 +288,17 @@ public final class RequestAccounting {
         return CompletableFuture.completedFuture(allDeferred);
       }
       payment = paid;
-      return subpack.start();
+      return subpack.start(stages);
+    }
+
+    /** Returns the size of the rows in a response. */
+    long responseBytes(R response) {
+      return 0;
+    }
+
+    @Override
+    final FinishedRequest finished(R response, Outcome outcome, int count) {
+      return new FinishedRequest(request, outcome, keys.get(0), count, bytes + responseBytes(response), breakdown());
     }
 
     @Override
@@ -283,10 +352,24 @@ public final class RequestAccounting {
       Error error = response.error();
 
       if (error != null) {
-        recordLatency(OperationResponse.refused(error), operations, nowNanos);
+        recordLatency(response, OperationResponse.refused(error).outcome(), operations, nowNanos);
       } else {
-        recordServed(response.header(), successes(response), nowNanos);
+        recordServed(response, successes(response), nowNanos);
       }
+    }
+
+    @Override
+    long responseBytes(PackedGetsResponse response) {
+      long total = 0;
+      for (GetResult result : response.results()) {
+        total += result == null ? 0 : result.getSerializedSize();
+      }
+      return total;
+    }
+
+    @Override
+    PackedGetsResponse withHeader(PackedGetsResponse response, UnaryOperator<OutcomeHeader> change) {
+      return new PackedGetsResponse(change.apply(response.header()), response.results(), response.error());
     }
   }
 
@@ -324,10 +407,19 @@ public final class RequestAccounting {
     @Override
     void record(PackedPutsResponse response, long nowNanos) {
       if (response instanceof Answered answered) {
-        recordLatency(answered.shared(), operations, nowNanos);
+        recordLatency(response, answered.shared().outcome(), operations, nowNanos);
       } else if (response instanceof Logged logged) {
-        recordServed(logged.header(), logged.written() + logged.errors().size(), nowNanos);
+        recordServed(response, logged.written() + logged.errors().size(), nowNanos);
       }
+    }
+
+    @Override
+    PackedPutsResponse withHeader(PackedPutsResponse response, UnaryOperator<OutcomeHeader> change) {
+      if (response instanceof Answered answered) {
+        OperationResponse shared = answered.shared();
+        return new Answered(new OperationResponse(change.apply(shared.header()), shared.outcome()), answered.superseded());
+      }
+      return response instanceof Logged logged ? new Logged(change.apply(logged.header()), logged.versions(), logged.errors()) : response;
     }
   }
 }

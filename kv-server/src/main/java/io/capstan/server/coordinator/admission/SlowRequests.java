@@ -1,83 +1,119 @@
 package io.capstan.server.coordinator.admission;
 
-import com.google.protobuf.TextFormat;
 import io.capstan.protocol.SnapshotRequests;
+import io.capstan.protocol.StageText;
 import io.capstan.server.coordinator.request.OperationRequest;
-import io.capstan.server.coordinator.request.OperationResponse;
-import io.capstan.v1.OperationHeader;
+import io.capstan.server.metadata.ClusterState;
+import io.capstan.v1.SlowRequest;
 import java.time.Duration;
-import java.util.Locale;
-import java.util.Map;
-import java.util.concurrent.atomic.AtomicLong;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
-import java.util.stream.Collectors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The slow request log, with replica latencies and receipts but no keys or values. Thread-safe. */
+/**
+ * A node's slow requests: a sample in memory, and the slow request log, which has no keys.
+ * Thread-safe.
+ */
 public final class SlowRequests {
   private static final Logger LOG = LoggerFactory.getLogger("io.capstan.slow");
 
-  private static final long SECOND = Duration.ofSeconds(1).toNanos();
-  private static final int PER_SECOND_MAX = 10;
+  private static final long SECOND = TimeUnit.SECONDS.toNanos(1);
+  private static final int LINES_PER_SECOND = 10;
 
-  private volatile long slowNanos;
-  private final Supplier<Map<String, Duration>> replicas;
-  private final AtomicLong second = new AtomicLong();
-  private final AtomicLong inSecond = new AtomicLong();
+  private final InstantSource clock;
+  private final SlowSample sample = new SlowSample();
+  private volatile long thresholdNanos;
 
-  /**
-   * Creates the log.
-   *
-   * @param slow the latency at which a request is logged, or zero to disable the log
-   * @param replicas supplies the recent response times of EVENTUAL replicas, by node
-   */
-  public SlowRequests(Duration slow, Supplier<Map<String, Duration>> replicas) {
-    this.replicas = replicas;
-    setThreshold(slow);
+  // Guarded by this.
+  private long second = Long.MIN_VALUE;
+  private int lines;
+
+  /** Creates an instance with the given {@linkplain #setThreshold threshold}. */
+  public SlowRequests(Duration threshold, InstantSource clock) {
+    this.thresholdNanos = threshold.toNanos();
+    this.clock = clock;
   }
 
-  /** Sets the latency at which a request is slow. Zero disables the log. */
-  public void setThreshold(Duration slow) {
-    slowNanos = slow.isZero() ? Long.MAX_VALUE : slow.toNanos();
+  /** Returns an instance for which no request is slow. */
+  public static SlowRequests off() {
+    return new SlowRequests(Duration.ZERO, InstantSource.fixed(Instant.EPOCH));
   }
 
-  /** Logs a completed request if it was slow. Both times must come from the same ticker. */
-  void note(OperationRequest request, OperationResponse response, long began, long ended) {
-    if (ended - began < slowNanos || !tryAcquire(ended)) {
+  /** Sets the latency at which a request is slow. With zero, none is. */
+  public void setThreshold(Duration threshold) {
+    thresholdNanos = threshold.toNanos();
+  }
+
+  public Duration threshold() {
+    return Duration.ofNanos(thresholdNanos);
+  }
+
+  /** Returns the sample, oldest first, with all keys and user names. */
+  public List<SlowRequest> list() {
+    return sample.list();
+  }
+
+  boolean isOn() {
+    return thresholdNanos != 0;
+  }
+
+  boolean isSlow(long tookNanos) {
+    long threshold = thresholdNanos;
+    return threshold != 0 && tookNanos >= threshold;
+  }
+
+  /** Records a slow request. Its details are only asked for if it enters the sample. */
+  void note(
+      ClusterState state,
+      OperationRequest request,
+      long tookNanos,
+      long nowNanos,
+      Supplier<FinishedRequest> details) {
+    String keyspace = request.header().getKeyspace();
+    var kind =
+        new SlowSample.Kind(
+            state.hasKeyspace(keyspace) ? keyspace : "",
+            SnapshotRequests.reportedKind(request.operation()));
+    int number = sample.admit(kind, tookNanos, nowNanos);
+    if (number == 0) {
       return;
     }
-    OperationHeader header = request.header();
-    LOG.warn(
-        "{} in keyspace {} took {} ms{}. Slowest replica responses in the last 10 s: {}{}",
-        SnapshotRequests.reportedKind(request.operation()).name().toLowerCase(Locale.ROOT),
-        header.getKeyspace(),
-        millis(Duration.ofNanos(ended - began)),
-        response.outcome().hasError()
-            ? " and failed: " + response.outcome().getError().getMessage()
-            : "",
-        replicas.get().entrySet().stream()
-            .sorted(Map.Entry.<String, Duration>comparingByValue().reversed())
-            .map(each -> each.getKey() + " " + millis(each.getValue()) + " ms")
-            .collect(Collectors.joining(", ")),
-        response.header().hasReceipt()
-            ? ". Receipt: "
-                + TextFormat.printer()
-                    .emittingSingleLine(true)
-                    .printToString(response.header().getReceipt())
-            : "");
-  }
-
-  /** Rate-limits the log so that a generally slow cluster does not fill its disks. */
-  private boolean tryAcquire(long now) {
-    long current = now / SECOND;
-    if (second.getAndSet(current) != current) {
-      inSecond.set(0);
+    SlowRequest slow = details.get().describe(state, clock.millis());
+    sample.add(kind, slow);
+    if (mayLog(number == 1, nowNanos)) {
+      log(slow);
     }
-    return inSecond.incrementAndGet() <= PER_SECOND_MAX;
   }
 
-  private static long millis(Duration duration) {
-    return duration.toMillis();
+  /**
+   * Limits the log, so that a generally slow cluster does not fill its disks. Half of the lines are
+   * reserved for kinds of requests that have none yet in this second.
+   */
+  private synchronized boolean mayLog(boolean isFirstOfKind, long nowNanos) {
+    if (Math.floorDiv(nowNanos, SECOND) > second) {
+      second = Math.floorDiv(nowNanos, SECOND);
+      lines = 0;
+    }
+    boolean hasRoom = lines < (isFirstOfKind ? LINES_PER_SECOND : LINES_PER_SECOND / 2);
+    lines += hasRoom ? 1 : 0;
+    return hasRoom;
+  }
+
+  private static void log(SlowRequest slow) {
+    LOG.warn(
+        "{}{} took {}{}: {}. Rows: {}, bytes: {}",
+        slow.getOperation(),
+        slow.getKeyspacesCount() == 0
+            ? ""
+            : " in keyspace " + String.join(", ", slow.getKeyspacesList()),
+        StageText.millis(slow.getMicros()),
+        slow.getError().isEmpty() ? "" : " and failed with " + slow.getError(),
+        StageText.of(slow.getStagesList()),
+        slow.getRows(),
+        slow.getBytes());
   }
 }

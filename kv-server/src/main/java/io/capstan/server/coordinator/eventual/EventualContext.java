@@ -58,7 +58,12 @@ public record EventualContext(
 
   /** Returns the view of the quorums that traces this operation's reads and charges their rows. */
   public SliceQuorums reading(SliceQuorums quorum) {
-    return quorum.under(request.span()).charging(memory);
+    return observed(quorum).charging(memory);
+  }
+
+  /** Returns the view of the quorums that traces and times this operation's calls. */
+  SliceQuorums observed(SliceQuorums quorum) {
+    return quorum.under(request.span()).timed(request.stages());
   }
 
   public OperationHeader header() {

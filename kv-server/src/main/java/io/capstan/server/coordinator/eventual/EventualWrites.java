@@ -87,7 +87,7 @@ public final class EventualWrites {
     List<QuorumRule> quorums = sets.stream().map(rules::write).toList();
     int needed = quorums.get(0).size();
     RequestSpans.noteQuorum(context.request().span(), key.slice(), needed);
-    SliceQuorums traced = quorum.under(context.request().span());
+    SliceQuorums traced = context.observed(quorum);
     SliceQuorums replicas = sets.size() == 1 ? traced : traced.storingOnce();
     long deadlineNanos = context.request().deadlineNanos();
     CompletionStage<WriteResult> first = replicas.write(key, row, quorums.get(0), deadlineNanos);

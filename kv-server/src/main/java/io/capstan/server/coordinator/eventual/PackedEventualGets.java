@@ -14,6 +14,7 @@ import io.capstan.server.eventual.quorum.KeyRows;
 import io.capstan.server.eventual.quorum.ReplicaKey;
 import io.capstan.server.eventual.quorum.SliceQuorums;
 import io.capstan.server.metadata.Placements;
+import io.capstan.server.observability.stages.Stages;
 import io.capstan.v1.GetResult;
 import io.capstan.v1.Level;
 import io.capstan.v1.OutcomeHeader;
@@ -74,7 +75,7 @@ public final class PackedEventualGets {
                     ? gets.getSessions(position)
                     : context.header().getSession());
           }
-          return groups.subpacks(group -> new Read(context, level, group, keys).start());
+          return groups.subpacks((group, stages) -> new Read(context, level, group, keys).start(stages));
         });
   }
 
@@ -102,7 +103,7 @@ public final class PackedEventualGets {
       this.nodes = needed.replicas();
     }
 
-    CompletionStage<PackedGetsResponse> start() {
+    CompletionStage<PackedGetsResponse> start(Stages stages) {
       if (keys.size() < DISTANT_KEYS_MIN && crossesRegions()) {
         return completedFuture(PackedGetsResponse.ALL_DEFERRED);
       }
@@ -112,7 +113,7 @@ public final class PackedEventualGets {
           0,
           deadline,
           memory ->
-              quorum.charging(memory).readAgreed(keys, needed, deadline).thenApply(this::response));
+              quorum.timed(stages).charging(memory).readAgreed(keys, needed, deadline).thenApply(this::response));
     }
 
     private boolean crossesRegions() {

@@ -19,6 +19,7 @@ import io.capstan.server.eventual.quorum.ReplicaWrite;
 import io.capstan.server.eventual.quorum.SliceQuorums;
 import io.capstan.server.metadata.ClusterState;
 import io.capstan.server.metadata.Placements;
+import io.capstan.server.observability.stages.Stages;
 import io.capstan.v1.Outcome;
 import io.capstan.v1.OutcomeHeader;
 import io.capstan.v1.PackedPuts;
@@ -66,7 +67,7 @@ public final class PackedEventualPuts {
         Deferred.UNSENT,
         set ->
             List.of(
-                new Subpack<>(set, () -> admit(context, puts, set, set.select(keys)))
+                new Subpack<>(set, stages -> admit(context, puts, set, set.select(keys), stages))
                     .recovering(PackedEventualPuts::deferral)));
   }
 
@@ -80,17 +81,17 @@ public final class PackedEventualPuts {
   }
 
   private CompletionStage<PackedPutsResponse> admit(
-      EventualContext context, PackedPuts puts, PackPositions set, List<ReplicaKey> keys) {
+      EventualContext context, PackedPuts puts, PackPositions set, List<ReplicaKey> keys, Stages stages) {
     long bytes =
         set.bytes(puts.getKeysList())
             + set.bytes(puts.getValuesList())
             + (long) set.size() * Footprints.REQUEST_BYTES;
-    return budget.admitWrite(context, bytes, () -> write(context, puts, set, keys));
+    return budget.admitWrite(context, bytes, () -> write(context, puts, set, keys, stages));
   }
 
   /** Writes the rows of one replica set. Throws before anything is sent if a put is invalid. */
   private CompletionStage<PackedPutsResponse> write(
-      EventualContext context, PackedPuts puts, PackPositions set, List<ReplicaKey> keys) {
+      EventualContext context, PackedPuts puts, PackPositions set, List<ReplicaKey> keys, Stages stages) {
     RequestQuorum rules = RequestQuorum.ofWrite(context);
     QuorumRule needed = rules.write(context.replicas(keys.get(0).slice()));
     List<Stamp> checked = stamps.ofAll(set.select(puts.getStampsList()));
@@ -103,8 +104,7 @@ public final class PackedEventualPuts {
               keys.get(i),
               EventualWrites.row(puts.getValues(set.get(i)), puts.getTtlMillis(), stamp)));
     }
-    return quorum
-        .writeAll(rows, needed, context.request().deadlineNanos())
+    return quorum.timed(stages).writeAll(rows, needed, context.request().deadlineNanos())
         .handle(
             (done, failure) -> {
               if (failure != null) {

@@ -110,7 +110,7 @@ final class Registers {
 
   private CompletionStage<ReadResult> writeBack(
       EventualContext context, ReplicaKey key, Row row, ReadResult read) {
-    SliceQuorums traced = quorum.under(context.request().span());
+    SliceQuorums traced = context.observed(quorum);
     CompletionStage<ReadResult> stored =
         CompletableFuture.completedFuture(
             new ReadResult(Optional.of(row), read.answered(), Set.of(), true));

@@ -8,6 +8,7 @@ import io.capstan.server.coordinator.request.Subpack;
 import io.capstan.server.core.quorum.QuorumRule;
 import io.capstan.server.core.quorum.SessionFloor;
 import io.capstan.server.eventual.quorum.ReplicaKey;
+import io.capstan.server.observability.stages.Stages;
 import io.capstan.session.SessionToken;
 import io.capstan.session.SettledScope;
 import io.capstan.v1.Level;
@@ -16,7 +17,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletionStage;
-import java.util.function.Function;
+import java.util.function.BiFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -92,10 +93,10 @@ final class SessionGroups {
 
   /** Returns the subpacks, each of which passes its group to {@code read} when it starts. */
   List<Subpack<PackedGetsResponse>> subpacks(
-      Function<Group, CompletionStage<PackedGetsResponse>> read) {
+      BiFunction<Group, Stages, CompletionStage<PackedGetsResponse>> read) {
     List<Subpack<PackedGetsResponse>> subpacks = new ArrayList<>();
     for (Group group : groups.values()) {
-      subpacks.add(new Subpack<>(group.positions(), () -> read.apply(group)));
+      subpacks.add(new Subpack<>(group.positions(), stages -> read.apply(group, stages)));
     }
     subpacks.add(Subpack.of(deferred, PackedGetsResponse.ALL_DEFERRED));
     subpacks.removeIf(subpack -> subpack.positions().size() == 0);

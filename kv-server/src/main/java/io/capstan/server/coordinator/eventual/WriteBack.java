@@ -43,8 +43,7 @@ public record WriteBack(EventualContext context, ReplicaKey key, Row row, List<Q
     for (QuorumRule rule : unmet) {
       all =
           all.thenCombine(
-              quorum
-                  .under(context.request().span())
+              context.observed(quorum)
                   .write(key, row, rule.countingOnly(), context.request().deadlineNanos())
                   .handle((stored, failure) -> failure == null),
               Boolean::logicalAnd);

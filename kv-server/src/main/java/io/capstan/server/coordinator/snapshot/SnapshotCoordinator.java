@@ -73,7 +73,7 @@ public final class SnapshotCoordinator implements SnapshotRunner {
                 state, request.header(), steps(operation), SnapshotHandles.parts(state.layout()));
     return transact.getHoldMillis() > 0
         ? holdAndRead(state, query, request, deadline)
-        : readOnce(query, firstShard, TICKS_MAX, deadline)
+        : readOnce(calls.timed(request.stages()), query, firstShard, TICKS_MAX, deadline)
             .thenApply(rows -> result(operation, rows));
   }
 
@@ -90,12 +90,10 @@ public final class SnapshotCoordinator implements SnapshotRunner {
    * expired by the clock, or by another shard's time, is read again after a tick.
    */
   private CompletionStage<QueryResult> readOnce(
-      SnapshotQuery query, int pivot, int ticksLeft, long deadline) {
+      ViewCalls timed, SnapshotQuery query, int pivot, int ticksLeft, long deadline) {
     long startMillis = clock.millis();
     return new SnapshotPointSearch<>(
-            calls,
-            paused,
-            query.shards(),
+            timed, paused, query.shards(),
             pivot,
             deadline,
             (point, readViews) ->
@@ -105,9 +103,8 @@ public final class SnapshotCoordinator implements SnapshotRunner {
         .thenCompose(
             read ->
                 ticksLeft > 0 && read.getKey().expiresBy(Math.max(startMillis, read.getValue()))
-                    ? calls
-                        .tick(query.shards(), deadline)
-                        .thenCompose(done -> readOnce(query, pivot, ticksLeft - 1, deadline))
+                    ? timed.tick(query.shards(), deadline)
+                        .thenCompose(done -> readOnce(timed, query, pivot, ticksLeft - 1, deadline))
                     : CompletableFuture.completedFuture(read.getKey()));
   }
 

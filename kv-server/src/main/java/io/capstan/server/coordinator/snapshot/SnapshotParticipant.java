@@ -14,6 +14,7 @@ import io.capstan.server.coordinator.strong.StrongReads;
 import io.capstan.server.coordinator.transaction.Leaders;
 import io.capstan.server.core.ShardTime;
 import io.capstan.server.metadata.ClusterState;
+import io.capstan.server.observability.stages.Stages;
 import io.capstan.server.scheduling.KeyspaceScheduler;
 import io.capstan.server.storage.StoreClosedException;
 import io.capstan.server.strong.apply.ReadView;
@@ -93,8 +94,18 @@ public final class SnapshotParticipant implements ShardCalls {
 
   /** Returns calls that execute snapshot commands here, and pass all other commands on. */
   public ShardCalls orElse(ShardCalls others) {
-    return (shard, command, deadline) ->
-        (command.hasSnapshot() ? this : others).call(shard, command, deadline);
+    ShardCalls own = this;
+    return new ShardCalls() {
+      @Override
+      public CompletionStage<WriteOutcome> call(int shard, Command command, long deadline) {
+        return call(shard, command, deadline, Stages.NONE);
+      }
+
+      @Override
+      public CompletionStage<WriteOutcome> call(int shard, Command command, long deadline, Stages stages) {
+        return (command.hasSnapshot() ? own : others).call(shard, command, deadline, stages);
+      }
+    };
   }
 
   @Override

@@ -6,6 +6,7 @@ import io.capstan.log.v1.SnapshotReply;
 import io.capstan.log.v1.WriteOutcome;
 import io.capstan.runtime.Ticker;
 import io.capstan.runtime.Timers;
+import io.capstan.server.observability.stages.Stages;
 import io.capstan.server.strong.shard.ShardCalls;
 import java.time.Duration;
 import java.util.Collection;
@@ -18,6 +19,11 @@ record ViewCalls(ShardCalls shards, Ticker ticker, Timers timers) {
   static final Duration RELEASE_TIMEOUT = Duration.ofSeconds(2);
 
   private static final SnapshotCommand TICK = SnapshotCommand.newBuilder().setTick(true).build();
+
+  /** Returns the calls of one request. */
+  ViewCalls timed(Stages stages) {
+    return new ViewCalls(shards.timed(stages), ticker, timers);
+  }
 
   /** Sends one command. The stage ends by the deadline, and its failures are definite. */
   CompletionStage<SnapshotReply> send(int shard, SnapshotCommand command, long deadlineNanos) {

@@ -6,6 +6,8 @@ import io.capstan.server.coordinator.admission.InboundQueue;
 import io.capstan.server.coordinator.request.PackedGetsResponse;
 import io.capstan.server.core.Row;
 import io.capstan.server.core.transaction.Claim;
+import io.capstan.server.observability.stages.Stages;
+import io.capstan.server.observability.stages.Wait;
 import io.capstan.server.scheduling.LoopTasks;
 import io.capstan.server.storage.CorruptRowException;
 import io.capstan.server.storage.StoreException;
@@ -54,17 +56,20 @@ final class PackedLookups {
    *
    * @param handOver passes work from an event loop to the workers, in one task for all shards
    */
-  CompletionStage<List<@Nullable GetResult>> read(Executor workers, InboundQueue handOver) {
+  CompletionStage<List<@Nullable GetResult>> read(Executor workers, InboundQueue handOver, Stages stages) {
     int size = keys.size();
     if (Threads.mayBlock()) {
       return read(0, size, workers);
     }
     int cached = readCached();
-    return cached == size
-        ? CompletableFuture.completedFuture(results)
-        : CompletableFuture.completedFuture(cached)
-            .thenComposeAsync(
-                from -> read(from, size, workers), task -> handOver.add(size - cached, task));
+    if (cached == size) {
+      return CompletableFuture.completedFuture(results);
+    }
+    Stages.Interval queued = stages.begin(Wait.QUEUE);
+    return CompletableFuture.completedFuture(cached).thenComposeAsync(from -> {
+      queued.end();
+      return read(from, size, workers);
+    }, task -> handOver.add(size - cached, task));
   }
 
   private CompletionStage<List<@Nullable GetResult>> read(int from, int to, Executor workers) {

@@ -23,6 +23,7 @@ import io.capstan.server.coordinator.request.Scans;
 import io.capstan.server.core.Row;
 import io.capstan.server.core.transaction.Claim;
 import io.capstan.server.metadata.ClusterState;
+import io.capstan.server.observability.stages.Stages;
 import io.capstan.server.storage.ScanOrder;
 import io.capstan.server.strong.apply.LockQueue;
 import io.capstan.server.strong.apply.RowReader;
@@ -46,6 +47,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -89,6 +91,9 @@ final class StrongLookup {
   private boolean sawExpiredRow;
   private boolean mayHaveWaited;
 
+  /** The wait for the read point, or null unless the read has yet to resume from one. */
+  private Stages.@Nullable Interval waiting;
+
   /** Executes the request on a snapshot. Null if it must wait for intents instead. */
   private @Nullable Supplier<CompletionStage<SnapshotRunner.Result>> snapshot;
 
@@ -123,11 +128,25 @@ final class StrongLookup {
   /** Obtains the read point and then reads, on the calling worker if there was no wait. */
   <T> CompletionStage<T> afterReadPoint(Function<ReadPoint, CompletionStage<T>> read) {
     CompletionStage<ReadPoint> point = begin();
-    return point.toCompletableFuture().isDone() && Threads.mayBlock()
-        ? point.thenCompose(read)
-        : point.thenComposeAsync(
-            read,
-            StrongReads.isSingleRow(request.operation()) ? node.rowReaders() : node.readers());
+    if (point.toCompletableFuture().isDone() && Threads.mayBlock()) {
+      return point.thenCompose(read);
+    }
+    suspend();
+    return point.thenComposeAsync(at -> read.apply(resume(at)), StrongReads.isSingleRow(request.operation()) ? node.rowReaders() : node.readers());
+  }
+
+  /** Records that the read waits for its read point, and then for a thread. */
+  void suspend() {
+    waiting = request.stages().begin(replica.log().readWait());
+  }
+
+  /** Records that the read continues on this thread, and returns its read point. */
+  ReadPoint resume(ReadPoint point) {
+    if (waiting != null) {
+      waiting.endAfter(TimeUnit.MICROSECONDS.toNanos(point.waitedMicros()));
+      waiting = null;
+    }
+    return point;
   }
 
   CompletionStage<ReadPoint> begin() {
@@ -172,7 +191,7 @@ final class StrongLookup {
   CompletionStage<PackedGetsResponse> packed(ReadPoint point, List<ByteString> keys) {
     OwnershipRecord before = replica.rows().ownership();
     return new PackedLookups(replica.rows(), incarnation, node.clock(), keys)
-        .read(node.readers(), node.uncached())
+        .read(node.readers(), node.uncached(), request.stages())
         .thenApply(
             results ->
                 served.servedAllSince(before) && !isDeposed(point)
@@ -205,9 +224,7 @@ final class StrongLookup {
 
   private CompletionStage<OperationResponse> afterExpiry(OperationResponse response) {
     return sawExpiredRow
-        ? replica
-            .log()
-            .tick(request.deadlineNanos(), incarnation)
+        ? request.stages().during(replica.log().writeWait(), replica.log().tick(request.deadlineNanos(), incarnation))
             .thenComposeAsync(this::readPastIntents, node.readers())
         : CompletableFuture.completedFuture(response);
   }
@@ -229,9 +246,9 @@ final class StrongLookup {
   private CompletionStage<OperationResponse> readPastIntents(ReadPoint point) {
     Claim claim = pageClaim(point);
     long deadline = request.deadlineNanos();
-    if (awaitsWriters()) {
-      return node.waits()
-          .awaitDecided(locks, claim, deadline)
+ LockWaits waits = node.waits().timed(request.stages());
+ if (awaitsWriters()) {
+      return waits.awaitDecided(locks, claim, deadline)
           .thenApply(
               decided -> {
                 if (!decided) {
@@ -243,15 +260,13 @@ final class StrongLookup {
     return switch (given) {
       case LEVEL_STRONG ->
           snapshot == null
-              ? node.waits().read(locks, claim, deadline, () -> read(point))
+              ? waits.read(locks, claim, deadline, () -> read(point))
               : readWithoutWaiting(point, claim, snapshot);
       case LEVEL_BOUNDED ->
-          node.waits()
-              .awaitResolved(locks, claim, Long.MAX_VALUE, deadline)
+          waits.awaitResolved(locks, claim, Long.MAX_VALUE, deadline)
               .thenApply(done -> read(point));
       default ->
-          node.waits()
-              .awaitResolved(locks, claim, floor, deadline)
+          waits.awaitResolved(locks, claim, floor, deadline)
               .thenApply(done -> read(locks.blocks(claim) ? point.withoutBound() : point));
     };
   }

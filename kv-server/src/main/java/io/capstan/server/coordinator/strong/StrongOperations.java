@@ -21,9 +21,11 @@ import io.capstan.server.coordinator.request.Subpack;
 import io.capstan.server.core.SessionTable;
 import io.capstan.server.core.transaction.Plan;
 import io.capstan.server.metadata.ClusterState;
+import io.capstan.server.observability.stages.Stages;
 import io.capstan.server.observability.tracing.Span;
 import io.capstan.server.strong.apply.LockQueue;
 import io.capstan.server.strong.request.LockWaits;
+import io.capstan.server.strong.request.ReadPoint;
 import io.capstan.server.strong.shard.ShardReplica;
 import io.capstan.v1.Keyspace;
 import io.capstan.v1.Level;
@@ -158,13 +160,16 @@ public final class StrongOperations {
     }
     Receipts receipts = new Receipts(state, self, first, replica);
     first.span().note(RequestSpans.SHARD, replica.shard().getId());
+ Stages.Interval inLog = first.stages().begin(replica.log().writeWait());
     return first
         .span()
         .begin(Span.Kind.INTERNAL, "commit", "")
         .endWith(replica.log().write(pack, first.deadlineNanos()))
         .thenApply(
-            written ->
-                LoggedPuts.of(receipts.logged(written, ByteString.EMPTY), pack, written.outcome()));
+            written -> {
+ inLog.end();
+ return LoggedPuts.of(receipts.logged(written, ByteString.EMPTY), pack, written.outcome());
+});
   }
 
   private CompletionStage<OperationResponse> transact(
@@ -177,7 +182,7 @@ public final class StrongOperations {
       return request
           .span()
           .begin(Span.Kind.INTERNAL, "commit", "")
-          .endWith(transactions.commit(plan, primary, deadline))
+          .endWith(transactions.commit(plan, primary, deadline, request.stages()))
           .thenApply(written -> receipts.written(request.operation(), part.slices(), written));
     }
     CompletionStage<SnapshotRunner.Result> rows =
@@ -186,9 +191,8 @@ public final class StrongOperations {
                 .read(state, part, request)
                 .thenApply(read -> counted(request.operation(), read))
             : readAsInRelease3(state, part, keyspace, request);
-    return primary
-        .log()
-        .readPoint(Level.LEVEL_STRONG, 0, 0, deadline, keyspace.getIncarnation())
+    CompletionStage<ReadPoint> point = primary.log().readPoint(Level.LEVEL_STRONG, 0, 0, deadline, keyspace.getIncarnation());
+ return request.stages().during(primary.log().readWait(), point)
         .thenCombine(rows, receipts::snapshot)
         .whenComplete(
             (response, failure) -> {
@@ -229,7 +233,7 @@ public final class StrongOperations {
     Receipts receipts = new Receipts(state, self, request, replica(part.shard()));
     Plan plan = TransactionRequests.plan(state, keyspace, part, request);
     return transactions
-        .reserve(plan, request.operation().getTransact().getReserve(), request.deadlineNanos())
+        .reserve(plan, request.operation().getTransact().getReserve(), request.deadlineNanos(), request.stages())
         .thenApply(receipts::reserved);
   }
 
@@ -246,7 +250,7 @@ public final class StrongOperations {
     Span commit = request.span().begin(Span.Kind.INTERNAL, "commit", "");
     return commit
         .endWith(
-            waits.write(
+            waits.timed(request.stages()).write(
                 replica.log(),
                 replica.rows().transactions().locks(),
                 command,

@@ -110,10 +110,9 @@ public final class StrongReads {
       if (state.supports(Feature.SNAPSHOT_READS) && SnapshotRequests.supports(keyspace)) {
         lookup.fallBackTo(() -> snapshots.read(state, part, request));
       }
-      return lookup
-          .begin()
-          .thenComposeAsync(
-              at -> lookup.unlessLate(at, ticker), scheduler.of(keyspace.getIncarnation()));
+      CompletionStage<ReadPoint> point = lookup.begin();
+ lookup.suspend();
+ return point.thenComposeAsync(at -> lookup.unlessLate(lookup.resume(at), ticker), scheduler.of(keyspace.getIncarnation()));
     }
     return lookup.afterReadPoint(
         request.operation().hasReadChanges() ? at -> lookup.changes(at, ticker) : lookup::at);
@@ -137,9 +136,11 @@ public final class StrongReads {
         new StrongLookup(
             node, state, replica, new Part(shard, SliceRanges.of(shard)), keyspace, first, floor);
     CompletionStage<ReadPoint> point = lookup.begin();
-    return point.thenComposeAsync(
-        at -> lookup.packed(at, keys),
-        point.toCompletableFuture().isDone() ? Runnable::run : this::resumePacked);
+    boolean isReady = point.toCompletableFuture().isDone();
+    if (!isReady) {
+      lookup.suspend();
+    }
+    return point.thenComposeAsync(at -> lookup.packed(lookup.resume(at), keys), isReady ? Runnable::run : this::resumePacked);
   }
 
   /** Stays on an event loop, which {@link PackedLookups} leaves if it must. */

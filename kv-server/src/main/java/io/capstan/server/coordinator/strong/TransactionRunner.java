@@ -2,6 +2,7 @@ package io.capstan.server.coordinator.strong;
 
 import io.capstan.log.v1.WriteOutcome;
 import io.capstan.server.core.transaction.Plan;
+import io.capstan.server.observability.stages.Stages;
 import io.capstan.server.strong.request.CommandResult;
 import io.capstan.server.strong.shard.ShardReplica;
 import io.capstan.v1.Reserve;
@@ -12,13 +13,13 @@ public interface TransactionRunner {
   /**
    * Commits a transaction with writes. Failures have the same meaning as for a write to the log.
    */
-  CompletionStage<CommandResult> commit(Plan plan, ShardReplica primary, long deadlineNanos);
+  CompletionStage<CommandResult> commit(Plan plan, ShardReplica primary, long deadlineNanos, Stages stages);
 
   /** Counts a snapshot read in the metrics of transactions. */
   void countRead(boolean conditionsHeld);
 
   /** Runs or cancels a locking read. The outcome is as for {@code TransactionCommand.reserve}. */
-  CompletionStage<WriteOutcome> reserve(Plan plan, Reserve request, long deadlineNanos);
+  CompletionStage<WriteOutcome> reserve(Plan plan, Reserve request, long deadlineNanos, Stages stages);
 
   /** Evaluates a transaction without writes in a cluster that has no snapshot reads yet. */
   CompletionStage<WriteOutcome> read(Plan plan, ShardReplica primary, long deadlineNanos);

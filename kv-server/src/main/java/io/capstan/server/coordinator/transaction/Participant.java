@@ -15,6 +15,7 @@ import io.capstan.runtime.Timers;
 import io.capstan.server.coordinator.strong.StrongReads;
 import io.capstan.server.core.transaction.Claim;
 import io.capstan.server.core.transaction.Steps;
+import io.capstan.server.observability.stages.Stages;
 import io.capstan.server.storage.files.DiskGuard;
 import io.capstan.server.strong.apply.LockQueue;
 import io.capstan.server.strong.request.CommandResult;
@@ -79,6 +80,11 @@ public final class Participant implements ShardCalls {
 
   @Override
   public CompletionStage<WriteOutcome> call(int shard, Command command, long deadlineNanos) {
+    return call(shard, command, deadlineNanos, Stages.NONE);
+  }
+
+  @Override
+  public CompletionStage<WriteOutcome> call(int shard, Command command, long deadlineNanos, Stages stages) {
     ShardReplica replica = replicas.apply(shard);
     if (replica == null) {
       throw CapstanException.of(Failure.NOT_A_REPLICA, "the shard is not open on the node");
@@ -96,10 +102,10 @@ public final class Participant implements ShardCalls {
           Steps.CONFLICT); // not applied, so a later sweep asks again
     }
     return switch (message.getKindCase()) {
-      case PREPARE -> prepare(replica, command, deadlineNanos);
-      case RESOLVE -> resolve(replica, command, deadlineNanos);
+      case PREPARE -> prepare(replica, command, deadlineNanos, stages);
+      case RESOLVE -> stages.during(replica.log().writeWait(), resolve(replica, command, deadlineNanos));
       case RESERVE ->
-          new ReservedRows(leaders, waits, clock, workers)
+          new ReservedRows(leaders, waits.timed(stages), clock, workers)
               .reserve(replica, command, deadlineNanos)
               .thenApply(outcome -> withFloors(replica, outcome));
       case UNRESERVE -> {
@@ -203,8 +209,7 @@ public final class Participant implements ShardCalls {
             });
   }
 
-  private CompletionStage<WriteOutcome> prepare(
-      ShardReplica replica, Command command, long deadlineNanos) {
+  private CompletionStage<WriteOutcome> prepare(ShardReplica replica, Command command, long deadlineNanos, Stages stages) {
     TransactionCommand message = command.getTransaction();
     LockQueue locks = replica.rows().transactions().locks();
     if (locks.has(message.getAttempt())) {
@@ -212,8 +217,7 @@ public final class Participant implements ShardCalls {
     }
     StepReads rows = new StepReads(replica.rows(), message.getStepsList());
     CompletionStage<WriteOutcome> vote =
-        waits
-            .prepare(replica.log(), locks, command, rows::wouldFail, deadlineNanos)
+        waits.timed(stages).prepare(replica.log(), locks, command, rows::wouldFail, deadlineNanos)
             .thenApply(CommandResult::outcome)
             .thenApply(
                 outcome ->

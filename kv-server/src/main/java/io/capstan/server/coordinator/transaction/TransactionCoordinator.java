@@ -15,6 +15,7 @@ import io.capstan.server.core.transaction.Steps;
 import io.capstan.server.log.LogPosition;
 import io.capstan.server.observability.metrics.Metric;
 import io.capstan.server.observability.metrics.Metrics;
+import io.capstan.server.observability.stages.Stages;
 import io.capstan.server.strong.apply.LockQueue;
 import io.capstan.server.strong.request.CommandResult;
 import io.capstan.server.strong.request.LockWaits;
@@ -77,9 +78,9 @@ public final class TransactionCoordinator implements TransactionRunner {
 
   @Override
   public CompletionStage<CommandResult> commit(
-      Plan plan, ShardReplica primary, long deadlineNanos) {
+      Plan plan, ShardReplica primary, long deadlineNanos, Stages stages) {
     leaders.requireLeading(plan.primary());
-    Execution execution = new Execution(plan, primary, deadlineNanos);
+    Execution execution = new Execution(plan, primary, deadlineNanos, stages);
     CompletionStage<WriteOutcome> outcome =
         plan.stepsByShard().size() == 1
             ? execution.decide(plan.asOneCommand())
@@ -88,7 +89,7 @@ public final class TransactionCoordinator implements TransactionRunner {
   }
 
   @Override
-  public CompletionStage<WriteOutcome> reserve(Plan plan, Reserve request, long deadlineNanos) {
+  public CompletionStage<WriteOutcome> reserve(Plan plan, Reserve request, long deadlineNanos, Stages stages) {
     leaders.requireLeading(plan.primary());
     if (request.getCancel()) {
       LockingRead.release(request.getId(), plan.stepsByShard().keySet(), shards, ticker);
@@ -96,7 +97,7 @@ public final class TransactionCoordinator implements TransactionRunner {
     }
     ShardCalls observed =
         (shard, command, deadline) ->
-            unreachable.observe(shard, shards.call(shard, command, deadline));
+            unreachable.observe(shard, shards.call(shard, command, deadline, stages));
     long deadline = callDeadline(deadlineNanos);
     return unreachable
         .awaitReachable(plan, deadline)
@@ -115,20 +116,18 @@ public final class TransactionCoordinator implements TransactionRunner {
   @Override
   public CompletionStage<WriteOutcome> read(Plan plan, ShardReplica primary, long deadlineNanos) {
     leaders.requireLeading(plan.primary());
-    Execution execution = new Execution(plan, primary, deadlineNanos);
-    return new OptimisticRead(plan, limitingRows(), callDeadline(deadlineNanos))
+    Execution execution = new Execution(plan, primary, deadlineNanos, Stages.NONE);
+    return new OptimisticRead(plan, limitingRows(Stages.NONE), callDeadline(deadlineNanos))
         .run()
         .thenCompose(execution::retryIfContended)
         .thenApply(this::countOutcome);
   }
 
   /** Returns calls that fail as soon as their rows together exceed the limit of a response. */
-  private ShardCalls limitingRows() {
+  private ShardCalls limitingRows(Stages stages) {
     AtomicLong bytes = new AtomicLong();
     return (shard, command, deadline) ->
-        shards
-            .call(shard, command, deadline)
-            .thenApply(
+        shards.call(shard, command, deadline, stages).thenApply(
                 reply -> {
                   reply
                       .getPartsList()
@@ -157,12 +156,15 @@ public final class TransactionCoordinator implements TransactionRunner {
     private final Plan plan;
     private final ShardReplica primary;
     private final long deadlineNanos;
-    private final ShardCalls participants = limitingRows();
+    private final Stages stages;
+    private final ShardCalls participants;
     private LogPosition decidedAt = LogPosition.NOTHING;
     private boolean hasWaited;
     private Order retryOrder = Order.BY_ID;
 
-    Execution(Plan plan, ShardReplica primary, long deadlineNanos) {
+    Execution(Plan plan, ShardReplica primary, long deadlineNanos, Stages stages) {
+ this.stages = stages;
+ this.participants = limitingRows(stages);
       this.plan = plan;
       this.primary = primary;
       this.deadlineNanos = deadlineNanos;
@@ -171,7 +173,7 @@ public final class TransactionCoordinator implements TransactionRunner {
     CompletionStage<WriteOutcome> acrossShards() {
       long reservation = plan.identity().getReservation();
       waits.reservations().committing(locks(), reservation);
-      return new EarlyValidation(shards, waits)
+      return new EarlyValidation(shards.timed(stages), waits.timed(stages))
           .failure(plan, primary.rows(), callDeadline(deadlineNanos))
           .thenCompose(
               failed ->
@@ -255,8 +257,7 @@ public final class TransactionCoordinator implements TransactionRunner {
     CompletionStage<WriteOutcome> decide(Command command) {
       Command.Builder sent = command.toBuilder();
       sent.getTransactionBuilder().addAllForget(resolver.takeForgettable(plan.primary()));
-      return waits
-          .write(primary.log(), locks(), sent.build(), deadlineNanos)
+      return waits.timed(stages).write(primary.log(), locks(), sent.build(), deadlineNanos)
           .thenApply(
               written -> {
                 decidedAt = written.position();

@@ -165,6 +165,27 @@ public record Claim(Map<Key, Mode> keys, List<Range> ranges) {
     return rangesConflictWith(other) || other.rangesConflictWith(this);
   }
 
+  /** Returns a key on which two claims conflict, or null if there is none or only a range. */
+  public @Nullable Key contendedKey(Claim other) {
+    Key own = keyConflictingWith(other);
+    return own != null ? own : other.keyConflictingWith(this);
+  }
+
+  private @Nullable Key keyConflictingWith(Claim other) {
+    for (var needed : keys.entrySet()) {
+      Mode held = other.keys.get(needed.getKey());
+      if (held != null && held.conflictsWith(needed.getValue())) {
+        return needed.getKey();
+      }
+      for (Range range : other.ranges) {
+        if (range.mode.conflictsWith(needed.getValue()) && range.contains(needed.getKey())) {
+          return needed.getKey();
+        }
+      }
+    }
+    return null;
+  }
+
   /** Returns true if one of this claim's ranges conflicts with any part of the other claim. */
   boolean rangesConflictWith(Claim other) {
     for (Range range : ranges) {

@@ -12,6 +12,8 @@ import io.capstan.server.core.quorum.QuorumRule;
 import io.capstan.server.core.quorum.QuorumWrite;
 import io.capstan.server.core.quorum.SessionFloor;
 import io.capstan.server.eventual.merkle.Leaf;
+import io.capstan.server.observability.stages.Stages;
+import io.capstan.server.observability.stages.Wait;
 import io.capstan.server.observability.tracing.Span;
 import java.time.Duration;
 import java.util.Collection;
@@ -41,7 +43,7 @@ public final class QuorumOperations implements SliceQuorums, AutoCloseable {
   private final HintKeeper hints;
   private final Ticker ticker;
   private final RoundTrips roundTrips;
-  private final ReplicaTimes times;
+  private final Stages stages;
   private final HedgeDelay hedgeDelay;
   private final HedgeDelay pageHedgeDelay;
   private final IntPredicate hasRegisters;
@@ -73,7 +75,7 @@ public final class QuorumOperations implements SliceQuorums, AutoCloseable {
     this.hints = hints;
     this.ticker = ticker;
     this.roundTrips = roundTrips;
-    this.times = new ReplicaTimes(ticker);
+    this.stages = Stages.NONE;
     this.hedgeDelay = HedgeDelay.ofPointReads(hedgeAfter, ticker.nanos());
     this.pageHedgeDelay = HedgeDelay.ofPages(hedgeAfter, ticker.nanos());
     this.runs = new InFlightRuns(ticker, timers);
@@ -109,13 +111,17 @@ public final class QuorumOperations implements SliceQuorums, AutoCloseable {
 
   private QuorumOperations(
       QuorumOperations all, Access access, LongPredicate memory, HedgeDelay hedgeDelay) {
+    this(all, access, memory, hedgeDelay, all.stages);
+  }
+
+  private QuorumOperations(QuorumOperations all, Access access, LongPredicate memory, HedgeDelay hedgeDelay, Stages stages) {
     this.replicas = all.replicas;
     this.access = access;
     this.memory = memory;
     this.hints = all.hints;
     this.ticker = all.ticker;
     this.roundTrips = all.roundTrips;
-    this.times = all.times;
+    this.stages = stages;
     this.hedgeDelay = hedgeDelay;
     this.pageHedgeDelay = all.pageHedgeDelay;
     this.hasRegisters = all.hasRegisters;
@@ -130,6 +136,11 @@ public final class QuorumOperations implements SliceQuorums, AutoCloseable {
         ? new QuorumOperations(
             this, (node, replica) -> TracedReplica.forCoordinator(replica, node, request))
         : this;
+  }
+
+  @Override
+  public SliceQuorums timed(Stages request) {
+    return request.isOn() ? new QuorumOperations(this, access, memory, hedgeDelay, request) : this;
   }
 
   @Override
@@ -363,18 +374,16 @@ public final class QuorumOperations implements SliceQuorums, AutoCloseable {
     return ticker.nanos();
   }
 
-  /** Records a node's response time, given the {@link #now} at which the request was sent. */
-  void answered(String node, long askedNanos) {
-    times.note(node, askedNanos);
+  /** Begins the request's wait for a replica to store rows. */
+  Stages.Interval awaitStore(String node) {
+ return stages.begin(isLocal(node) ? Wait.LOG_SYNC : new Wait.Peer(node));
   }
 
   public Confirmations confirmations() {
     return confirmations;
   }
 
-  public ReplicaTimes times() {
-    return times;
-  }
+  
 
   boolean sharesResponses() {
     return access.sharesResponses();
@@ -405,11 +414,13 @@ public final class QuorumOperations implements SliceQuorums, AutoCloseable {
       }
       if (replica.isReachable()) {
         long sentNanos = ticker.nanos();
+ Stages.Interval asked = stages.begin(replica.isLocal() ? Wait.READ : new Wait.Peer(node), sentNanos);
         return call.apply(replica)
             .whenComplete(
                 (answer, failure) -> {
-                  times.note(node, sentNanos);
-                  hedgeDelay.answered(node, sentNanos, now());
+                  long now = now();
+ asked.endAt(now);
+ hedgeDelay.answered(node, sentNanos, now);
                 });
       }
       throw CapstanException.of(Failure.UNAVAILABLE, node + " cannot be reached");

@@ -5,6 +5,7 @@ import io.capstan.error.Failure;
 import io.capstan.server.core.Row;
 import io.capstan.server.core.quorum.QuorumRule;
 import io.capstan.server.core.quorum.SessionFloor;
+import io.capstan.server.observability.stages.Stages;
 import io.capstan.server.observability.tracing.Span;
 import java.util.Collection;
 import java.util.List;
@@ -77,6 +78,11 @@ public interface SliceQuorums {
 
   /** Returns a view whose calls to replicas are traced as children of the request's span. */
   default SliceQuorums under(Span request) {
+    return this;
+  }
+
+  /** Returns a view that records its calls to replicas as the waits of one request. */
+  default SliceQuorums timed(Stages stages) {
     return this;
   }
 

@@ -5,6 +5,7 @@ import io.capstan.error.Failure;
 import io.capstan.runtime.Futures;
 import io.capstan.server.core.quorum.QuorumWrite;
 import io.capstan.server.core.quorum.WriteEffect;
+import io.capstan.server.observability.stages.Stages;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
@@ -126,7 +127,7 @@ class WriteRun extends QuorumRun<WriteEffect> {
   }
 
   private void send(String node) {
-    long sentNanos = owner.now();
+    Stages.Interval storing = owner.awaitStore(node);
     CompletionStage<List<Stored>> sent;
     try {
       sent = replica(node).storeAll(rows);
@@ -136,7 +137,7 @@ class WriteRun extends QuorumRun<WriteEffect> {
     Futures.onCompletion(
         sent,
         (results, failure) -> {
-          owner.answered(node, sentNanos);
+          storing.end();
           step(() -> failure == null ? stored(node, results) : notingHints(write.lost(node)));
         });
   }

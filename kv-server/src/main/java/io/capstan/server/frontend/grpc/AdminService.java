@@ -20,6 +20,7 @@ import io.capstan.server.metadata.MetadataGroup;
 import io.capstan.server.security.Access;
 import io.capstan.server.security.Caller;
 import io.capstan.server.security.Need;
+import io.capstan.server.security.SlowRequestVisibility;
 import io.capstan.server.security.UserAccounts;
 import io.capstan.v1.AdjustedShards;
 import io.capstan.v1.AdminGrpc;
@@ -162,6 +163,7 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
   @Override
   public void getNodeStatus(
       GetNodeStatusRequest request, StreamObserver<GetNodeStatusResponse> answer) {
+ Caller caller = Caller.current();
     onWorker(
         unlessNode(
             request.getHotKeys()
@@ -169,17 +171,17 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
                 : request.getSettings() ? Need.of(Role.ROLE_ADMIN, "") : Need.KNOWN),
         () ->
             request.getAwaitReady()
-                ? local.awaitReady().thenComposeAsync(done -> status(request), workers)
-                : status(request),
+                ? local.awaitReady().thenComposeAsync(done -> status(request, caller), workers)
+                : status(request, caller),
         answer);
   }
 
-  private CompletionStage<GetNodeStatusResponse> status(GetNodeStatusRequest request) {
+  private CompletionStage<GetNodeStatusResponse> status(GetNodeStatusRequest request, Caller caller) {
     CompletionStage<GetNodeStatusResponse> status =
         request.getProbe()
             ? local.probe(request, workers)
             : CompletableFuture.completedFuture(local.status(request));
-    return status.thenCompose(known -> local.withSizes(request, known));
+    return status.thenCompose(known -> local.withSizes(request, known)).thenApply(all -> SlowRequestVisibility.forCaller(all, caller, access));
   }
 
   @Override

@@ -10,6 +10,7 @@ import io.capstan.server.core.Row;
 import io.capstan.server.core.ShardTime;
 import io.capstan.server.core.transaction.Claim;
 import io.capstan.server.core.transaction.ClaimIndex;
+import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -72,6 +73,17 @@ public final class LockQueue {
 
   public synchronized boolean blocks(Claim claim) {
     return !intents.conflicts(claim).isEmpty();
+  }
+
+  /** An intent that blocks a claim, and a key that both need. */
+  public record Holder(Intent intent, Claim.@Nullable Key key) {}
+
+  /** Returns the oldest intent that conflicts with a claim, or null if none does. */
+  public synchronized @Nullable Holder holder(Claim claim) {
+    return intents.conflicts(claim).stream()
+        .min(Comparator.comparingLong(held -> held.intent.getIndex()))
+        .map(held -> new Holder(held.intent, claim.contendedKey(held.claim)))
+        .orElse(null);
   }
 
   /** Returns a future for the resolution of the conflicting intents at or below a log index. */
@@ -317,6 +329,10 @@ public final class LockQueue {
 
     public LockQueue queue() {
       return LockQueue.this;
+    }
+
+    public Claim claim() {
+      return claim;
     }
 
     public boolean hasWaited() {

@@ -64,6 +64,7 @@ final class EntrySubmitter {
     LogEntryProto entry = entry(position, data);
     CompletionStage<Object> result = machine.submissions().add(position, data.length);
     machine.appenders().ifPresent(all -> all.submitted(data.length));
+    machine.progress().appended(position.index());
     try {
       // Ratis reports a failed write to the state machine, which stops the replica.
       Futures.ignoreFailure(division.getRaftLog().appendEntry(entry));

@@ -3,6 +3,7 @@ package io.capstan.server.strong.raft;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.server.log.LogPosition;
+import io.capstan.server.observability.stages.Wait;
 import io.capstan.server.strong.log.EntryLog;
 import io.capstan.server.strong.scheduling.QueueLimit;
 import java.util.concurrent.CompletionStage;
@@ -80,6 +81,11 @@ public interface GroupReplica extends EntryLog {
   @Nullable CapstanException catchUpError();
 
   Readers readers();
+
+  /** Returns the explanation of the time that writes have waited for this replica's log. */
+  default Wait progress() {
+    return Wait.QUEUE;
+  }
 
   /** Returns the replica's status for operators. Reads the log size from disk. */
   GroupStatus status();

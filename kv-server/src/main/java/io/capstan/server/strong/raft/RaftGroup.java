@@ -4,6 +4,7 @@ import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.runtime.Threads;
 import io.capstan.server.log.LogPosition;
+import io.capstan.server.observability.stages.Wait;
 import io.capstan.server.scheduling.DiskStalls;
 import io.capstan.server.strong.log.LogSize;
 import io.capstan.server.strong.raft.appender.GroupAppenders;
@@ -168,6 +169,11 @@ public final class RaftGroup implements GroupReplica {
   @Override
   public Readers readers() {
     return readers;
+  }
+
+  @Override
+  public Wait progress() {
+    return machine.progress();
   }
 
   /** Returns the log appenders, or empty if this replica has never led. */

@@ -9,6 +9,7 @@ import io.capstan.server.log.Admission;
 import io.capstan.server.log.LogApplier;
 import io.capstan.server.log.LogPosition;
 import io.capstan.server.strong.log.LogDisk;
+import io.capstan.server.strong.log.LogProgress;
 import io.capstan.server.strong.log.ReplicaEvents;
 import io.capstan.server.strong.log.ReplicaRuntime;
 import io.capstan.server.strong.raft.appender.GroupAppenders;
@@ -78,6 +79,7 @@ public final class RatisStateMachine extends BaseStateMachine {
   private final Truncations truncations = new Truncations();
   private final TermGate termGate = new TermGate();
   private final Submissions submissions;
+  private final LogProgress progress;
   private final DurableRows rows;
   private volatile @Nullable GroupAppenders appenders;
   private volatile @Nullable InlineCommit commit;
@@ -111,6 +113,7 @@ public final class RatisStateMachine extends BaseStateMachine {
     this.roundTrips = runtime.roundTrips();
     this.leaderSinceNanos = ticker.nanos();
     this.submissions = new Submissions(lineage);
+    this.progress = new LogProgress(ticker);
     this.rows = new DurableRows(applier);
   }
 
@@ -150,6 +153,10 @@ public final class RatisStateMachine extends BaseStateMachine {
 
   Submissions submissions() {
     return submissions;
+  }
+
+  public LogProgress progress() {
+    return progress;
   }
 
   /** Returns the log appenders, or empty if this replica has never led. */
@@ -328,6 +335,7 @@ public final class RatisStateMachine extends BaseStateMachine {
     if (onLogWriter() && failure == null) {
       syncs().synced(syncingIndex);
       truncations.afterSync(syncingIndex);
+      progress.synced(syncingIndex);
       if (timingSync) { // Ratis also syncs when it closes a segment, without calling flush
         timingSync = false;
         events.logSynced(Ticker.system().nanos() - syncStartNanos);
@@ -432,6 +440,7 @@ public final class RatisStateMachine extends BaseStateMachine {
 
   private void markApplied(LogPosition position) {
     updateLastAppliedTermIndex(position.term(), position.index());
+    progress.applied(position.index());
     GroupAppenders replication = appenders;
     if (replication != null) {
       replication.entryApplied();
@@ -452,6 +461,7 @@ public final class RatisStateMachine extends BaseStateMachine {
 
   @Override
   public void notifyNotLeader(Collection<TransactionContext> pending) {
+    progress.steppedDown();
     submissions.abandon("stepped down");
   }
 

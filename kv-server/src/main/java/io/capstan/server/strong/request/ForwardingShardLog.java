@@ -2,6 +2,7 @@ package io.capstan.server.strong.request;
 
 import io.capstan.error.CapstanException;
 import io.capstan.log.v1.Command;
+import io.capstan.server.observability.stages.Wait;
 import io.capstan.v1.Level;
 import java.util.concurrent.CompletionStage;
 
@@ -57,5 +58,15 @@ public abstract class ForwardingShardLog implements ShardLog {
   @Override
   public long appliedIndex() {
     return own.appliedIndex();
+  }
+
+  @Override
+  public Wait writeWait() {
+    return own.writeWait();
+  }
+
+  @Override
+  public Wait readWait() {
+    return own.readWait();
   }
 }

@@ -53,6 +53,7 @@ public final class LeaderReads {
   private final ReplicaRuntime runtime;
 
   private final RoundQueue<Read> rounds;
+  private final ReadWaits waits;
 
   private volatile Set<String> preferred = Set.of();
   private volatile long choicePeriod;
@@ -71,6 +72,11 @@ public final class LeaderReads {
     this.settings = settings;
     this.runtime = runtime;
     this.rounds = new RoundQueue<>(settings, runtime, group::roundTripNanos, this::begin);
+    this.waits = new ReadWaits(group, settings.readMode() == ReadMode.BARRIER, runtime.ticker());
+  }
+
+  ReadWaits waits() {
+    return waits;
   }
 
   /**
@@ -124,7 +130,11 @@ public final class LeaderReads {
       runtime.replies().execute(() -> refuse(reads, CapstanException.from(failure)));
       return;
     }
-    round.confirmed().thenAccept(confirmed -> finishSoon(round, reads, confirmed));
+    waits.roundBegan();
+    round.confirmed().thenAccept(confirmed -> {
+      waits.roundEnded(round.awaited());
+      finishSoon(round, reads, confirmed);
+    });
   }
 
   /** Finishes in a new task, because a single-voter round completes at once and would recurse. */

@@ -11,6 +11,8 @@ import io.capstan.runtime.Ticker;
 import io.capstan.runtime.Timers;
 import io.capstan.server.core.transaction.Claim;
 import io.capstan.server.core.transaction.Steps;
+import io.capstan.server.observability.stages.Stages;
+import io.capstan.server.observability.stages.Wait;
 import io.capstan.server.strong.apply.LockQueue;
 import java.time.Duration;
 import java.util.Optional;
@@ -46,7 +48,9 @@ public final class LockWaits {
   private final Executor workers;
   private final RoundTrips roundTrips;
   private final Reservations reservations;
-  private final LongAdder waits = new LongAdder();
+  private final LongAdder waits;
+  private final LockHolders holders;
+  private final Stages stages;
 
   /** Creates an instance whose requests resume on {@code workers}. */
   public LockWaits(Ticker ticker, Timers timers, Executor workers) {
@@ -55,11 +59,39 @@ public final class LockWaits {
 
   /** Creates an instance whose waits and leases grow with the distance between nodes. */
   public LockWaits(Ticker ticker, Timers timers, Executor workers, RoundTrips roundTrips) {
+    this(ticker, timers, workers, roundTrips, LockHolders.WITHOUT_DETAILS);
+  }
+
+  /** Creates an instance that also tells slow requests which node a lock's holder runs on. */
+  public LockWaits(Ticker ticker, Timers timers, Executor workers, RoundTrips roundTrips, LockHolders holders) {
+    this.waits = new LongAdder();
+    this.holders = holders;
+    this.stages = Stages.NONE;
     this.roundTrips = roundTrips;
     this.ticker = ticker;
     this.timers = timers;
     this.workers = workers;
     this.reservations = new Reservations(ticker, timers, roundTrips);
+  }
+
+  private LockWaits(LockWaits all, Stages stages) {
+    this.waits = all.waits;
+    this.holders = all.holders;
+    this.stages = stages;
+    this.roundTrips = all.roundTrips;
+    this.ticker = all.ticker;
+    this.timers = all.timers;
+    this.workers = all.workers;
+    this.reservations = all.reservations;
+  }
+
+  /** Returns a view that records one request's waits for locks and for the log. */
+  public LockWaits timed(Stages request) {
+    return request.isOn() ? new LockWaits(this, request) : this;
+  }
+
+  Stages stages() {
+    return stages;
   }
 
   /** Returns the number of times that a request has had to wait. */
@@ -75,13 +107,14 @@ public final class LockWaits {
         || reservations.obstacle(locks, command) != null) {
       return new QueuedWrite(this, log, locks, command, () -> false, deadlineNanos).run();
     }
-    return log.write(command, deadlineNanos)
-        .thenCompose(
-            written ->
-                written.outcome().getConflict()
+    Stages.Interval inLog = stages.begin(log.writeWait());
+    return log.write(command, deadlineNanos).thenCompose(written -> {
+      inLog.end();
+      return written.outcome().getConflict()
                     ? new QueuedWrite(this, log, locks, command, () -> false, deadlineNanos).run()
-                    : CompletableFuture.completedFuture(written));
-  }
+                    : CompletableFuture.completedFuture(written);
+});
+}
 
   /** Returns true if a command without a reservation would have to wait for one of its keys. */
   public boolean mustWait(LockQueue locks, Command command) {
@@ -157,7 +190,8 @@ public final class LockWaits {
   public CompletionStage<Reservations.Grant> reserve(
       LockQueue locks, Command command, long deadlineNanos) {
     long timeout = Math.min(WAIT_NANOS_MAX, (deadlineNanos - ticker.nanos()) / 3);
-    return reservations.reserve(locks, command, Duration.ofNanos(Math.max(0, timeout)));
+    CompletableFuture<Reservations.Grant> grant = reservations.reserve(locks, command, Duration.ofNanos(Math.max(0, timeout)));
+    return grant.isDone() || !stages.isOn() ? grant : stages.during(reservations.holder(locks, command), grant);
   }
 
   /** Waits, for a limited time, until the conflicting writes that have arrived are applied. */
@@ -167,7 +201,7 @@ public final class LockWaits {
     return whenAllowed(
             ticket,
             waitUntil(deadlineNanos),
-            () -> log.tick(deadlineNanos, keyspace),
+            () -> stages.during(log.writeWait(), log.tick(deadlineNanos, keyspace)),
             point -> false)
         .handleAsync(
             (point, failure) -> {
@@ -181,7 +215,7 @@ public final class LockWaits {
   public CompletionStage<Boolean> awaitDecided(LockQueue locks, Claim claim, long deadlineNanos) {
     return locks.count() == 0
         ? CompletableFuture.completedFuture(true)
-        : await(locks.decided(claim), waitUntil(deadlineNanos));
+        : await(locks.decided(claim), waitUntil(deadlineNanos), intents(locks, claim));
   }
 
   /**
@@ -208,7 +242,7 @@ public final class LockWaits {
   /** Waits for the conflicting intents at or below a log index, or fails with UNAVAILABLE. */
   public CompletionStage<?> awaitResolved(
       LockQueue locks, Claim claim, long index, long deadlineNanos) {
-    return await(locks, locks.resolved(claim, index), waitUntil(deadlineNanos))
+    return await(locks, claim, locks.resolved(claim, index), waitUntil(deadlineNanos))
         .thenAccept(
             passed -> {
               if (!passed) {
@@ -228,7 +262,7 @@ public final class LockWaits {
       Predicate<T> repeatable) {
     CompletableFuture<?> obstacle = ticket.obstacle();
     if (obstacle != null) {
-      return await(ticket.queue(), obstacle, untilNanos)
+      return await(ticket.queue(), ticket.claim(), obstacle, untilNanos)
           .thenCompose(
               passed ->
                   passed
@@ -245,23 +279,29 @@ public final class LockWaits {
   }
 
   private CompletionStage<Boolean> await(
-      LockQueue locks, CompletableFuture<?> event, long untilNanos) {
+      LockQueue locks, Claim claim, CompletableFuture<?> event, long untilNanos) {
     if (!event.isDone()) {
       locks.flush();
     }
-    return await(event, untilNanos);
+    return await(event, untilNanos, intents(locks, claim));
+  }
+
+  private Supplier<Wait> intents(LockQueue locks, Claim claim) {
+    return () -> holders.ofIntents(locks, claim, ticker.nanos());
   }
 
   /** Waits for an event, and returns false if it fails or is late. */
-  CompletionStage<Boolean> await(CompletableFuture<?> event, long untilNanos) {
+  CompletionStage<Boolean> await(CompletableFuture<?> event, long untilNanos, Supplier<Wait> holder) {
     long left = untilNanos - ticker.nanos();
     if (event.isDone() || left <= 0) {
       return CompletableFuture.completedFuture(event.isDone() && !event.isCompletedExceptionally());
     }
     waits.increment();
-    return timers
-        .failAfter(Duration.ofNanos(left), event)
-        .handleAsync((done, failure) -> failure == null, this::resume);
+    Stages.Interval locked = stages.begin(stages.isOn() ? holder.get() : Wait.QUEUE);
+    return timers.failAfter(Duration.ofNanos(left), event).handleAsync((done, failure) -> {
+      locked.end();
+      return failure == null;
+    }, this::resume);
   }
 
   /**

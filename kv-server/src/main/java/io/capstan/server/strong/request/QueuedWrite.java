@@ -79,7 +79,7 @@ final class QueuedWrite {
     }
     return mayWait()
         ? waits
-            .await(holder, untilNanos)
+            .await(holder, untilNanos, () -> waits.reservations().holder(locks, command))
             .thenCompose(ended -> ended ? afterReservations(untilNanos) : enqueue())
         : CompletableFuture.completedFuture(LOCKED);
   }
@@ -130,8 +130,7 @@ final class QueuedWrite {
     boolean yields = ticket.hasWaited() && Threads.mayBlock() && isStale.getAsBoolean();
     CompletionStage<CommandResult> written = log.write(LockWaits.logged(command), deadlineNanos);
     if (yields) {
-      ticket.close();
-    }
-    return written;
+      ticket.close(); }
+ return waits.stages().during(log.writeWait(), written);
   }
 }

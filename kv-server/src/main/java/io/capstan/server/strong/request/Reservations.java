@@ -9,6 +9,7 @@ import io.capstan.runtime.Ticker;
 import io.capstan.runtime.Timers;
 import io.capstan.server.core.transaction.Claim;
 import io.capstan.server.core.transaction.ReservationQueue;
+import io.capstan.server.observability.stages.Wait;
 import io.capstan.server.strong.apply.LockQueue;
 import java.time.Duration;
 import java.util.HashMap;
@@ -74,16 +75,19 @@ public final class Reservations {
   private static final class Reservation {
     final Id id;
     final TransactionCommand.Reserve terms;
+    final Claim claim;
     final long bytes;
     final CompletableFuture<Grant> grant = new CompletableFuture<>();
     final CompletableFuture<Boolean> ended = new CompletableFuture<>();
     Timers.Timer timer = () -> {};
     long grantedNanos;
+    long endedNanos;
     boolean held;
     boolean committing;
 
-    Reservation(Id id, TransactionCommand request) {
-      this.id = id;
+    Reservation(Id id, TransactionCommand request, Claim claim) {
+ this.id = id;
+ this.claim = claim;
       this.terms = request.getReserve();
       this.bytes =
           REQUEST_BYTES + (long) STEP_BYTES * request.getStepsCount() + request.getSerializedSize();
@@ -125,12 +129,12 @@ public final class Reservations {
     if (original != null) {
       return original.grant;
     }
-    Reservation added = new Reservation(id, command.getTransaction());
+    Reservation added = new Reservation(id, command.getTransaction(), Claim.of(command));
     admit(added);
     long age = TimeUnit.MILLISECONDS.toNanos(Integer.toUnsignedLong(added.terms.getAgeMillis()));
     if (queues
         .computeIfAbsent(shard, unused -> new ReservationQueue<>())
-        .add(added, Claim.of(command), ticker.nanos(), age)) {
+        .add(added, added.claim, ticker.nanos(), age)) {
       startLease(added);
       added.grant.complete(Grant.AT_ONCE);
     } else {
@@ -196,6 +200,28 @@ public final class Reservations {
     }
   }
 
+  /** Returns the wait, which begins now, for the reservations that conflict with a command. */
+  synchronized Wait holder(LockQueue shard, Command command) {
+    Claim claim = Claim.of(command);
+    ReservationQueue<Reservation> queue = queues.get(shard);
+    for (Reservation holder : queue == null ? List.<Reservation>of() : queue.holders(claim)) {
+      if (holder.id.number != command.getReservation()) {
+        return LockHolders.wait(
+            claim.contendedKey(holder.claim), endNanos -> describe(holder, endNanos));
+      }
+    }
+    return LockHolders.ofQueue(claim);
+  }
+
+  private synchronized String describe(Reservation holder, long endNanos) {
+    long until = holder.equals(byId.get(holder.id)) ? endNanos : holder.endedNanos;
+    long heldNanos = until - holder.grantedNanos;
+    return "locking read "
+        + LockHolders.id(holder.id.number)
+        + LockHolders.held(heldNanos)
+        + (endNanos - until > heldNanos ? ", and others" : "");
+  }
+
   private synchronized @Nullable Reservation find(LockQueue shard, long id) {
     return byId.get(new Id(shard, id));
   }
@@ -248,8 +274,8 @@ public final class Reservations {
   private synchronized List<Reservation> remove(Reservation reservation) {
     byId.remove(reservation.id);
     reservation.timer.cancel();
-    if (reservation.held && reservation.committing) {
-      meanTurnNanos += (ticker.nanos() - reservation.grantedNanos - meanTurnNanos) / 8;
+ reservation.endedNanos = ticker.nanos();
+ if (reservation.held && reservation.committing) { meanTurnNanos += (reservation.endedNanos - reservation.grantedNanos - meanTurnNanos) / 8;
     }
     bytes -= reservation.bytes;
     waiting -= reservation.held ? 0 : 1;

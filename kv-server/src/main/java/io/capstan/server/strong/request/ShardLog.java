@@ -3,6 +3,7 @@ package io.capstan.server.strong.request;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.log.v1.Command;
+import io.capstan.server.observability.stages.Wait;
 import io.capstan.server.strong.raft.RaftGroup;
 import io.capstan.server.strong.scheduling.QueueLimit;
 import io.capstan.v1.Level;
@@ -84,5 +85,15 @@ public interface ShardLog {
    */
   default long appliedIndex() {
     return 0;
+  }
+
+  /** Returns the explanation of the time that a {@link #write} or {@link #tick} has taken. */
+  default Wait writeWait() {
+    return Wait.QUEUE;
+  }
+
+  /** Returns the explanation of the time that a read point has taken. */
+  default Wait readWait() {
+    return Wait.QUEUE;
   }
 }

@@ -3,6 +3,7 @@ package io.capstan.server.strong.request;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.log.v1.Command;
+import io.capstan.server.observability.stages.Wait;
 import io.capstan.server.strong.log.ReplicaRuntime;
 import io.capstan.server.strong.log.ShardSettings;
 import io.capstan.server.strong.raft.GroupReplica;
@@ -240,6 +241,16 @@ public final class StrongShard implements ShardLog, AutoCloseable {
   @Override
   public long appliedIndex() {
     return group.applied().index();
+  }
+
+  @Override
+  public Wait writeWait() {
+    return group.progress();
+  }
+
+  @Override
+  public Wait readWait() {
+    return reads.waits();
   }
 
   /** Returns the replica's status for operators. Reads the log size from disk. */

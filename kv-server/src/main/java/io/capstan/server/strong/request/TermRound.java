@@ -36,6 +36,7 @@ final class TermRound {
   private final Object lock = new Object();
   // Guarded by lock. Votes are no longer counted once the round is decided.
   private final Set<String> counted = new HashSet<>();
+  private final List<String> awaited = new ArrayList<>();
   private List<String> uncontacted = List.of();
   private int outstanding;
   private boolean decided;
@@ -77,6 +78,16 @@ final class TermRound {
     return List.copyOf(nodes);
   }
 
+  /** Names the nodes whose responses were outstanding until the round was decided. */
+  String awaited() {
+    List<String> nodes = new ArrayList<>();
+    synchronized (lock) {
+      awaited.forEach(peerId -> nodes.add(RaftPeerSpec.nodeIdOf(peerId)));
+    }
+    Collections.sort(nodes);
+    return String.join(", ", nodes);
+  }
+
   /** Returns the peers that confirmed the term. Call this only after the round has completed. */
   Set<String> agreeing() {
     return Collections.unmodifiableSet(counted);
@@ -104,6 +115,7 @@ final class TermRound {
     synchronized (lock) {
       outstanding = first.size() + later.size() + 1;
       uncontacted = later;
+      awaited.addAll(first);
     }
     if (!later.isEmpty()) {
       slow.setNoLaterThan(nowNanos + Math.min(PREFERRED_WAIT_NANOS, timeoutNanos / 2));
@@ -117,6 +129,7 @@ final class TermRound {
     List<String> others;
     synchronized (lock) {
       others = decided ? List.of() : uncontacted;
+      awaited.addAll(others);
       uncontacted = List.of();
     }
     others.forEach(this::contact);
@@ -151,6 +164,9 @@ final class TermRound {
         counted.add(peerId);
       }
       if (outstanding > 0 && !votes.confirmedBy(counted)) {
+        if (agrees) {
+          awaited.remove(peerId);
+        }
         return;
       }
       decided = true;

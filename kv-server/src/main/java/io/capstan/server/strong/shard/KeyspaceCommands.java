@@ -5,6 +5,7 @@ import io.capstan.log.v1.WriteOutcome;
 import io.capstan.runtime.Timers;
 import io.capstan.server.metadata.ClusterState;
 import io.capstan.server.metadata.MembershipView;
+import io.capstan.server.observability.stages.Stages;
 import java.time.Duration;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
@@ -20,16 +21,21 @@ public record KeyspaceCommands(
 
   @Override
   public CompletionStage<WriteOutcome> call(int shard, Command command, long deadlineNanos) {
+    return call(shard, command, deadlineNanos, Stages.NONE);
+  }
+
+  @Override
+  public CompletionStage<WriteOutcome> call(int shard, Command command, long deadlineNanos, Stages stages) {
     ClusterState state = view.get();
     if (!isAhead(command, state)) {
-      return local.call(shard, command, deadlineNanos);
+      return local.call(shard, command, deadlineNanos, stages);
     }
     return timers
         .failAfter(
             view.plusRoundTrips(FETCH_WAIT, 1),
             view.fetched(state.epoch() + 1).toCompletableFuture())
         .exceptionally(late -> state)
-        .thenComposeAsync(fetched -> local.call(shard, command, deadlineNanos), workers);
+        .thenComposeAsync(fetched -> local.call(shard, command, deadlineNanos, stages), workers);
   }
 
   private static boolean isAhead(Command command, ClusterState state) {

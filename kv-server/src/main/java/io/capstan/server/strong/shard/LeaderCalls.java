@@ -17,6 +17,7 @@ import io.capstan.server.core.Attempts;
 import io.capstan.server.core.Attempts.Decision;
 import io.capstan.server.core.Attempts.Policy;
 import io.capstan.server.metadata.ClusterState;
+import io.capstan.server.observability.stages.Stages;
 import io.capstan.server.strong.log.ReplicaRuntime;
 import io.capstan.server.strong.scheduling.SharedTimeouts.Alarm;
 import io.capstan.server.transport.ReplicaPeers;
@@ -56,6 +57,9 @@ public final class LeaderCalls implements ShardCalls {
   private static final int SEARCH_ATTEMPTS_MIN = 3;
 
   private static final ParsedSize COMMAND_SIZE = new ParsedSize(Command.getDescriptor(), 64 << 20);
+
+  /** The duration from which a command's stages are reported to the node that sent it. */
+  private static final long REPORTED_NANOS_MIN = TimeUnit.MILLISECONDS.toNanos(1);
 
   private final String self;
   private final Supplier<ClusterState> cluster;
@@ -97,7 +101,12 @@ public final class LeaderCalls implements ShardCalls {
 
   @Override
   public CompletionStage<WriteOutcome> call(int shard, Command command, long deadlineNanos) {
-    Call call = new Call(shard, command, deadlineNanos);
+    return call(shard, command, deadlineNanos, Stages.NONE);
+  }
+
+  @Override
+  public CompletionStage<WriteOutcome> call(int shard, Command command, long deadlineNanos, Stages stages) {
+    Call call = new Call(shard, command, deadlineNanos, stages);
     String node = command.getSnapshot().getNode();
     if (node.isEmpty()) {
       call.attempt(leaders.firstForCommand(shard));
@@ -111,7 +120,7 @@ public final class LeaderCalls implements ShardCalls {
   public CompletionStage<ReplicaAnswer> answer(ReplicaRequest request) {
     ReplicaAnswer.Builder answer = ReplicaAnswer.newBuilder().setId(request.getId());
     return CompletableFuture.completedFuture(request.getShardCommand())
-        .thenCompose(this::execute)
+        .thenCompose(command -> execute(command, answer))
         .handle(
             (outcome, failure) ->
                 (failure == null
@@ -120,7 +129,7 @@ public final class LeaderCalls implements ShardCalls {
                     .build());
   }
 
-  private CompletionStage<WriteOutcome> execute(ShardCommand request) {
+  private CompletionStage<WriteOutcome> execute(ShardCommand request, ReplicaAnswer.Builder answer) {
     ClusterState state = cluster.get();
     if (!state.formed() || !state.supports(Feature.TRANSACTIONS)) {
       throw CapstanException.of(Failure.UNAVAILABLE, "the metadata of node " + self + " is behind");
@@ -129,9 +138,17 @@ public final class LeaderCalls implements ShardCalls {
       throw CapstanException.of(
           Failure.WRONG_CLUSTER, "the call is for another cluster with the same name");
     }
-    long deadline =
-        runtime.ticker().nanos() + TimeUnit.MILLISECONDS.toNanos(request.getTimeoutMillis());
-    return local.call(request.getShard(), command(request.getCommand()), deadline);
+    long start = runtime.ticker().nanos();
+    long deadline = start + TimeUnit.MILLISECONDS.toNanos(request.getTimeoutMillis());
+    Command command = command(request.getCommand());
+    Stages stages = new Stages(runtime.ticker(), start, !command.hasSnapshot());
+    return local.call(request.getShard(), command, deadline, stages).thenApply(outcome -> {
+      long end = runtime.ticker().nanos();
+      if (end - start >= REPORTED_NANOS_MIN) {
+        answer.setStages(RemoteStages.report(stages.breakdown(start, end)));
+      }
+      return outcome;
+    });
   }
 
   /** Returns the time that distance adds to a command: the call, an earlier entry and its own. */
@@ -185,11 +202,13 @@ public final class LeaderCalls implements ShardCalls {
     private final int shard;
     private final Command command;
     private final long deadlineNanos;
+    private final Stages stages;
     private int guesses;
     private int attempts;
 
-    Call(int shard, Command command, long deadlineNanos) {
-      this.shard = shard;
+    Call(int shard, Command command, long deadlineNanos, Stages stages) {
+ this.stages = stages;
+ this.shard = shard;
       this.command = command;
       this.deadlineNanos = deadlineNanos;
     }
@@ -340,7 +359,7 @@ public final class LeaderCalls implements ShardCalls {
 
     private CompletionStage<WriteOutcome> send(String node) {
       if (node.equals(self)) {
-        return local.call(shard, command, deadlineNanos);
+        return local.call(shard, command, deadlineNanos, stages);
       }
       var request =
           ShardCommand.newBuilder()
@@ -348,9 +367,13 @@ public final class LeaderCalls implements ShardCalls {
               .setShard(shard)
               .setCommand(command.toByteString())
               .setTimeoutMillis((int) millisLeft());
-      return peers
-          .replicate(node, ReplicaRequest.newBuilder().setShardCommand(request))
-          .thenApply(answer -> parse(answer.getShardOutcome(), WriteOutcome.parser()));
+      RemoteStages remote = new RemoteStages(node);
+      long sentNanos = runtime.ticker().nanos();
+      return stages.during(remote, peers.replicate(node, ReplicaRequest.newBuilder().setShardCommand(request)))
+          .thenApply(answer -> {
+            remote.answered(answer.getStages(), runtime.ticker().nanos() - sentNanos);
+            return parse(answer.getShardOutcome(), WriteOutcome.parser());
+          });
     }
 
     private long millisLeft() {

@@ -35,7 +35,7 @@ class RequestAccountingTest {
           inFlight,
           new RequestRates(0, Map.of(), () -> 0),
           metrics,
-          new SlowRequests(Duration.ZERO, Map::of),
+          SlowRequests.off(),
           Tracing.OFF,
           () -> 0);
 

@@ -1,12 +1,14 @@
 package io.capstan.server.frontend.rest.call;
 
 import com.google.protobuf.ByteString;
+import io.capstan.protocol.StageText;
 import io.capstan.server.frontend.http.BodyBuffer;
 import io.capstan.server.frontend.http.WebResponse;
 import io.capstan.util.JsonWriter;
 import io.capstan.v1.GetResult;
 import io.capstan.v1.Quorum;
 import io.capstan.v1.Receipt;
+import io.capstan.v1.StageTime;
 import java.time.Instant;
 import java.util.Locale;
 import java.util.Map;
@@ -90,6 +92,13 @@ public final class Json {
         .field("shard", receipt.getShard())
         .field("log_index", receipt.getLogIndex())
         .field("term", receipt.getTerm());
+    if (receipt.getStagesCount() > 0) {
+      json.objects("stages", receipt.getStagesList(), Json::stage);
+    }
+  }
+
+  private static void stage(JsonWriter json, StageTime time) {
+    json.field("stage", StageText.id(time.getStage())).field("micros", time.getMicros()).fieldIf(!time.getWaitedFor().isEmpty(), "waited_for", time.getWaitedFor());
   }
 
   /** Returns a protocol constant's name in lower case without its prefix; empty for UNSPECIFIED. */

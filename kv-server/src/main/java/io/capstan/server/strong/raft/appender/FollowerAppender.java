@@ -4,6 +4,7 @@ import io.capstan.runtime.Futures;
 import io.capstan.server.strong.raft.transport.Priority;
 import io.capstan.server.strong.raft.transport.RaftLoop;
 import io.capstan.server.strong.raft.transport.RaftMethod;
+import io.capstan.server.strong.raft.transport.RaftPeerSpec;
 import io.capstan.server.strong.raft.transport.RaftReply;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -24,7 +25,7 @@ import org.slf4j.LoggerFactory;
 /**
  * The replication of a leader's log to one follower. It has no thread: {@link GroupAppenders} calls
  * {@link #advance} after every event. Confined to the event loop, except for {@link #abandon},
- * {@link #isResponsive} and {@link #canTakeOver}.
+ * {@link #isResponsive}, {@link #canTakeOver}, {@link #isVoter} and {@link #matchIndex}.
  *
  * <p>Entries are retried until they are acknowledged (Ongaro and Ousterhout 2014, section 5.3).
  * After a failure or a rejection, the appender rewinds and starts a new attempt. Replies to earlier
@@ -45,6 +46,7 @@ final class FollowerAppender {
 
   private final FollowerLog log;
   private final FollowerInfo follower;
+  private final String node;
   private final GroupAppenders group;
   private final RaftLoop loop;
   private final AppendWindow window = new AppendWindow();
@@ -81,6 +83,7 @@ final class FollowerAppender {
   FollowerAppender(FollowerLog log, GroupAppenders group) {
     this.log = log;
     this.follower = log.getFollower();
+    this.node = RaftPeerSpec.nodeIdOf(follower.getId().toString());
     this.group = group;
     this.loop = group.links().loop();
     long electionNanos = log.getServer().properties().minRpcTimeout().toLong(TimeUnit.NANOSECONDS);
@@ -90,6 +93,18 @@ final class FollowerAppender {
 
   FollowerLog log() {
     return log;
+  }
+
+  String node() {
+    return node;
+  }
+
+  boolean isVoter() {
+    return log.isRunning() && !log.isNewcomer();
+  }
+
+  long matchIndex() {
+    return follower.getMatchIndex();
   }
 
   /** Returns the last {@link ReplicationLag}. Any thread may call this. */
@@ -309,7 +324,11 @@ final class FollowerAppender {
       heartbeats.readersReported(loop.nanos());
     }
     if (reply.body().getResult() == AppendResult.SUCCESS) {
+      long before = matchIndex();
       log.recordSuccess(reply.body());
+      if (matchIndex() > before) {
+        group.acknowledged(this);
+      }
     } else if (reply.body().getResult() == AppendResult.NOT_LEADER) {
       log.recordTerm(reply.body().getTerm());
     }

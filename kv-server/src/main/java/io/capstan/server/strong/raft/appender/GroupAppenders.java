@@ -1,6 +1,7 @@
 package io.capstan.server.strong.raft.appender;
 
 import io.capstan.runtime.Futures;
+import io.capstan.server.strong.log.LogProgress;
 import io.capstan.server.strong.raft.transport.RaftLinks;
 import io.capstan.server.strong.raft.transport.RaftLoop;
 import io.capstan.server.strong.raft.transport.RaftPeerSpec;
@@ -47,6 +48,7 @@ public final class GroupAppenders {
   private final long spareDelayNanos;
   private final Runnable stepDown;
   private final LongConsumer termListener;
+  private final LogProgress progress;
   private final List<FollowerAppender> appenders = new CopyOnWriteArrayList<>();
   private final AtomicLong submittedBytes = new AtomicLong();
   private final AtomicBoolean queued = new AtomicBoolean();
@@ -73,13 +75,16 @@ public final class GroupAppenders {
       RaftLinks links,
       Duration spareDelay,
       Runnable stepDown,
-      LongConsumer termListener) {
+      LongConsumer termListener,
+ LogProgress progress) {
     this.division = division;
     this.links = links;
     this.loop = links.loop();
     this.spareDelayNanos = spareDelay.toNanos();
     this.stepDown = stepDown;
     this.termListener = termListener;
+    this.progress = progress;
+    progress.setFollowers(this::lacking);
   }
 
   /** Creates an appender, which Ratis starts and stops. */
@@ -166,6 +171,38 @@ public final class GroupAppenders {
 
   public RaftLinks links() {
     return links;
+  }
+
+  /** Reports the last entry that a majority has, after a follower has acknowledged more. */
+  void acknowledged(FollowerAppender follower) {
+    long majority = -1;
+    for (FollowerAppender candidate : appenders) {
+      long index = candidate.matchIndex();
+      if (index > majority && isOnMajority(index)) {
+        majority = index;
+      }
+    }
+    progress.replicated(majority, follower.node());
+  }
+
+  private boolean isOnMajority(long index) {
+    int lead = 1;
+    for (FollowerAppender appender : appenders) {
+      if (appender.isVoter()) {
+        lead += appender.matchIndex() >= index ? 1 : -1;
+      }
+    }
+    return lead > 0;
+  }
+
+  private List<String> lacking(long index) {
+    List<String> nodes = new ArrayList<>();
+    for (FollowerAppender appender : appenders) {
+      if (appender.isVoter() && appender.matchIndex() < index) {
+        nodes.add(appender.node());
+      }
+    }
+    return nodes;
   }
 
   void announceTerm(long term) {
