@@ -69,6 +69,7 @@ final class FakeAdmin extends AdminGrpc.AdminImplBase {
   private volatile Duration describedAfter = Duration.ZERO;
   volatile @Nullable List<HeldSnapshot> snapshots;
   volatile @Nullable FakeSettings settings;
+  volatile GetNodeStatusResponse moreStatus = GetNodeStatusResponse.getDefaultInstance();
   volatile Duration statusDelay = Duration.ZERO;
   volatile String shardPolicy = "";
 
@@ -190,7 +191,7 @@ final class FakeAdmin extends AdminGrpc.AdminImplBase {
             .setNodeId(id)
             .setReady(true)
             .addAllStaleness(staleness)
-            .setShardPolicyStatus(shardPolicy);
+            .setShardPolicyStatus(shardPolicy).mergeFrom(moreStatus);
     FakeSettings live = settings;
     if (live != null && request.getSettings()) {
       status.addAllSettings(live.list());

@@ -6,6 +6,7 @@ import io.capstan.session.SessionToken;
 import io.capstan.v1.Conflict;
 import io.capstan.v1.EffectiveSetting;
 import io.capstan.v1.Error;
+import io.capstan.v1.GetNodeStatusResponse;
 import io.capstan.v1.HeldSnapshot;
 import io.capstan.v1.KeyValueGrpc;
 import io.capstan.v1.KeyspaceSpace;
@@ -169,7 +170,12 @@ public final class FakeNode {
     admin.describeAfter(delay);
   }
 
-  public void reportsStatusAfter(Duration delay) {
+  /** Sets further fields of the node's status. */
+  public void addsToStatus(GetNodeStatusResponse more) {
+ admin.moreStatus = more;
+ }
+
+ public void reportsStatusAfter(Duration delay) {
     admin.statusDelay = delay;
   }
 

@@ -13,6 +13,7 @@ import io.capstan.server.metadata.ClusterState;
 import io.capstan.server.security.Caller.Proof;
 import io.capstan.v1.Grant;
 import io.capstan.v1.Role;
+import io.capstan.v1.SlowRequest;
 import io.capstan.v1.User;
 import java.time.Instant;
 import java.util.ArrayDeque;
@@ -142,6 +143,24 @@ class AccessTest {
 
   private static Caller certificate(String name) {
     return new Caller(name, Proof.CERTIFICATE, ByteString.EMPTY, "");
+  }
+
+  @Test
+  void aUserSeesOnlyTheSlowKeysThatItMayReadAndItsOwnName() {
+    SlowRequest own = slow("shop", "salaries", "orders");
+    SlowRequest readable = slow("payroll", "orders", "salaries");
+    List<SlowRequest> all = List.of(own, readable);
+
+    assertEquals(
+        List.of(own.toBuilder().clearKey().build(), readable.toBuilder().clearUser().build()),
+        SlowRequestVisibility.forCaller(all, access.holder(token, ""), access));
+    assertEquals(0, access.refusals());
+    assertEquals(all, SlowRequestVisibility.forCaller(all, new Caller(Access.ADMIN, Caller.Proof.CERTIFICATE, ByteString.EMPTY, ""), access));
+    assertEquals(SlowRequestVisibility.anonymous(all), SlowRequestVisibility.forCaller(all, new Caller("shop", Caller.Proof.NONE, ByteString.EMPTY, ""), access));
+  }
+
+  private static SlowRequest slow(String user, String... keyspaces) {
+    return SlowRequest.newBuilder().setUser(user).addAllKeyspaces(List.of(keyspaces)).setKey(ByteString.copyFromUtf8("key")).build();
   }
 
   private void setOnlyUser(UserRecord user) {

@@ -13,6 +13,7 @@ import io.capstan.client.shell.admin.replica.RebuildCommand;
 import io.capstan.client.shell.admin.shard.ClockCommand;
 import io.capstan.client.shell.admin.shard.LeadersCommand;
 import io.capstan.client.shell.admin.shard.ShardCommand;
+import io.capstan.client.shell.admin.slow.SlowCommand;
 import java.util.ServiceLoader;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
@@ -31,6 +32,7 @@ import picocli.CommandLine.Command;
       "  kv admin rebuild n2    copies n2's replicas of STRONG shards from other nodes",
       "  kv admin setting       do the nodes' settings differ?",
       "  kv admin shard list    how large and how busy is each STRONG shard?",
+      "  kv admin slow          which requests were slow, and why?",
       "  kv admin usage files   which prefixes take up the keyspace?"
     })
 public final class AdminCommand extends CommandGroup {
@@ -50,6 +52,7 @@ public final class AdminCommand extends CommandGroup {
             .addSubcommand(new ReplicationCommand(terminal))
             .addSubcommand(new SettingCommand(terminal))
             .addSubcommand(ShardCommand.create(terminal))
+            .addSubcommand(new SlowCommand(terminal))
             .addSubcommand(SnapshotCommand.create(terminal))
             .addSubcommand(new UpgradeCommand(terminal))
             .addSubcommand(new UsageCommand(terminal));

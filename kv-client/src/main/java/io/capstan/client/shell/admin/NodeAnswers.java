@@ -53,7 +53,7 @@ public record NodeAnswers<T>(
    * Sends the request to the given nodes, or to all if none is given. Fails with INVALID_ARGUMENT,
    * before sending anything, if one is not a member.
    */
-  static <T> CompletionStage<NodeAnswers<T>> ask(
+  public static <T> CompletionStage<NodeAnswers<T>> ask(
       CapstanClient client, List<String> nodes, Function<String, CompletionStage<T>> request) {
     return client.cluster().thenCompose(view -> ask(view, nodes, request));
   }

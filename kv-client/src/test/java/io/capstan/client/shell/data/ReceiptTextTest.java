@@ -8,6 +8,7 @@ import com.google.protobuf.ByteString;
 import io.capstan.client.Receipt;
 import io.capstan.util.JsonWriter;
 import io.capstan.v1.Level;
+import io.capstan.v1.StageTime;
 import java.time.Duration;
 import org.junit.jupiter.api.Test;
 
@@ -47,6 +48,16 @@ class ReceiptTextTest {
             + "\"version\":\"0a1b\",\"staleness_bound_millis\":80,\"waited_micros\":1500,"
             + "\"attempts\":2,\"elapsed_micros\":3200}",
         JsonWriter.text(json -> ReceiptText.writeTo(json, receipt(LOCAL_READ))));
+  }
+
+  @Test
+  void theStagesFollowInAFourthLine() {
+    var timed = LOCAL_READ.toBuilder()
+        .addStages(StageTime.newBuilder().setStage(StageTime.Stage.STAGE_ADMISSION).setMicros(100))
+        .addStages(StageTime.newBuilder().setStage(StageTime.Stage.STAGE_REPLICATION).setMicros(1500).setWaitedFor("n1")).build();
+
+    assertEquals("         1.6 ms on the node: replication 1.5 ms (n1), admission 0.1 ms", ReceiptText.lines(receipt(timed)).get(3));
+    assertTrue(JsonWriter.text(json -> ReceiptText.writeTo(json, receipt(timed))).endsWith("{\"stage\":\"replication\",\"micros\":1500,\"waited_for\":\"n1\"}]}"));
   }
 
   @Test

@@ -12,15 +12,20 @@ import io.capstan.log.v1.AttemptId;
 import io.capstan.log.v1.Command;
 import io.capstan.log.v1.Intent;
 import io.capstan.log.v1.TransactionCommand;
+import io.capstan.protocol.StageText;
 import io.capstan.runtime.RoundTrips;
 import io.capstan.server.core.transaction.Claim;
 import io.capstan.server.core.transaction.Plans;
 import io.capstan.server.core.transaction.Steps;
+import io.capstan.server.observability.stages.Breakdown;
+import io.capstan.server.observability.stages.Stages;
 import io.capstan.server.strong.request.CommandResult;
+import io.capstan.server.strong.request.LockHolders;
 import io.capstan.server.strong.request.LockWaits;
 import io.capstan.server.strong.request.Reservations.Grant;
 import io.capstan.server.testing.FakeTimers;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -51,6 +56,25 @@ class LockWaitsTest {
         List.of(submit(PREPARE), submit(PREPARE), submit(WRITE), submit(WRITE), submit(RESOLVE));
 
     assertEquals(List.of(RESOLVE, WRITE, WRITE, PREPARE), log.commands);
+  }
+
+  @Test
+  void aTimedWriteNamesTheKeyAndTheTransactionThatHeldIt() {
+    var intent = Intent.newBuilder().setAttempt(attempt(0xab)).setIndex(1).setTimeMillis(1000);
+    intent.addLocksBuilder().setKeyspaceIncarnation(WRITE.getKeyspaceIncarnation()).setKey(Plans.KEY).setExclusive(true);
+    locks.update(Map.of(attempt(0xab), Optional.of(intent.build())), () -> {});
+    var holders = new LockHolders(shard -> "n2", () -> Instant.ofEpochMilli(1050));
+    long start = time.nanos();
+    Stages stages = new Stages(time, start, true);
+
+    var unused = new LockWaits(time, time, Runnable::run, roundTrips, holders).timed(stages).write(log, locks, WRITE, DEADLINE);
+    time.advance(Duration.ofMillis(300));
+    unlock(0xab);
+    time.advance(Duration.ofMillis(2));
+
+    Breakdown spent = stages.breakdown(start, time.nanos());
+    assertEquals("lock wait 300.0 ms (transaction 000000ab via n2, held 350 ms), queue 2.0 ms", StageText.of(spent.stages()));
+    assertEquals(new Breakdown.Row(WRITE.getKeyspaceIncarnation(), Plans.KEY), spent.contended());
   }
 
   @Test
