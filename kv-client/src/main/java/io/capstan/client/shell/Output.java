@@ -58,15 +58,15 @@ public final class Output extends PrintStream {
     @Override
     public void write(byte[] bytes, int offset, int length) throws IOException {
       recordFailure(() -> out.write(bytes, offset, length));
- if (length > 0) {
- hasOpenLine = bytes[offset + length - 1] != '\n';
-}
+      if (length > 0) {
+        hasOpenLine = bytes[offset + length - 1] != '\n';
+      }
     }
 
     @Override
     public void write(int b) throws IOException {
       recordFailure(() -> out.write(b));
- hasOpenLine = b != '\n';
+      hasOpenLine = b != '\n';
     }
 
     @Override

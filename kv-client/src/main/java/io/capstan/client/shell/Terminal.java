@@ -100,9 +100,9 @@ public record Terminal(
 
   /** Flushes standard output, then prints a line to standard error. */
   public void say(String line) {
- if (out.flushBeforeMessage()) {
- err.println();
-}
+    if (out.flushBeforeMessage()) {
+      err.println();
+    }
     err.println(line);
   }
 

@@ -191,7 +191,8 @@ final class FakeAdmin extends AdminGrpc.AdminImplBase {
             .setNodeId(id)
             .setReady(true)
             .addAllStaleness(staleness)
-            .setShardPolicyStatus(shardPolicy).mergeFrom(moreStatus);
+            .setShardPolicyStatus(shardPolicy)
+            .mergeFrom(moreStatus);
     FakeSettings live = settings;
     if (live != null && request.getSettings()) {
       status.addAllSettings(live.list());

@@ -172,10 +172,10 @@ public final class FakeNode {
 
   /** Sets further fields of the node's status. */
   public void addsToStatus(GetNodeStatusResponse more) {
- admin.moreStatus = more;
- }
+    admin.moreStatus = more;
+  }
 
- public void reportsStatusAfter(Duration delay) {
+  public void reportsStatusAfter(Duration delay) {
     admin.statusDelay = delay;
   }
 

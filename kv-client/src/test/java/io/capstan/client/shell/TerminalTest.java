@@ -29,7 +29,13 @@ class TerminalTest {
   }
 
   private void printValueAndMessages(boolean joined) {
-    var terminal = new Terminal(InputStream.nullInputStream(), new Output(out, () -> joined), new PrintStream(err, true, UTF_8), Terminal.Interactive.NONE, Map.of());
+    var terminal =
+        new Terminal(
+            InputStream.nullInputStream(),
+            new Output(out, () -> joined),
+            new PrintStream(err, true, UTF_8),
+            Terminal.Interactive.NONE,
+            Map.of());
     terminal.out().print("value");
     terminal.say("one");
     terminal.say("two");

@@ -198,7 +198,9 @@ public final class Coordinator {
       ClusterState state, Keyspace keyspace, OperationRequest first, PackedPuts puts) {
     return new Subpack<PackedPutsResponse>(
             PackPositions.all(puts.getKeysCount()),
-            stages -> strong.putAll(state, keyspace, first.with(stages), puts)
+            stages ->
+                strong
+                    .putAll(state, keyspace, first.with(stages), puts)
                     .thenApply(PackedPutsResponse.class::cast))
         .recovering(failure -> new Answered(OperationResponse.refused(errorOf(failure)), Set.of()));
   }

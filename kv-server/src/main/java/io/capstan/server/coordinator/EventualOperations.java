@@ -190,10 +190,14 @@ public final class EventualOperations implements EventualPath {
     // A get almost never waits for memory, so it saves the clock readings.
     Stages stages = reservedBytes == 0 ? Stages.NONE : context.request().stages();
     Stages.Interval queued = stages.begin(Wait.QUEUE);
-    return readBudget.admit(context.incarnation(), reservedBytes, context.request().deadlineNanos(), memory -> {
-      queued.end();
-      return read.apply(context.charging(memory));
-    });
+    return readBudget.admit(
+        context.incarnation(),
+        reservedBytes,
+        context.request().deadlineNanos(),
+        memory -> {
+          queued.end();
+          return read.apply(context.charging(memory));
+        });
   }
 
   private CompletionStage<OperationResponse> write(EventualContext context) {

@@ -199,8 +199,6 @@ final class EventualShards implements AutoCloseable {
     return status;
   }
 
-  
-
   void beginShutdown() {
     quorums.operations().beginShutdown();
   }

@@ -60,7 +60,7 @@ record Management(
             compactions,
             components.requests,
             components.rates,
- components.slowRequests,
+            components.slowRequests,
             components.metrics.staleness());
     HealthChecks health = health(components);
     LiveSettings settings = settings(components);

@@ -55,8 +55,13 @@ record Transactions(
     Executor workers = runtime.replies();
     InstantSource shardTime = () -> Instant.ofEpochMilli(runtime.shardClock().millis());
     LockWaits lockWaits =
-        new LockWaits(seams.ticker(), seams.timers(), workers, runtime.roundTrips(), new LockHolders(shards::leader, shardTime));
- StrongReads reads = new StrongReads(id, workers, shardTime, seams.timers(), lockWaits);
+        new LockWaits(
+            seams.ticker(),
+            seams.timers(),
+            workers,
+            runtime.roundTrips(),
+            new LockHolders(shards::leader, shardTime));
+    StrongReads reads = new StrongReads(id, workers, shardTime, seams.timers(), lockWaits);
     Leaders known = new Leaders(id, shards::leader, runtime.roundTrips());
     RunningAttempts running = new RunningAttempts();
     Participant participant =

@@ -23,11 +23,15 @@ public final class SlowRequestVisibility {
   }
 
   /** Returns a node's status with its slow requests as the caller may see them. */
-  public static GetNodeStatusResponse forCaller(GetNodeStatusResponse status, Caller caller, Access access) {
+  public static GetNodeStatusResponse forCaller(
+      GetNodeStatusResponse status, Caller caller, Access access) {
     if (status.getSlowRequestsCount() == 0) {
       return status;
     }
-    return status.toBuilder().clearSlowRequests().addAllSlowRequests(forCaller(status.getSlowRequestsList(), caller, access)).build();
+    return status.toBuilder()
+        .clearSlowRequests()
+        .addAllSlowRequests(forCaller(status.getSlowRequestsList(), caller, access))
+        .build();
   }
 
   /** Returns the requests without any key or user name. */

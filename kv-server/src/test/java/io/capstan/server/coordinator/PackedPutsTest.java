@@ -149,8 +149,9 @@ class PackedPutsTest {
     assertEquals(single.outcome().getPut().getSuperseded(), packed.superseded().contains(i));
     assertEquals(single.header().getUnsettled().isEmpty(), shared.getRowFloors().getSettled());
     assertEquals(
-        single.header().getReceipt(),
+        single.header().getReceipt().toBuilder().clearStages().build(),
         shared.getReceipt().toBuilder()
+            .clearStages()
             .setVersion(puts.getStamps(i))
             .setShard(key(puts.getKeys(i)).slice())
             .build());

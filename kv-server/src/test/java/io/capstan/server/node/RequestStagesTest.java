@@ -80,7 +80,8 @@ class RequestStagesTest {
             var unused = node.data().put(putRequest(header("strong")));
             return slowRequests(node).stream()
                 .anyMatch(
-                    slow -> stage(slow.getStagesList(), Stage.STAGE_LOG_SYNC).getMicros() >= 300_000);
+                    slow ->
+                        stage(slow.getStagesList(), Stage.STAGE_LOG_SYNC).getMicros() >= 300_000);
           });
     }
   }
@@ -90,9 +91,11 @@ class RequestStagesTest {
     Await.until(
         "a write has waited for the followers",
         () -> {
-          Receipt receipt = cluster.data(1).put(putRequest(header("strong"))).getHeader().getReceipt();
+          Receipt receipt =
+              cluster.data(1).put(putRequest(header("strong"))).getHeader().getReceipt();
           assertTrue(receipt.getStagesCount() > 0, receipt::toString);
-          return replication(receipt).equals(String.join(", ", others(List.of("n1", "n2", "n3"), receipt)));
+          return replication(receipt)
+              .equals(String.join(", ", others(List.of("n1", "n2", "n3"), receipt)));
         });
   }
 
@@ -110,7 +113,9 @@ class RequestStagesTest {
             IntStream.rangeClosed(1, 3)
                 .mapToObj(node -> cluster.data(node).get(read).getHeader().getReceipt())
                 .filter(Receipt::getByLeader)
-                .anyMatch(receipt -> replicationIncludes(receipt, others(receipt.getReplicasList(), receipt))));
+                .anyMatch(
+                    receipt ->
+                        replicationIncludes(receipt, others(receipt.getReplicasList(), receipt))));
   }
 
   private static boolean replicationIncludes(Receipt receipt, Set<String> nodes) {

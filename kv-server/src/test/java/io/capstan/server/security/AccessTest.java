@@ -155,12 +155,22 @@ class AccessTest {
         List.of(own.toBuilder().clearKey().build(), readable.toBuilder().clearUser().build()),
         SlowRequestVisibility.forCaller(all, access.holder(token, ""), access));
     assertEquals(0, access.refusals());
-    assertEquals(all, SlowRequestVisibility.forCaller(all, new Caller(Access.ADMIN, Caller.Proof.CERTIFICATE, ByteString.EMPTY, ""), access));
-    assertEquals(SlowRequestVisibility.anonymous(all), SlowRequestVisibility.forCaller(all, new Caller("shop", Caller.Proof.NONE, ByteString.EMPTY, ""), access));
+    assertEquals(
+        all,
+        SlowRequestVisibility.forCaller(
+            all, new Caller(Access.ADMIN, Caller.Proof.CERTIFICATE, ByteString.EMPTY, ""), access));
+    assertEquals(
+        SlowRequestVisibility.anonymous(all),
+        SlowRequestVisibility.forCaller(
+            all, new Caller("shop", Caller.Proof.NONE, ByteString.EMPTY, ""), access));
   }
 
   private static SlowRequest slow(String user, String... keyspaces) {
-    return SlowRequest.newBuilder().setUser(user).addAllKeyspaces(List.of(keyspaces)).setKey(ByteString.copyFromUtf8("key")).build();
+    return SlowRequest.newBuilder()
+        .setUser(user)
+        .addAllKeyspaces(List.of(keyspaces))
+        .setKey(ByteString.copyFromUtf8("key"))
+        .build();
   }
 
   private void setOnlyUser(UserRecord user) {

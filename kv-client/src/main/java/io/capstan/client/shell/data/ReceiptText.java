@@ -19,7 +19,8 @@ public final class ReceiptText {
     List<StageTime> stages = receipt.served().getStagesList();
     if (!stages.isEmpty()) {
       long micros = stages.stream().mapToLong(StageTime::getMicros).sum();
-      lines.add("         " + millis(micros) + " ms on the node: " + Bytes.visible(StageText.of(stages)));
+      lines.add(
+          "         " + millis(micros) + " ms on the node: " + Bytes.visible(StageText.of(stages)));
     }
     return lines;
   }
@@ -128,7 +129,13 @@ public final class ReceiptText {
 
   /** Writes the field {@code stages} into the caller's open JSON object. */
   public static void writeStages(JsonWriter json, List<StageTime> stages) {
-    json.objects("stages", stages, (out, time) -> out.field("stage", StageText.id(time.getStage())).field("micros", time.getMicros()).fieldIf(!time.getWaitedFor().isEmpty(), "waited_for", time.getWaitedFor()));
+    json.objects(
+        "stages",
+        stages,
+        (out, time) ->
+            out.field("stage", StageText.id(time.getStage()))
+                .field("micros", time.getMicros())
+                .fieldIf(!time.getWaitedFor().isEmpty(), "waited_for", time.getWaitedFor()));
   }
 
   private static String path(io.capstan.v1.Receipt served) {

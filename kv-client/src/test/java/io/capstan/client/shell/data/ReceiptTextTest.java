@@ -52,12 +52,23 @@ class ReceiptTextTest {
 
   @Test
   void theStagesFollowInAFourthLine() {
-    var timed = LOCAL_READ.toBuilder()
-        .addStages(StageTime.newBuilder().setStage(StageTime.Stage.STAGE_ADMISSION).setMicros(100))
-        .addStages(StageTime.newBuilder().setStage(StageTime.Stage.STAGE_REPLICATION).setMicros(1500).setWaitedFor("n1")).build();
+    var timed =
+        LOCAL_READ.toBuilder()
+            .addStages(
+                StageTime.newBuilder().setStage(StageTime.Stage.STAGE_ADMISSION).setMicros(100))
+            .addStages(
+                StageTime.newBuilder()
+                    .setStage(StageTime.Stage.STAGE_REPLICATION)
+                    .setMicros(1500)
+                    .setWaitedFor("n1"))
+            .build();
 
-    assertEquals("         1.6 ms on the node: replication 1.5 ms (n1), admission 0.1 ms", ReceiptText.lines(receipt(timed)).get(3));
-    assertTrue(JsonWriter.text(json -> ReceiptText.writeTo(json, receipt(timed))).endsWith("{\"stage\":\"replication\",\"micros\":1500,\"waited_for\":\"n1\"}]}"));
+    assertEquals(
+        "         1.6 ms on the node: replication 1.5 ms (n1), admission 0.1 ms",
+        ReceiptText.lines(receipt(timed)).get(3));
+    assertTrue(
+        JsonWriter.text(json -> ReceiptText.writeTo(json, receipt(timed)))
+            .endsWith("{\"stage\":\"replication\",\"micros\":1500,\"waited_for\":\"n1\"}]}"));
   }
 
   @Test

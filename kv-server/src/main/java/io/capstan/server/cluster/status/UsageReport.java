@@ -28,7 +28,7 @@ public record UsageReport(
     RequestedCompactions compactions,
     RecentRequests requests,
     RequestRates rates,
- SlowRequests slow,
+    SlowRequests slow,
     StalenessMeters staleness) {
   void addTo(GetNodeStatusResponse.Builder status, GetNodeStatusRequest request) {
     status

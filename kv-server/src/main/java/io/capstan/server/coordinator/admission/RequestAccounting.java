@@ -86,7 +86,8 @@ public final class RequestAccounting {
       long beganNanos,
       Subpack<PackedGetsResponse> subpack) {
     var charge = new GetsCharge(first, gets.getKeysList(), subpack.positions(), beganNanos);
-    return new Subpack<>(subpack.positions(), unused -> charge.run(request -> charge.start(subpack)));
+    return new Subpack<>(
+        subpack.positions(), unused -> charge.run(request -> charge.start(subpack)));
   }
 
   /** Wraps a subpack of packed puts, which are likewise recorded unless they are deferred. */
@@ -96,7 +97,8 @@ public final class RequestAccounting {
       long beganNanos,
       Subpack<PackedPutsResponse> subpack) {
     var charge = new PutsCharge(first, puts, subpack.positions(), beganNanos);
-    return new Subpack<>(subpack.positions(), unused -> charge.run(request -> charge.start(subpack)));
+    return new Subpack<>(
+        subpack.positions(), unused -> charge.run(request -> charge.start(subpack)));
   }
 
   /** One request's share of the in-flight limits. It is its own callback, to save an allocation. */
@@ -142,10 +144,11 @@ public final class RequestAccounting {
       if (wantsReceipt || slow.isOn()) {
         stages = new Stages(ticker, now, OperationTraits.mutates(request.operation()));
       }
-      try { inFlight.enter(keyspace(), operations, bytes, now);
+      try {
+        inFlight.enter(keyspace(), operations, bytes, now);
       } catch (CapstanException overloaded) {
         R refusal = refusal(overloaded.error());
- endedNanos = now;
+        endedNanos = now;
         record(refusal, now);
         return CompletableFuture.completedFuture(refusal);
       }
@@ -157,14 +160,18 @@ public final class RequestAccounting {
         throw failure;
       }
       CompletionStage<R> recorded = response.whenComplete(this);
-      return wantsReceipt ? recorded.thenApply(done -> withHeader(done, this::withStages)) : recorded;
+      return wantsReceipt
+          ? recorded.thenApply(done -> withHeader(done, this::withStages))
+          : recorded;
     }
 
     private OutcomeHeader withStages(OutcomeHeader header) {
       if (!header.hasReceipt()) {
         return header;
       }
-      return header.toBuilder().setReceipt(header.getReceipt().toBuilder().addAllStages(breakdown().stages())).build();
+      return header.toBuilder()
+          .setReceipt(header.getReceipt().toBuilder().addAllStages(breakdown().stages()))
+          .build();
     }
 
     final Breakdown breakdown() {
@@ -175,7 +182,7 @@ public final class RequestAccounting {
     public final void accept(R response, @Nullable Throwable failure) {
       long now = ticker.nanos();
       endedNanos = now;
- release(failure == null ? successes(response) : 0, now);
+      release(failure == null ? successes(response) : 0, now);
       if (failure == null) {
         settle(response);
         record(response, now);
@@ -199,13 +206,18 @@ public final class RequestAccounting {
     final void noteIfSlow(R response, Outcome outcome, int count, long nowNanos) {
       // A request that began while the log was off has no stages.
       if (slow.isSlow(nowNanos - beganNanos) && stages.isOn()) {
-        slow.note(cluster.get(), request, nowNanos - beganNanos, nowNanos, () -> finished(response, outcome, count));
+        slow.note(
+            cluster.get(),
+            request,
+            nowNanos - beganNanos,
+            nowNanos,
+            () -> finished(response, outcome, count));
       }
     }
 
     /** Records {@code count} operations with the same outcome in the metrics and the slow log. */
     final void recordLatency(R response, Outcome outcome, int count, long nowNanos) {
- noteIfSlow(response, outcome, count, nowNanos);
+      noteIfSlow(response, outcome, count, nowNanos);
       // Unknown keyspace names would exhaust the metric labels.
       String label = cluster.get().hasKeyspace(keyspace()) ? keyspace() : "";
       metrics.requestsDone(
@@ -256,7 +268,13 @@ public final class RequestAccounting {
 
     @Override
     FinishedRequest finished(OperationResponse response, Outcome outcome, int count) {
-      return new FinishedRequest(request, outcome, RequestRows.firstKey(request.operation()), RequestRows.count(request.operation(), outcome), bytes + outcome.getSerializedSize(), breakdown());
+      return new FinishedRequest(
+          request,
+          outcome,
+          RequestRows.firstKey(request.operation()),
+          RequestRows.count(request.operation(), outcome),
+          bytes + outcome.getSerializedSize(),
+          breakdown());
     }
 
     @Override
@@ -298,7 +316,8 @@ public final class RequestAccounting {
 
     @Override
     final FinishedRequest finished(R response, Outcome outcome, int count) {
-      return new FinishedRequest(request, outcome, keys.get(0), count, bytes + responseBytes(response), breakdown());
+      return new FinishedRequest(
+          request, outcome, keys.get(0), count, bytes + responseBytes(response), breakdown());
     }
 
     @Override
@@ -368,8 +387,10 @@ public final class RequestAccounting {
     }
 
     @Override
-    PackedGetsResponse withHeader(PackedGetsResponse response, UnaryOperator<OutcomeHeader> change) {
-      return new PackedGetsResponse(change.apply(response.header()), response.results(), response.error());
+    PackedGetsResponse withHeader(
+        PackedGetsResponse response, UnaryOperator<OutcomeHeader> change) {
+      return new PackedGetsResponse(
+          change.apply(response.header()), response.results(), response.error());
     }
   }
 
@@ -414,12 +435,17 @@ public final class RequestAccounting {
     }
 
     @Override
-    PackedPutsResponse withHeader(PackedPutsResponse response, UnaryOperator<OutcomeHeader> change) {
+    PackedPutsResponse withHeader(
+        PackedPutsResponse response, UnaryOperator<OutcomeHeader> change) {
       if (response instanceof Answered answered) {
         OperationResponse shared = answered.shared();
-        return new Answered(new OperationResponse(change.apply(shared.header()), shared.outcome()), answered.superseded());
+        return new Answered(
+            new OperationResponse(change.apply(shared.header()), shared.outcome()),
+            answered.superseded());
       }
-      return response instanceof Logged logged ? new Logged(change.apply(logged.header()), logged.versions(), logged.errors()) : response;
+      return response instanceof Logged logged
+          ? new Logged(change.apply(logged.header()), logged.versions(), logged.errors())
+          : response;
     }
   }
 }

@@ -75,7 +75,8 @@ public final class PackedEventualGets {
                     ? gets.getSessions(position)
                     : context.header().getSession());
           }
-          return groups.subpacks((group, stages) -> new Read(context, level, group, keys).start(stages));
+          return groups.subpacks(
+              (group, stages) -> new Read(context, level, group, keys).start(stages));
         });
   }
 
@@ -113,7 +114,11 @@ public final class PackedEventualGets {
           0,
           deadline,
           memory ->
-              quorum.timed(stages).charging(memory).readAgreed(keys, needed, deadline).thenApply(this::response));
+              quorum
+                  .timed(stages)
+                  .charging(memory)
+                  .readAgreed(keys, needed, deadline)
+                  .thenApply(this::response));
     }
 
     private boolean crossesRegions() {

@@ -81,7 +81,11 @@ public final class PackedEventualPuts {
   }
 
   private CompletionStage<PackedPutsResponse> admit(
-      EventualContext context, PackedPuts puts, PackPositions set, List<ReplicaKey> keys, Stages stages) {
+      EventualContext context,
+      PackedPuts puts,
+      PackPositions set,
+      List<ReplicaKey> keys,
+      Stages stages) {
     long bytes =
         set.bytes(puts.getKeysList())
             + set.bytes(puts.getValuesList())
@@ -91,7 +95,11 @@ public final class PackedEventualPuts {
 
   /** Writes the rows of one replica set. Throws before anything is sent if a put is invalid. */
   private CompletionStage<PackedPutsResponse> write(
-      EventualContext context, PackedPuts puts, PackPositions set, List<ReplicaKey> keys, Stages stages) {
+      EventualContext context,
+      PackedPuts puts,
+      PackPositions set,
+      List<ReplicaKey> keys,
+      Stages stages) {
     RequestQuorum rules = RequestQuorum.ofWrite(context);
     QuorumRule needed = rules.write(context.replicas(keys.get(0).slice()));
     List<Stamp> checked = stamps.ofAll(set.select(puts.getStampsList()));
@@ -104,7 +112,9 @@ public final class PackedEventualPuts {
               keys.get(i),
               EventualWrites.row(puts.getValues(set.get(i)), puts.getTtlMillis(), stamp)));
     }
-    return quorum.timed(stages).writeAll(rows, needed, context.request().deadlineNanos())
+    return quorum
+        .timed(stages)
+        .writeAll(rows, needed, context.request().deadlineNanos())
         .handle(
             (done, failure) -> {
               if (failure != null) {

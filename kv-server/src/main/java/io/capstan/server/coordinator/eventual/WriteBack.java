@@ -43,7 +43,8 @@ public record WriteBack(EventualContext context, ReplicaKey key, Row row, List<Q
     for (QuorumRule rule : unmet) {
       all =
           all.thenCombine(
-              context.observed(quorum)
+              context
+                  .observed(quorum)
                   .write(key, row, rule.countingOnly(), context.request().deadlineNanos())
                   .handle((stored, failure) -> failure == null),
               Boolean::logicalAnd);

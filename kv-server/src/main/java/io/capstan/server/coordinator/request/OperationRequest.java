@@ -21,7 +21,7 @@ public record OperationRequest(
     String user,
     long deadlineNanos,
     Span span,
- Stages stages) {
+    Stages stages) {
 
   public OperationRequest(
       RequestContext context,

@@ -10,7 +10,8 @@ import java.util.function.Function;
  * The operations of a pack that wait for the same read point, log entry or quorum. Each subpack is
  * admitted and answered separately, so that it can neither delay nor fail another.
  *
- * @param work executes the operations, and records their waits. Its response lists them in the order of {@code positions}
+ * @param work executes the operations, and records their waits. Its response lists them in the
+ *     order of {@code positions}
  */
 public record Subpack<R>(PackPositions positions, Function<Stages, CompletionStage<R>> work) {
   /** Returns a subpack whose response is already known. */
@@ -25,13 +26,13 @@ public record Subpack<R>(PackPositions positions, Function<Stages, CompletionSta
 
   /** Executes the operations. Must be called once, and reports exceptions through the stage. */
   public CompletionStage<R> start() {
- return start(Stages.NONE);
- }
+    return start(Stages.NONE);
+  }
 
- /** Like {@link #start()}, and records the waits of the operations. */
- public CompletionStage<R> start(Stages stages) {
- try {
- return work.apply(stages);
+  /** Like {@link #start()}, and records the waits of the operations. */
+  public CompletionStage<R> start(Stages stages) {
+    try {
+      return work.apply(stages);
     } catch (RuntimeException failure) {
       return CompletableFuture.failedFuture(failure);
     }

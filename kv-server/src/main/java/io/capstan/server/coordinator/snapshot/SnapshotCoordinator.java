@@ -93,7 +93,9 @@ public final class SnapshotCoordinator implements SnapshotRunner {
       ViewCalls timed, SnapshotQuery query, int pivot, int ticksLeft, long deadline) {
     long startMillis = clock.millis();
     return new SnapshotPointSearch<>(
-            timed, paused, query.shards(),
+            timed,
+            paused,
+            query.shards(),
             pivot,
             deadline,
             (point, readViews) ->
@@ -103,7 +105,8 @@ public final class SnapshotCoordinator implements SnapshotRunner {
         .thenCompose(
             read ->
                 ticksLeft > 0 && read.getKey().expiresBy(Math.max(startMillis, read.getValue()))
-                    ? timed.tick(query.shards(), deadline)
+                    ? timed
+                        .tick(query.shards(), deadline)
                         .thenCompose(done -> readOnce(timed, query, pivot, ticksLeft - 1, deadline))
                     : CompletableFuture.completedFuture(read.getKey()));
   }

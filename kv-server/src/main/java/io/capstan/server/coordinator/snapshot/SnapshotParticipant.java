@@ -102,7 +102,8 @@ public final class SnapshotParticipant implements ShardCalls {
       }
 
       @Override
-      public CompletionStage<WriteOutcome> call(int shard, Command command, long deadline, Stages stages) {
+      public CompletionStage<WriteOutcome> call(
+          int shard, Command command, long deadline, Stages stages) {
         return (command.hasSnapshot() ? own : others).call(shard, command, deadline, stages);
       }
     };

@@ -56,7 +56,8 @@ final class PackedLookups {
    *
    * @param handOver passes work from an event loop to the workers, in one task for all shards
    */
-  CompletionStage<List<@Nullable GetResult>> read(Executor workers, InboundQueue handOver, Stages stages) {
+  CompletionStage<List<@Nullable GetResult>> read(
+      Executor workers, InboundQueue handOver, Stages stages) {
     int size = keys.size();
     if (Threads.mayBlock()) {
       return read(0, size, workers);
@@ -66,10 +67,13 @@ final class PackedLookups {
       return CompletableFuture.completedFuture(results);
     }
     Stages.Interval queued = stages.begin(Wait.QUEUE);
-    return CompletableFuture.completedFuture(cached).thenComposeAsync(from -> {
-      queued.end();
-      return read(from, size, workers);
-    }, task -> handOver.add(size - cached, task));
+    return CompletableFuture.completedFuture(cached)
+        .thenComposeAsync(
+            from -> {
+              queued.end();
+              return read(from, size, workers);
+            },
+            task -> handOver.add(size - cached, task));
   }
 
   private CompletionStage<List<@Nullable GetResult>> read(int from, int to, Executor workers) {

@@ -116,7 +116,9 @@ final class PackedStrongGets {
             List<ByteString> keys = positions.select(gets.getKeysList());
             subpacks.add(
                 new Subpack<>(
-                    positions, stages -> reads.getAll(state, replica, keyspace, first.with(stages), floor, keys)));
+                    positions,
+                    stages ->
+                        reads.getAll(state, replica, keyspace, first.with(stages), floor, keys)));
           });
     }
   }

@@ -132,7 +132,9 @@ final class StrongLookup {
       return point.thenCompose(read);
     }
     suspend();
-    return point.thenComposeAsync(at -> read.apply(resume(at)), StrongReads.isSingleRow(request.operation()) ? node.rowReaders() : node.readers());
+    return point.thenComposeAsync(
+        at -> read.apply(resume(at)),
+        StrongReads.isSingleRow(request.operation()) ? node.rowReaders() : node.readers());
   }
 
   /** Records that the read waits for its read point, and then for a thread. */
@@ -224,7 +226,10 @@ final class StrongLookup {
 
   private CompletionStage<OperationResponse> afterExpiry(OperationResponse response) {
     return sawExpiredRow
-        ? request.stages().during(replica.log().writeWait(), replica.log().tick(request.deadlineNanos(), incarnation))
+        ? request
+            .stages()
+            .during(
+                replica.log().writeWait(), replica.log().tick(request.deadlineNanos(), incarnation))
             .thenComposeAsync(this::readPastIntents, node.readers())
         : CompletableFuture.completedFuture(response);
   }
@@ -246,9 +251,10 @@ final class StrongLookup {
   private CompletionStage<OperationResponse> readPastIntents(ReadPoint point) {
     Claim claim = pageClaim(point);
     long deadline = request.deadlineNanos();
- LockWaits waits = node.waits().timed(request.stages());
- if (awaitsWriters()) {
-      return waits.awaitDecided(locks, claim, deadline)
+    LockWaits waits = node.waits().timed(request.stages());
+    if (awaitsWriters()) {
+      return waits
+          .awaitDecided(locks, claim, deadline)
           .thenApply(
               decided -> {
                 if (!decided) {
@@ -263,10 +269,12 @@ final class StrongLookup {
               ? waits.read(locks, claim, deadline, () -> read(point))
               : readWithoutWaiting(point, claim, snapshot);
       case LEVEL_BOUNDED ->
-          waits.awaitResolved(locks, claim, Long.MAX_VALUE, deadline)
+          waits
+              .awaitResolved(locks, claim, Long.MAX_VALUE, deadline)
               .thenApply(done -> read(point));
       default ->
-          waits.awaitResolved(locks, claim, floor, deadline)
+          waits
+              .awaitResolved(locks, claim, floor, deadline)
               .thenApply(done -> read(locks.blocks(claim) ? point.withoutBound() : point));
     };
   }

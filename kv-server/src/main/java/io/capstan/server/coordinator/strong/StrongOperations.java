@@ -160,16 +160,17 @@ public final class StrongOperations {
     }
     Receipts receipts = new Receipts(state, self, first, replica);
     first.span().note(RequestSpans.SHARD, replica.shard().getId());
- Stages.Interval inLog = first.stages().begin(replica.log().writeWait());
+    Stages.Interval inLog = first.stages().begin(replica.log().writeWait());
     return first
         .span()
         .begin(Span.Kind.INTERNAL, "commit", "")
         .endWith(replica.log().write(pack, first.deadlineNanos()))
         .thenApply(
             written -> {
- inLog.end();
- return LoggedPuts.of(receipts.logged(written, ByteString.EMPTY), pack, written.outcome());
-});
+              inLog.end();
+              return LoggedPuts.of(
+                  receipts.logged(written, ByteString.EMPTY), pack, written.outcome());
+            });
   }
 
   private CompletionStage<OperationResponse> transact(
@@ -191,8 +192,11 @@ public final class StrongOperations {
                 .read(state, part, request)
                 .thenApply(read -> counted(request.operation(), read))
             : readAsInRelease3(state, part, keyspace, request);
-    CompletionStage<ReadPoint> point = primary.log().readPoint(Level.LEVEL_STRONG, 0, 0, deadline, keyspace.getIncarnation());
- return request.stages().during(primary.log().readWait(), point)
+    CompletionStage<ReadPoint> point =
+        primary.log().readPoint(Level.LEVEL_STRONG, 0, 0, deadline, keyspace.getIncarnation());
+    return request
+        .stages()
+        .during(primary.log().readWait(), point)
         .thenCombine(rows, receipts::snapshot)
         .whenComplete(
             (response, failure) -> {
@@ -233,7 +237,11 @@ public final class StrongOperations {
     Receipts receipts = new Receipts(state, self, request, replica(part.shard()));
     Plan plan = TransactionRequests.plan(state, keyspace, part, request);
     return transactions
-        .reserve(plan, request.operation().getTransact().getReserve(), request.deadlineNanos(), request.stages())
+        .reserve(
+            plan,
+            request.operation().getTransact().getReserve(),
+            request.deadlineNanos(),
+            request.stages())
         .thenApply(receipts::reserved);
   }
 
@@ -250,11 +258,13 @@ public final class StrongOperations {
     Span commit = request.span().begin(Span.Kind.INTERNAL, "commit", "");
     return commit
         .endWith(
-            waits.timed(request.stages()).write(
-                replica.log(),
-                replica.rows().transactions().locks(),
-                command,
-                request.deadlineNanos()))
+            waits
+                .timed(request.stages())
+                .write(
+                    replica.log(),
+                    replica.rows().transactions().locks(),
+                    command,
+                    request.deadlineNanos()))
         .thenCompose(
             written -> {
               OperationResponse response = receipts.written(operation, part.slices(), written);

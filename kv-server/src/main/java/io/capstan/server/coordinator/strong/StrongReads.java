@@ -111,8 +111,10 @@ public final class StrongReads {
         lookup.fallBackTo(() -> snapshots.read(state, part, request));
       }
       CompletionStage<ReadPoint> point = lookup.begin();
- lookup.suspend();
- return point.thenComposeAsync(at -> lookup.unlessLate(lookup.resume(at), ticker), scheduler.of(keyspace.getIncarnation()));
+      lookup.suspend();
+      return point.thenComposeAsync(
+          at -> lookup.unlessLate(lookup.resume(at), ticker),
+          scheduler.of(keyspace.getIncarnation()));
     }
     return lookup.afterReadPoint(
         request.operation().hasReadChanges() ? at -> lookup.changes(at, ticker) : lookup::at);
@@ -140,7 +142,8 @@ public final class StrongReads {
     if (!isReady) {
       lookup.suspend();
     }
-    return point.thenComposeAsync(at -> lookup.packed(lookup.resume(at), keys), isReady ? Runnable::run : this::resumePacked);
+    return point.thenComposeAsync(
+        at -> lookup.packed(lookup.resume(at), keys), isReady ? Runnable::run : this::resumePacked);
   }
 
   /** Stays on an event loop, which {@link PackedLookups} leaves if it must. */

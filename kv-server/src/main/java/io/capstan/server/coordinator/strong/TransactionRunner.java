@@ -13,13 +13,15 @@ public interface TransactionRunner {
   /**
    * Commits a transaction with writes. Failures have the same meaning as for a write to the log.
    */
-  CompletionStage<CommandResult> commit(Plan plan, ShardReplica primary, long deadlineNanos, Stages stages);
+  CompletionStage<CommandResult> commit(
+      Plan plan, ShardReplica primary, long deadlineNanos, Stages stages);
 
   /** Counts a snapshot read in the metrics of transactions. */
   void countRead(boolean conditionsHeld);
 
   /** Runs or cancels a locking read. The outcome is as for {@code TransactionCommand.reserve}. */
-  CompletionStage<WriteOutcome> reserve(Plan plan, Reserve request, long deadlineNanos, Stages stages);
+  CompletionStage<WriteOutcome> reserve(
+      Plan plan, Reserve request, long deadlineNanos, Stages stages);
 
   /** Evaluates a transaction without writes in a cluster that has no snapshot reads yet. */
   CompletionStage<WriteOutcome> read(Plan plan, ShardReplica primary, long deadlineNanos);

@@ -84,7 +84,8 @@ public final class Participant implements ShardCalls {
   }
 
   @Override
-  public CompletionStage<WriteOutcome> call(int shard, Command command, long deadlineNanos, Stages stages) {
+  public CompletionStage<WriteOutcome> call(
+      int shard, Command command, long deadlineNanos, Stages stages) {
     ShardReplica replica = replicas.apply(shard);
     if (replica == null) {
       throw CapstanException.of(Failure.NOT_A_REPLICA, "the shard is not open on the node");
@@ -103,7 +104,8 @@ public final class Participant implements ShardCalls {
     }
     return switch (message.getKindCase()) {
       case PREPARE -> prepare(replica, command, deadlineNanos, stages);
-      case RESOLVE -> stages.during(replica.log().writeWait(), resolve(replica, command, deadlineNanos));
+      case RESOLVE ->
+          stages.during(replica.log().writeWait(), resolve(replica, command, deadlineNanos));
       case RESERVE ->
           new ReservedRows(leaders, waits.timed(stages), clock, workers)
               .reserve(replica, command, deadlineNanos)
@@ -209,7 +211,8 @@ public final class Participant implements ShardCalls {
             });
   }
 
-  private CompletionStage<WriteOutcome> prepare(ShardReplica replica, Command command, long deadlineNanos, Stages stages) {
+  private CompletionStage<WriteOutcome> prepare(
+      ShardReplica replica, Command command, long deadlineNanos, Stages stages) {
     TransactionCommand message = command.getTransaction();
     LockQueue locks = replica.rows().transactions().locks();
     if (locks.has(message.getAttempt())) {
@@ -217,7 +220,9 @@ public final class Participant implements ShardCalls {
     }
     StepReads rows = new StepReads(replica.rows(), message.getStepsList());
     CompletionStage<WriteOutcome> vote =
-        waits.timed(stages).prepare(replica.log(), locks, command, rows::wouldFail, deadlineNanos)
+        waits
+            .timed(stages)
+            .prepare(replica.log(), locks, command, rows::wouldFail, deadlineNanos)
             .thenApply(CommandResult::outcome)
             .thenApply(
                 outcome ->

@@ -89,7 +89,8 @@ public final class TransactionCoordinator implements TransactionRunner {
   }
 
   @Override
-  public CompletionStage<WriteOutcome> reserve(Plan plan, Reserve request, long deadlineNanos, Stages stages) {
+  public CompletionStage<WriteOutcome> reserve(
+      Plan plan, Reserve request, long deadlineNanos, Stages stages) {
     leaders.requireLeading(plan.primary());
     if (request.getCancel()) {
       LockingRead.release(request.getId(), plan.stepsByShard().keySet(), shards, ticker);
@@ -127,7 +128,9 @@ public final class TransactionCoordinator implements TransactionRunner {
   private ShardCalls limitingRows(Stages stages) {
     AtomicLong bytes = new AtomicLong();
     return (shard, command, deadline) ->
-        shards.call(shard, command, deadline, stages).thenApply(
+        shards
+            .call(shard, command, deadline, stages)
+            .thenApply(
                 reply -> {
                   reply
                       .getPartsList()
@@ -163,8 +166,8 @@ public final class TransactionCoordinator implements TransactionRunner {
     private Order retryOrder = Order.BY_ID;
 
     Execution(Plan plan, ShardReplica primary, long deadlineNanos, Stages stages) {
- this.stages = stages;
- this.participants = limitingRows(stages);
+      this.stages = stages;
+      this.participants = limitingRows(stages);
       this.plan = plan;
       this.primary = primary;
       this.deadlineNanos = deadlineNanos;
@@ -257,7 +260,9 @@ public final class TransactionCoordinator implements TransactionRunner {
     CompletionStage<WriteOutcome> decide(Command command) {
       Command.Builder sent = command.toBuilder();
       sent.getTransactionBuilder().addAllForget(resolver.takeForgettable(plan.primary()));
-      return waits.timed(stages).write(primary.log(), locks(), sent.build(), deadlineNanos)
+      return waits
+          .timed(stages)
+          .write(primary.log(), locks(), sent.build(), deadlineNanos)
           .thenApply(
               written -> {
                 decidedAt = written.position();

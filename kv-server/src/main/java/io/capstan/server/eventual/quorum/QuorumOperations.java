@@ -114,7 +114,12 @@ public final class QuorumOperations implements SliceQuorums, AutoCloseable {
     this(all, access, memory, hedgeDelay, all.stages);
   }
 
-  private QuorumOperations(QuorumOperations all, Access access, LongPredicate memory, HedgeDelay hedgeDelay, Stages stages) {
+  private QuorumOperations(
+      QuorumOperations all,
+      Access access,
+      LongPredicate memory,
+      HedgeDelay hedgeDelay,
+      Stages stages) {
     this.replicas = all.replicas;
     this.access = access;
     this.memory = memory;
@@ -376,14 +381,12 @@ public final class QuorumOperations implements SliceQuorums, AutoCloseable {
 
   /** Begins the request's wait for a replica to store rows. */
   Stages.Interval awaitStore(String node) {
- return stages.begin(isLocal(node) ? Wait.LOG_SYNC : new Wait.Peer(node));
+    return stages.begin(isLocal(node) ? Wait.LOG_SYNC : new Wait.Peer(node));
   }
 
   public Confirmations confirmations() {
     return confirmations;
   }
-
-  
 
   boolean sharesResponses() {
     return access.sharesResponses();
@@ -414,13 +417,14 @@ public final class QuorumOperations implements SliceQuorums, AutoCloseable {
       }
       if (replica.isReachable()) {
         long sentNanos = ticker.nanos();
- Stages.Interval asked = stages.begin(replica.isLocal() ? Wait.READ : new Wait.Peer(node), sentNanos);
+        Stages.Interval asked =
+            stages.begin(replica.isLocal() ? Wait.READ : new Wait.Peer(node), sentNanos);
         return call.apply(replica)
             .whenComplete(
                 (answer, failure) -> {
                   long now = now();
- asked.endAt(now);
- hedgeDelay.answered(node, sentNanos, now);
+                  asked.endAt(now);
+                  hedgeDelay.answered(node, sentNanos, now);
                 });
       }
       throw CapstanException.of(Failure.UNAVAILABLE, node + " cannot be reached");

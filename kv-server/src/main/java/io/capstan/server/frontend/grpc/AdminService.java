@@ -163,7 +163,7 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
   @Override
   public void getNodeStatus(
       GetNodeStatusRequest request, StreamObserver<GetNodeStatusResponse> answer) {
- Caller caller = Caller.current();
+    Caller caller = Caller.current();
     onWorker(
         unlessNode(
             request.getHotKeys()
@@ -176,12 +176,15 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
         answer);
   }
 
-  private CompletionStage<GetNodeStatusResponse> status(GetNodeStatusRequest request, Caller caller) {
+  private CompletionStage<GetNodeStatusResponse> status(
+      GetNodeStatusRequest request, Caller caller) {
     CompletionStage<GetNodeStatusResponse> status =
         request.getProbe()
             ? local.probe(request, workers)
             : CompletableFuture.completedFuture(local.status(request));
-    return status.thenCompose(known -> local.withSizes(request, known)).thenApply(all -> SlowRequestVisibility.forCaller(all, caller, access));
+    return status
+        .thenCompose(known -> local.withSizes(request, known))
+        .thenApply(all -> SlowRequestVisibility.forCaller(all, caller, access));
   }
 
   @Override

@@ -131,10 +131,13 @@ public final class LeaderReads {
       return;
     }
     waits.roundBegan();
-    round.confirmed().thenAccept(confirmed -> {
-      waits.roundEnded(round.awaited());
-      finishSoon(round, reads, confirmed);
-    });
+    round
+        .confirmed()
+        .thenAccept(
+            confirmed -> {
+              waits.roundEnded(round.awaited());
+              finishSoon(round, reads, confirmed);
+            });
   }
 
   /** Finishes in a new task, because a single-voter round completes at once and would recurse. */

@@ -63,7 +63,8 @@ public final class LockWaits {
   }
 
   /** Creates an instance that also tells slow requests which node a lock's holder runs on. */
-  public LockWaits(Ticker ticker, Timers timers, Executor workers, RoundTrips roundTrips, LockHolders holders) {
+  public LockWaits(
+      Ticker ticker, Timers timers, Executor workers, RoundTrips roundTrips, LockHolders holders) {
     this.waits = new LongAdder();
     this.holders = holders;
     this.stages = Stages.NONE;
@@ -108,13 +109,15 @@ public final class LockWaits {
       return new QueuedWrite(this, log, locks, command, () -> false, deadlineNanos).run();
     }
     Stages.Interval inLog = stages.begin(log.writeWait());
-    return log.write(command, deadlineNanos).thenCompose(written -> {
-      inLog.end();
-      return written.outcome().getConflict()
-                    ? new QueuedWrite(this, log, locks, command, () -> false, deadlineNanos).run()
-                    : CompletableFuture.completedFuture(written);
-});
-}
+    return log.write(command, deadlineNanos)
+        .thenCompose(
+            written -> {
+              inLog.end();
+              return written.outcome().getConflict()
+                  ? new QueuedWrite(this, log, locks, command, () -> false, deadlineNanos).run()
+                  : CompletableFuture.completedFuture(written);
+            });
+  }
 
   /** Returns true if a command without a reservation would have to wait for one of its keys. */
   public boolean mustWait(LockQueue locks, Command command) {
@@ -190,8 +193,11 @@ public final class LockWaits {
   public CompletionStage<Reservations.Grant> reserve(
       LockQueue locks, Command command, long deadlineNanos) {
     long timeout = Math.min(WAIT_NANOS_MAX, (deadlineNanos - ticker.nanos()) / 3);
-    CompletableFuture<Reservations.Grant> grant = reservations.reserve(locks, command, Duration.ofNanos(Math.max(0, timeout)));
-    return grant.isDone() || !stages.isOn() ? grant : stages.during(reservations.holder(locks, command), grant);
+    CompletableFuture<Reservations.Grant> grant =
+        reservations.reserve(locks, command, Duration.ofNanos(Math.max(0, timeout)));
+    return grant.isDone() || !stages.isOn()
+        ? grant
+        : stages.during(reservations.holder(locks, command), grant);
   }
 
   /** Waits, for a limited time, until the conflicting writes that have arrived are applied. */
@@ -291,17 +297,22 @@ public final class LockWaits {
   }
 
   /** Waits for an event, and returns false if it fails or is late. */
-  CompletionStage<Boolean> await(CompletableFuture<?> event, long untilNanos, Supplier<Wait> holder) {
+  CompletionStage<Boolean> await(
+      CompletableFuture<?> event, long untilNanos, Supplier<Wait> holder) {
     long left = untilNanos - ticker.nanos();
     if (event.isDone() || left <= 0) {
       return CompletableFuture.completedFuture(event.isDone() && !event.isCompletedExceptionally());
     }
     waits.increment();
     Stages.Interval locked = stages.begin(stages.isOn() ? holder.get() : Wait.QUEUE);
-    return timers.failAfter(Duration.ofNanos(left), event).handleAsync((done, failure) -> {
-      locked.end();
-      return failure == null;
-    }, this::resume);
+    return timers
+        .failAfter(Duration.ofNanos(left), event)
+        .handleAsync(
+            (done, failure) -> {
+              locked.end();
+              return failure == null;
+            },
+            this::resume);
   }
 
   /**

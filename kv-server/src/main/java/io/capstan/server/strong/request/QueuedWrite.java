@@ -130,7 +130,8 @@ final class QueuedWrite {
     boolean yields = ticket.hasWaited() && Threads.mayBlock() && isStale.getAsBoolean();
     CompletionStage<CommandResult> written = log.write(LockWaits.logged(command), deadlineNanos);
     if (yields) {
-      ticket.close(); }
- return waits.stages().during(log.writeWait(), written);
+      ticket.close();
+    }
+    return waits.stages().during(log.writeWait(), written);
   }
 }

@@ -86,8 +86,8 @@ public final class Reservations {
     boolean committing;
 
     Reservation(Id id, TransactionCommand request, Claim claim) {
- this.id = id;
- this.claim = claim;
+      this.id = id;
+      this.claim = claim;
       this.terms = request.getReserve();
       this.bytes =
           REQUEST_BYTES + (long) STEP_BYTES * request.getStepsCount() + request.getSerializedSize();
@@ -274,8 +274,9 @@ public final class Reservations {
   private synchronized List<Reservation> remove(Reservation reservation) {
     byId.remove(reservation.id);
     reservation.timer.cancel();
- reservation.endedNanos = ticker.nanos();
- if (reservation.held && reservation.committing) { meanTurnNanos += (reservation.endedNanos - reservation.grantedNanos - meanTurnNanos) / 8;
+    reservation.endedNanos = ticker.nanos();
+    if (reservation.held && reservation.committing) {
+      meanTurnNanos += (reservation.endedNanos - reservation.grantedNanos - meanTurnNanos) / 8;
     }
     bytes -= reservation.bytes;
     waiting -= reservation.held ? 0 : 1;

@@ -25,7 +25,8 @@ public record KeyspaceCommands(
   }
 
   @Override
-  public CompletionStage<WriteOutcome> call(int shard, Command command, long deadlineNanos, Stages stages) {
+  public CompletionStage<WriteOutcome> call(
+      int shard, Command command, long deadlineNanos, Stages stages) {
     ClusterState state = view.get();
     if (!isAhead(command, state)) {
       return local.call(shard, command, deadlineNanos, stages);

@@ -105,7 +105,8 @@ public final class LeaderCalls implements ShardCalls {
   }
 
   @Override
-  public CompletionStage<WriteOutcome> call(int shard, Command command, long deadlineNanos, Stages stages) {
+  public CompletionStage<WriteOutcome> call(
+      int shard, Command command, long deadlineNanos, Stages stages) {
     Call call = new Call(shard, command, deadlineNanos, stages);
     String node = command.getSnapshot().getNode();
     if (node.isEmpty()) {
@@ -129,7 +130,8 @@ public final class LeaderCalls implements ShardCalls {
                     .build());
   }
 
-  private CompletionStage<WriteOutcome> execute(ShardCommand request, ReplicaAnswer.Builder answer) {
+  private CompletionStage<WriteOutcome> execute(
+      ShardCommand request, ReplicaAnswer.Builder answer) {
     ClusterState state = cluster.get();
     if (!state.formed() || !state.supports(Feature.TRANSACTIONS)) {
       throw CapstanException.of(Failure.UNAVAILABLE, "the metadata of node " + self + " is behind");
@@ -142,13 +144,16 @@ public final class LeaderCalls implements ShardCalls {
     long deadline = start + TimeUnit.MILLISECONDS.toNanos(request.getTimeoutMillis());
     Command command = command(request.getCommand());
     Stages stages = new Stages(runtime.ticker(), start, !command.hasSnapshot());
-    return local.call(request.getShard(), command, deadline, stages).thenApply(outcome -> {
-      long end = runtime.ticker().nanos();
-      if (end - start >= REPORTED_NANOS_MIN) {
-        answer.setStages(RemoteStages.report(stages.breakdown(start, end)));
-      }
-      return outcome;
-    });
+    return local
+        .call(request.getShard(), command, deadline, stages)
+        .thenApply(
+            outcome -> {
+              long end = runtime.ticker().nanos();
+              if (end - start >= REPORTED_NANOS_MIN) {
+                answer.setStages(RemoteStages.report(stages.breakdown(start, end)));
+              }
+              return outcome;
+            });
   }
 
   /** Returns the time that distance adds to a command: the call, an earlier entry and its own. */
@@ -207,8 +212,8 @@ public final class LeaderCalls implements ShardCalls {
     private int attempts;
 
     Call(int shard, Command command, long deadlineNanos, Stages stages) {
- this.stages = stages;
- this.shard = shard;
+      this.stages = stages;
+      this.shard = shard;
       this.command = command;
       this.deadlineNanos = deadlineNanos;
     }
@@ -369,11 +374,14 @@ public final class LeaderCalls implements ShardCalls {
               .setTimeoutMillis((int) millisLeft());
       RemoteStages remote = new RemoteStages(node);
       long sentNanos = runtime.ticker().nanos();
-      return stages.during(remote, peers.replicate(node, ReplicaRequest.newBuilder().setShardCommand(request)))
-          .thenApply(answer -> {
-            remote.answered(answer.getStages(), runtime.ticker().nanos() - sentNanos);
-            return parse(answer.getShardOutcome(), WriteOutcome.parser());
-          });
+      return stages
+          .during(
+              remote, peers.replicate(node, ReplicaRequest.newBuilder().setShardCommand(request)))
+          .thenApply(
+              answer -> {
+                remote.answered(answer.getStages(), runtime.ticker().nanos() - sentNanos);
+                return parse(answer.getShardOutcome(), WriteOutcome.parser());
+              });
     }
 
     private long millisLeft() {

@@ -12,7 +12,8 @@ public interface ShardCalls {
   CompletionStage<WriteOutcome> call(int shard, Command command, long deadlineNanos);
 
   /** Executes a command, and records its waits as those of the request that it belongs to. */
-  default CompletionStage<WriteOutcome> call(int shard, Command command, long deadlineNanos, Stages stages) {
+  default CompletionStage<WriteOutcome> call(
+      int shard, Command command, long deadlineNanos, Stages stages) {
     return call(shard, command, deadlineNanos);
   }
 

@@ -199,7 +199,8 @@ class SlowRequestsTest {
 
     assertEquals(List.of(2), slow.list().stream().map(SlowRequest::getRows).toList());
     assertEquals("queue 700.0 ms, read 1.0 ms", StageText.of(slow.list().get(0).getStagesList()));
-    assertEquals(slow.list().get(0).getStagesList(), response.header().getReceipt().getStagesList());
+    assertEquals(
+        slow.list().get(0).getStagesList(), response.header().getReceipt().getStagesList());
   }
 
   private void getsFor(int seconds) {

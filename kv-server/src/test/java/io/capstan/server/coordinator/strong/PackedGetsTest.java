@@ -158,7 +158,7 @@ class PackedGetsTest {
         if (result != null) {
           assertEquals(single.outcome().getGet(), result);
           assertEquals(single.header().getSession(), packed.header().getSession());
-          assertEquals(single.header().getReceipt(), receipt(packed, result, 0));
+          assertEquals(withoutTimes(single.header().getReceipt()), receipt(packed, result, 0));
         }
       }
       served += served(packed);
@@ -167,7 +167,7 @@ class PackedGetsTest {
   }
 
   private static Receipt receipt(PackedGetsResponse packed, GetResult result, int shard) {
-    return packed.header().getReceipt().toBuilder()
+    return withoutTimes(packed.header().getReceipt()).toBuilder()
         .setVersion(result.getVersion())
         .setShard(shard)
         .build();
@@ -236,7 +236,8 @@ class PackedGetsTest {
     GetResult visible = result.getFound() ? result : GetResult.getDefaultInstance();
     assertEquals(single.outcome().getGet(), visible);
     assertEquals(single.header().getReceipt().getVersion(), result.getVersion());
-    assertEquals(single.header().getReceipt(), receipt(packed, result, key(key).slice()));
+    assertEquals(
+        withoutTimes(single.header().getReceipt()), receipt(packed, result, key(key).slice()));
     assertEquals(
         single.header().getUnsettled().isEmpty(),
         packed.header().getRowFloors().getSettled() || result.getVersion().isEmpty());
@@ -465,5 +466,9 @@ class PackedGetsTest {
     node.view.advance(moved.build());
 
     assertEquals(0, served(getAll(eventual(Quorum.QUORUM_MAJORITY), KEYS)));
+  }
+
+  private static Receipt withoutTimes(Receipt receipt) {
+    return receipt.toBuilder().clearStages().build();
   }
 }

@@ -26,7 +26,8 @@ class StagesTest {
     now += MILLI;
 
     assertEquals(
-        "replication 41.0 ms (n2), log sync 3.0 ms, admission 2.0 ms, response 1.0 ms", text(write));
+        "replication 41.0 ms (n2), log sync 3.0 ms, admission 2.0 ms, response 1.0 ms",
+        text(write));
   }
 
   @Test

@@ -61,19 +61,28 @@ class LockWaitsTest {
   @Test
   void aTimedWriteNamesTheKeyAndTheTransactionThatHeldIt() {
     var intent = Intent.newBuilder().setAttempt(attempt(0xab)).setIndex(1).setTimeMillis(1000);
-    intent.addLocksBuilder().setKeyspaceIncarnation(WRITE.getKeyspaceIncarnation()).setKey(Plans.KEY).setExclusive(true);
+    intent
+        .addLocksBuilder()
+        .setKeyspaceIncarnation(WRITE.getKeyspaceIncarnation())
+        .setKey(Plans.KEY)
+        .setExclusive(true);
     locks.update(Map.of(attempt(0xab), Optional.of(intent.build())), () -> {});
     var holders = new LockHolders(shard -> "n2", () -> Instant.ofEpochMilli(1050));
     long start = time.nanos();
     Stages stages = new Stages(time, start, true);
 
-    var unused = new LockWaits(time, time, Runnable::run, roundTrips, holders).timed(stages).write(log, locks, WRITE, DEADLINE);
+    var unused =
+        new LockWaits(time, time, Runnable::run, roundTrips, holders)
+            .timed(stages)
+            .write(log, locks, WRITE, DEADLINE);
     time.advance(Duration.ofMillis(300));
     unlock(0xab);
     time.advance(Duration.ofMillis(2));
 
     Breakdown spent = stages.breakdown(start, time.nanos());
-    assertEquals("lock wait 300.0 ms (transaction 000000ab via n2, held 350 ms), queue 2.0 ms", StageText.of(spent.stages()));
+    assertEquals(
+        "lock wait 300.0 ms (transaction 000000ab via n2, held 350 ms), queue 2.0 ms",
+        StageText.of(spent.stages()));
     assertEquals(new Breakdown.Row(WRITE.getKeyspaceIncarnation(), Plans.KEY), spent.contended());
   }
 

@@ -17,7 +17,10 @@ class LogProgressTest {
 
   LogProgressTest() {
     log.setFollowers(
-        index -> matched.keySet().stream().filter(node -> matched.getOrDefault(node, 0L) < index).toList());
+        index ->
+            matched.keySet().stream()
+                .filter(node -> matched.getOrDefault(node, 0L) < index)
+                .toList());
     log.applied(0);
   }
 

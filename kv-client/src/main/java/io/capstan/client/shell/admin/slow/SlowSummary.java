@@ -46,15 +46,15 @@ final class SlowSummary {
 
   private static String place(List<Slow> requests, Stage stage) {
     return switch (stage) {
-      case STAGE_REPLICATION ->
-          "mostly " + longest(requests, stage, SlowSummary::link);
+      case STAGE_REPLICATION -> "mostly " + longest(requests, stage, SlowSummary::link);
       case STAGE_LOCK_WAIT -> "mostly " + longest(requests, stage, (slow, time) -> row(slow));
       default ->
           "mostly on "
               + longest(
                   requests,
                   stage,
-                  (slow, time) -> time.getWaitedFor().isEmpty() ? slow.node() : time.getWaitedFor());
+                  (slow, time) ->
+                      time.getWaitedFor().isEmpty() ? slow.node() : time.getWaitedFor());
     };
   }
 
@@ -143,7 +143,8 @@ final class SlowSummary {
         (node, status) -> {
           long micros = status.getSlowRequestMicros();
           nodes
-              .computeIfAbsent(micros == 0 ? "off" : StageText.millis(micros), k -> new ArrayList<>())
+              .computeIfAbsent(
+                  micros == 0 ? "off" : StageText.millis(micros), k -> new ArrayList<>())
               .add(node);
         });
     String thresholds =

@@ -104,7 +104,7 @@ final class SlowCommandTest {
   void anEmptyListStatesTheThresholdAndHowToChangeIt() {
     report(1, List.of(slow("get", Stage.STAGE_READ, "").setKeyspaces(0, "other").build()));
 
-    assertEquals("", kv(0, "--keyspace", "strong"));
+    assertEquals("", kv(0, "--keyspace", "k"));
     assertContains(
         "The threshold is 5.0 ms. To change it for a while, run: kv admin setting log-slow-requests=5ms --for 10m",
         terminal.err());
@@ -143,13 +143,15 @@ final class SlowCommandTest {
         .setBytes(20)
         .setMicros(50_000)
         .addStages(StageTime.newBuilder().setStage(Stage.STAGE_ADMISSION).setMicros(1000))
-        .addStages(StageTime.newBuilder().setStage(stage).setMicros(49_000).setWaitedFor(waitedFor));
+        .addStages(
+            StageTime.newBuilder().setStage(stage).setMicros(49_000).setWaitedFor(waitedFor));
   }
 
   /** Runs the command, and returns its output with single spaces between the columns. */
   private String kv(int exit, String... options) {
     terminal = CapturedTerminal.within(Map.of());
-    List<String> words = new ArrayList<>(List.of("admin", "slow", "--server", cluster.address("n1")));
+    List<String> words =
+        new ArrayList<>(List.of("admin", "slow", "--server", cluster.address("n1")));
     words.addAll(List.of(options));
     assertEquals(exit, terminal.kv(words.toArray(String[]::new)), terminal.err());
     return terminal.out().replaceAll(" +", " ");

@@ -98,7 +98,9 @@ public final class Json {
   }
 
   private static void stage(JsonWriter json, StageTime time) {
-    json.field("stage", StageText.id(time.getStage())).field("micros", time.getMicros()).fieldIf(!time.getWaitedFor().isEmpty(), "waited_for", time.getWaitedFor());
+    json.field("stage", StageText.id(time.getStage()))
+        .field("micros", time.getMicros())
+        .fieldIf(!time.getWaitedFor().isEmpty(), "waited_for", time.getWaitedFor());
   }
 
   /** Returns a protocol constant's name in lower case without its prefix; empty for UNSPECIFIED. */

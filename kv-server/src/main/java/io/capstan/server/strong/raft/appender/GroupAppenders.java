@@ -76,7 +76,7 @@ public final class GroupAppenders {
       Duration spareDelay,
       Runnable stepDown,
       LongConsumer termListener,
- LogProgress progress) {
+      LogProgress progress) {
     this.division = division;
     this.links = links;
     this.loop = links.loop();

@@ -143,7 +143,8 @@ final class RatisRpc implements RaftServerRpc, ServerFactory {
                     links,
                     spareDelay,
                     () -> Handover.stepDown(division),
-                    machine.termGate()::announce, machine.progress()));
+                    machine.termGate()::announce,
+                    machine.progress()));
     return appenders.create(leader, follower, () -> RatisInternals.checkLeadership(leader));
   }
 
