@@ -160,13 +160,13 @@ class KeyspaceLimitsTest {
     for (KeyspaceSpec spec : specs) {
       String path = spec.name() + (spec.name().endsWith("sets") ? "/sets/k?element=e" : "/keys/k");
       String body = spec.name().endsWith("sets") ? "" : VALUE;
-      String[] keyed = {"Idempotency-Key", uuid()};
+      String[] keyed = newKey(path);
       var first = send("PUT", path, body, keyed);
       assertEquals(2, first.statusCode() / 100, first::body);
       fill(spec.name());
 
       assertEquals(first.body(), send("PUT", path, body, keyed).body());
-      assertEquals(413, send("PUT", path, body, "Idempotency-Key", uuid()).statusCode());
+      assertEquals(413, send("PUT", path, body, newKey(path)).statusCode());
     }
   }
 
@@ -263,6 +263,15 @@ class KeyspaceLimitsTest {
 
   private static Map<String, String> pack(String prefix) {
     return IntStream.range(0, 10).boxed().collect(Collectors.toMap(i -> prefix + i, i -> VALUE));
+  }
+
+  /** Returns the headers of a keyed write, which in a set needs the context of a read. */
+  private String[] newKey(String path) {
+    return send("GET", path, "")
+        .headers()
+        .firstValue("Capstan-Context")
+        .map(context -> new String[] {"Idempotency-Key", uuid(), "Capstan-Context", context})
+        .orElseGet(() -> new String[] {"Idempotency-Key", uuid()});
   }
 
   /** Returns a version 7 UUID that is later than all earlier ones of another millisecond. */

@@ -32,7 +32,7 @@ class SizeLimitCommandsTest {
       assertTrue(bank.run(0, "keyspace", "list", "--json").contains("\"over_limit\":true"));
       assertTrue(bank.run(0, "status").contains("'reports' is over its size limit of 1KiB"));
 
-      String[] load = {"load", rows("more"), "-k", "reports"};
+      String[] load = {"load", rows("more"), "-k", "reports", "--key", "key"};
       String refused = bank.run(2, load);
       assertTrue(refused.contains("kv keyspace alter reports --max-bytes"), refused);
       bank.run(0, "keyspace", "alter", "reports", "--max-bytes", "0");
@@ -64,7 +64,7 @@ class SizeLimitCommandsTest {
 
   private void fill(Bank bank) throws IOException {
     bank.run(0, "keyspace", "create", "reports", "--max-bytes", "1MiB", "--max-rate", "9000");
-    bank.run(0, "load", rows("first"), "-k", "reports");
+    bank.run(0, "load", rows("first"), "-k", "reports", "--key", "key");
     bank.run(0, "keyspace", "alter", "reports", "--max-bytes", "1KiB");
     awaitFull(bank, "reports");
   }
