@@ -57,6 +57,7 @@ class ConsumerCommandsIT {
     expect(0, "keyspace alter orders --feed 1h", "");
     expect(
         0, "consumer list --json", "needs-reset.*turned off.*kv consumer reset mailer -k orders");
+    expect(0, "doctor", "consumers +warn +Consumer mailer of keyspace orders cannot continue");
     expect(2, "consumer reset mailer -k orders --to scan", "--yes");
     expect(2, "consumer reset a}b -k orders --to scan --yes", "letters");
     expect(3, "consumer reset other -k orders --to scan --yes", "there is no consumer");

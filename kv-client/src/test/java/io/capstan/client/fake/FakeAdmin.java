@@ -72,6 +72,8 @@ final class FakeAdmin extends AdminGrpc.AdminImplBase {
   volatile GetNodeStatusResponse moreStatus = GetNodeStatusResponse.getDefaultInstance();
   volatile Duration statusDelay = Duration.ZERO;
   volatile String shardPolicy = "";
+  volatile GetNodeStatusResponse extraStatus = GetNodeStatusResponse.getDefaultInstance();
+  volatile boolean deniesAdministration;
 
   FakeAdmin(String id, FakeCluster cluster) {
     this.id = id;
@@ -186,8 +188,12 @@ final class FakeAdmin extends AdminGrpc.AdminImplBase {
   @Override
   public void getNodeStatus(
       GetNodeStatusRequest request, StreamObserver<GetNodeStatusResponse> response) {
+    if (deniesAdministration && request.getSettings()) {
+      deny(response);
+      return;
+    }
     var status =
-        GetNodeStatusResponse.newBuilder()
+        extraStatus.toBuilder()
             .setNodeId(id)
             .setReady(true)
             .addAllStaleness(staleness)
@@ -207,6 +213,10 @@ final class FakeAdmin extends AdminGrpc.AdminImplBase {
     } else {
       Timers.pooled().schedule(statusDelay, () -> answer(status::build, response));
     }
+  }
+
+  private static <T> void deny(StreamObserver<T> response) {
+    answer(() -> { throw CapstanException.of(Failure.PERMISSION_DENIED, "the user is not an administrator"); }, response);
   }
 
   @Override
@@ -233,7 +243,9 @@ final class FakeAdmin extends AdminGrpc.AdminImplBase {
   @Override
   public void listSnapshots(ListSnapshotsRequest request, StreamObserver<HeldSnapshots> response) {
     List<HeldSnapshot> held = snapshots;
-    if (held == null) {
+    if (deniesAdministration) {
+      deny(response);
+    } else if (held == null) {
       super.listSnapshots(request, response);
     } else {
       answer(() -> HeldSnapshots.newBuilder().addAllSnapshots(held).build(), response);

@@ -189,6 +189,16 @@ public final class FakeNode {
     admin.settings = new FakeSettings(List.of(settings));
   }
 
+  /** Adds fields to the node's status. */
+  public void reports(GetNodeStatusResponse status) {
+    admin.extraStatus = status;
+  }
+
+  /** Refuses to list settings and snapshots. */
+  public void deniesAdministration() {
+    admin.deniesAdministration = true;
+  }
+
   public void reportsShardPolicy(String status) {
     admin.shardPolicy = status;
   }
