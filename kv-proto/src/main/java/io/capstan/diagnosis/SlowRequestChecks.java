@@ -4,6 +4,7 @@ import static io.capstan.diagnosis.Problem.Severity.NOTICE;
 import static io.capstan.diagnosis.Problem.Severity.WARNING;
 
 import io.capstan.v1.GetNodeStatusResponse;
+import io.capstan.v1.Node;
 import io.capstan.v1.SlowRequest;
 import io.capstan.v1.StageTime;
 import io.capstan.v1.StageTime.Stage;
@@ -96,7 +97,7 @@ final class SlowRequestChecks {
               "waiting for rows that other requests held",
               "Shorten the transactions, or spread them over more keys.");
       case STAGE_LOG_SYNC ->
-          new Cause("waiting for the local disk", "Check the device and its other users.");
+          new Cause("waiting for " + disks(exam, all), "Check the device and its other users.");
       case STAGE_REPLICATION ->
           new Cause("waiting for " + peers(exam, all), "Check their disks, and the links to them.");
       case STAGE_APPLY ->
@@ -108,12 +109,27 @@ final class SlowRequestChecks {
     };
   }
 
+  /** Names the node that served each request, unless a transaction waited for another. */
+  private static String disks(Examination exam, List<Slow> all) {
+    return "the disk of "
+        + Words.list(
+            all.stream()
+                .flatMap(
+                    slow -> {
+                      List<String> named = awaited(exam, slow);
+                      return (named.isEmpty() ? List.of(slow.node()) : named).stream();
+                    })
+                .toList());
+  }
+
   private static String peers(Examination exam, List<Slow> all) {
-    List<String> named =
-        exam.cluster.getNodesList().stream()
-            .map(node -> node.getId())
-            .filter(id -> all.stream().anyMatch(slow -> slow.longest().getWaitedFor().equals(id)))
-            .toList();
+    List<String> named = all.stream().flatMap(slow -> awaited(exam, slow).stream()).toList();
     return named.isEmpty() ? "other replicas" : "the replicas on " + Words.list(named);
+  }
+
+  /** Returns the members that the longest stage waited for. */
+  private static List<String> awaited(Examination exam, Slow slow) {
+    List<String> names = List.of(slow.longest().getWaitedFor().split(", ", -1));
+    return exam.cluster.getNodesList().stream().map(Node::getId).filter(names::contains).toList();
   }
 }

@@ -339,12 +339,16 @@ class DiagnosisTest {
             p -> IntStream.of(1, 2).forEach(i -> hot(p, i, SECRET, 90)),
             "NOTICE One key of keyspace orders gets 180 requests per second."),
         row(
+            "a slow disk on another shard's leader",
+            p -> slow(p, 1, Stage.STAGE_LOG_SYNC, "n2"),
+            "NOTICE 1 recent slow request on node n1 (put in orders, up to 100 ms) spent 90% of the time waiting for the disk of n2."),
+        row(
             "slow requests",
             p -> {
               slow(p, 2, Stage.STAGE_LOCK_WAIT, "transaction 7");
-              IntStream.range(0, 12).forEach(i -> slow(p, 1, Stage.STAGE_REPLICATION, "n3"));
+              IntStream.range(0, 12).forEach(i -> slow(p, 1, Stage.STAGE_REPLICATION, "n2, n3"));
             },
-            "WARNING 12 recent slow requests on node n1 (put in orders, up to 100 ms) spent 90% of the time waiting for the replicas on n3.",
+            "WARNING 12 recent slow requests on node n1 (put in orders, up to 100 ms) spent 90% of the time waiting for the replicas on n2 and n3.",
             "NOTICE 1 recent slow request on node n2 (put in orders, up to 100 ms) spent 90% of the time waiting for rows that other requests held."));
   }
 

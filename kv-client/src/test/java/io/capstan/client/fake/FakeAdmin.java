@@ -216,7 +216,10 @@ final class FakeAdmin extends AdminGrpc.AdminImplBase {
   }
 
   private static <T> void deny(StreamObserver<T> response) {
-    answer(() -> { throw CapstanException.of(Failure.PERMISSION_DENIED, "the user is not an administrator"); }, response);
+    response.onError(
+        GrpcErrors.toStatus(
+            CapstanException.of(Failure.PERMISSION_DENIED, "the user is not an administrator")
+                .error()));
   }
 
   @Override

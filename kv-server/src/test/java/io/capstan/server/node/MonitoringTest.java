@@ -34,11 +34,16 @@ class MonitoringTest {
   void theSurvivorsReportTheFailureOfALeader() throws IOException {
     try (ThreeNodes nodes = ThreeNodes.serving(directory)) {
       var put = Put.newBuilder().setKey(ByteString.copyFromUtf8("k"));
-      var unused = nodes.data(1).put(PutRequest.newBuilder().setHeader(TestNode.HEADER).setPut(put).build());
-      assertEquals(List.of("put"), LatencyRow.of(statuses(nodes)).stream().map(LatencyRow::operation).distinct().toList());
+      var unused =
+          nodes.data(1).put(PutRequest.newBuilder().setHeader(TestNode.HEADER).setPut(put).build());
+      assertEquals(
+          List.of("put"),
+          LatencyRow.of(statuses(nodes)).stream().map(LatencyRow::operation).distinct().toList());
       Await.untilPollingSlowly(
           "n1 has a sample with both peers",
-          () -> statuses(nodes).get(0).getResourcesList().stream().anyMatch(each -> each.getRoundTripMicrosCount() == 2));
+          () ->
+              statuses(nodes).get(0).getResourcesList().stream()
+                  .anyMatch(each -> each.getRoundTripMicrosCount() == 2));
       assertEquals(List.of(), failures(nodes));
 
       String leader = statuses(nodes).get(0).getShards(0).getLeader();
@@ -73,7 +78,9 @@ class MonitoringTest {
   private static List<String> failures(ThreeNodes nodes) {
     TestNode any = nodes.node(nodes.running().iterator().next());
     var cluster = any.admin().getCluster(GetClusterRequest.getDefaultInstance());
-    return Diagnosis.of(new Observations(cluster, statuses(nodes), Clocks.system().millis())).problems().stream()
+    return Diagnosis.of(new Observations(cluster, statuses(nodes), Clocks.system().millis()))
+        .problems()
+        .stream()
         .filter(problem -> problem.severity() == Problem.Severity.CRITICAL)
         .map(Problem::text)
         .toList();
@@ -81,6 +88,9 @@ class MonitoringTest {
 
   private static List<GetNodeStatusResponse> statuses(ThreeNodes nodes) {
     var request = Observations.REQUEST.toBuilder().setLatencies(true).build();
-    return nodes.running().stream().sorted().map(number -> nodes.node(number).admin().getNodeStatus(request)).toList();
+    return nodes.running().stream()
+        .sorted()
+        .map(number -> nodes.node(number).admin().getNodeStatus(request))
+        .toList();
   }
 }

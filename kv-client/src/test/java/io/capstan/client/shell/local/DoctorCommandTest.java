@@ -94,7 +94,12 @@ final class DoctorCommandTest {
   }
 
   private static List<String> results(String output) {
-    return output.lines().skip(1).filter(line -> !line.startsWith(" ")).map(line -> line.split(" ")[1]).toList();
+    return output
+        .lines()
+        .skip(1)
+        .filter(line -> !line.startsWith(" "))
+        .map(line -> line.split(" ")[1])
+        .toList();
   }
 
   private String doctor(int exit, String... options) {
