@@ -12,7 +12,7 @@ const STAGES = ['admission', 'queue', 'lock_wait', 'log_sync', 'replication', 'a
 const STARTED = Date.now() - 3_600_000;
 
 const wave = (node, step) => 1 + 0.25 * Math.sin(node + step / 3);
-const lastStep = () => Math.floor((Date.now() - STARTED) / 5000);
+const lastStep = () => (Date.now() - STARTED) / 5000;
 
 function requests(node, step) {
   const keyspaces = NAMES.slice(0, 50).map((keyspace, i) => {

@@ -28,7 +28,16 @@ class ConsolePage extends Page {
     await this.sees(`nav [href="#/${view}"][aria-current]`);
   }
 
+  /** Sends a request to the HTTP API as the user who signed in last. The path starts with the keyspace. */
+  async call(method, path, data) {
+    const headers = this.token ? {Authorization: `Bearer ${this.token}`} : {};
+    const response = await this.page.request.fetch(`/v1/keyspaces/${path}`, {method, data, headers});
+    assert.ok(response.ok(), await response.text());
+    return response;
+  }
+
   async signIn(token) {
+    this.token = token;
     await this.sees('#sign-in:visible, #sign-in-open:visible');
     if (await this.page.isHidden('#sign-in')) {
       await this.press('Sign in');

@@ -57,8 +57,8 @@ export class Chart {
       cursor: {y: false, drag: {x: false}, sync: {key: 'charts'}},
       scales: {y: {range: (plot, min, max) => [0, Math.max(least, 1.1 * (max ?? 0))]}},
       axes: [
-        {...axis, size: 20, grid: {show: false}, incrs: [60, 120], values: (plot, times) => times.map(time => new Date(time * 1000).toTimeString().slice(0, 5))},
-        {...axis, size: 54, space: 26, grid: {stroke: variable('--line'), width: 1}, ...(binary && {incrs: BINARY_STEPS}),
+        {...axis, size: 22, gap: 8, grid: {show: false}, incrs: [60, 120], values: (plot, times) => times.map(time => new Date(time * 1000).toTimeString().slice(0, 5))},
+        {...axis, size: binary ? 56 : 48, space: 26, grid: {stroke: variable('--line'), width: 1}, ...(binary && {incrs: BINARY_STEPS}),
           values: (plot, values) => values.map(value => (value === 0 ? '0' : format(value)))},
       ],
       series: [{}, ...colors.map(stroke => ({stroke, width: 1.5, points: {show: false, size: 4, fill: stroke, filter: isolatedPoints}}))],

@@ -111,6 +111,8 @@ async function refresh(view, parameters) {
   if (opened !== view) {
     opened = view;
     instances.get(view).open?.(parameters);
+    // On a phone, the navigation scrolls sideways.
+    find('nav').scrollLeft = find('nav [aria-current]').offsetLeft - innerWidth / 3;
   }
   if (refreshing.has(view)) {
     return;
@@ -166,7 +168,6 @@ addEventListener('hashchange', () => {
   if (moved || document.activeElement === document.body || !document.activeElement.offsetParent) {
     find('#title').focus();
     scrollTo(0, 0);
-    find('nav [aria-current]')?.scrollIntoView({block: 'nearest', inline: 'center'});
   }
 });
 

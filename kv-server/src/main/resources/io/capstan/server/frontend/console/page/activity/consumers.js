@@ -37,7 +37,9 @@ export class Consumers {
     this.#section = section;
     this.#app = app;
     this.#filters = new Filters(section.querySelector('form'), () => this.#table.update([], 'Loading…'));
-    this.#table = new Table(section.querySelector('.panel'), {columns: COLUMNS, key: each => `${each.keyspace}/${each.name}`, sort: 'State'});
+    this.#table = new Table(section.querySelector('.panel'), {
+      columns: COLUMNS, key: each => `${each.keyspace}/${each.name}`, sort: 'State', cards: true,
+    });
   }
 
   open(parameters) {

@@ -13,8 +13,8 @@ import {Traffic} from './traffic.js';
 
 const REPORT_MILLIS = 4000;
 
-/** After a longer pause, the samples that were missed are fetched. */
-const PAUSE_SECONDS_MAX = 6;
+/** After a longer pause, the samples of the last five minutes are fetched again. */
+const PAUSE_SECONDS_MAX = 15;
 
 const SEVERITIES = {critical: 'bad', warning: 'warning', notice: ''};
 const EVENTS = {failure: 'bad', election: 'warning', recovery: 'good'};
@@ -71,9 +71,13 @@ export class Overview {
 
   async #sample(cluster) {
     const now = performance.now() / 1000;
-    const {nodes} = now - this.#sampled > PAUSE_SECONDS_MAX ? await getJson('/api/requests') : cluster;
-    nodes.forEach(node => this.#traffic.add(node.id, node.requests ?? []));
-    this.#sampled = now;
+    const continued = now - this.#sampled < PAUSE_SECONDS_MAX && cluster.nodes.every(node => this.#traffic.add(node.id, node.requests ?? []));
+    if (!continued) {
+      const {nodes} = await getJson('/api/requests');
+      this.#traffic = new Traffic();
+      nodes.forEach(node => this.#traffic.add(node.id, node.requests));
+    }
+    this.#sampled = performance.now() / 1000;
   }
 
   #showFindings(cluster, {problems, not_checked: unchecked}) {

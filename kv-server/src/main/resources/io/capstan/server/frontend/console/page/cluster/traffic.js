@@ -18,21 +18,24 @@ export class Traffic {
   #nodes = new Map();
   #steps = new Map();
 
-  /** Adds a node's samples, oldest first. Samples that were already added are ignored. */
+  /**
+   * Adds a node's samples, oldest first. Samples that were already added are ignored. Returns false if
+   * the earlier ones turn out to be misplaced, because they were delayed or the computer was asleep.
+   */
   add(id, samples, nowSeconds = performance.now() / 1000) {
     if (samples.length === 0) {
-      return;
+      return true;
     }
     const latest = samples.at(-1).uptime_millis;
     const started = nowSeconds - latest / 1000;
     let node = this.#nodes.get(id);
-    if (!node || latest < node.last.uptime_millis) {
-      // A known node has restarted, so its counters began again at zero.
+    if (!node || latest < node.last.uptime_millis - 1000 * SILENCE_SECONDS) {
+      // A known node has restarted, so its counters began again at zero. A slightly older sample is from a cache.
       node = {id, started, last: node ? {uptime_millis: 0, keyspaces: []} : samples[0]};
       this.#nodes.set(id, node);
     } else if (started < node.started) {
       if (node.started - started > DELAY_SECONDS) {
-        this.#steps.clear(); // The page's clock stopped while the computer was asleep.
+        return false;
       }
       node.started = started;
     }
@@ -42,6 +45,7 @@ export class Traffic {
         node.last = sample;
       }
     }
+    return true;
   }
 
   /**

@@ -36,15 +36,15 @@ function requestColumns(colors) {
     {title: 'Node', kind: 'id', cell: ({node}) => named(node, colors.of(node))},
     {title: 'Request', kind: 'subject', cell: subjectOf},
     {title: 'Size', kind: 'number', cell: request => [plural(request.rows, 'row'), note(bytes(request.bytes))]},
-    {title: 'Duration', kind: 'number', cell: request => [html('b', '', micros(request.micros)), note(request.error && badge('bad', request.error))]},
+    {title: 'Duration', kind: 'number', cell: request => html('b', '', micros(request.micros))},
     {title: 'Stages', kind: 'breakdown', cell: request => [stageBar(request.stages), note(stagesOf(request))]},
   ];
 }
 
-function subjectOf({operation, keyspaces, level, user, key_base64: key}) {
+function subjectOf({operation, keyspaces, level, user, error, key_base64: key}) {
   return [
     html('b', '', operation), ...keyspaces.flatMap((name, i) => [i === 0 ? ' in ' : ', ', keyspaceLink(name)]),
-    level && muted(` at ${level}`), user && muted(` by ${user}`), note(keyLink(keyspaces[0], key)),
+    level && muted(` at ${level}`), user && muted(` by ${user}`), error && ' ', error && badge('bad', error), note(keyLink(keyspaces[0], key)),
   ];
 }
 
