@@ -32,8 +32,11 @@ async function playground(ui) {
   const leader = await leaderOfShard0();
   await send(ui, 'Put', {keyspace: 'strong'});
   await ui.sees('#why', `${leader} is the leader`);
+  await ui.sees('#request-stages h3', `s on ${leader}`);
+  await ui.sees('#request-stages li', /^(log sync|replication).*\d m?s$/);
   await send(ui, 'Get', {level: 'strong', node: leader === 'n2' ? 'n3' : 'n2'});
   await ui.sees('#outcome', 'Refused: NOT_LEADER');
+  assert.ok(await ui.page.isHidden('#request-stages'));
   await ui.sees('#why', `Only the leader, ${leader}`);
   await send(ui, 'Get', {level: 'session', node: '*'});
   await ui.sees('#outcome', 'n1, n2, and n3 returned: hello');
@@ -65,9 +68,32 @@ async function tuples(ui) {
   await ui.sees('#selection h3', 'in shard 0');
 }
 
+/** Stands in for the link controller, which only kv demo --console has. */
+async function links(ui) {
+  const state = {cut: [], paused: []};
+  const features = await (await fetch(`${process.env.PAGE_URL}/api/playground`)).json();
+  await ui.page.route('/api/playground', route => route.fulfill({json: {...features, links: true}}));
+  await ui.page.route('/api/playground/links', route => {
+    const {action, node} = route.request().postDataJSON() ?? {};
+    Object.assign(state, {cut: {cut: [node]}, heal: {cut: []}, pause: {paused: [node]}}[action]);
+    return route.fulfill({json: state});
+  });
+  await ui.open('playground');
+  await ui.press('Isolate n3');
+  await ui.sees('#situation', 'n3 is isolated');
+  await ui.press('Pause n2');
+  await ui.sees('#links li', /n2paused.*Resume/);
+  await ui.capture('playground-links', '#playground');
+  await ui.press('Heal all links');
+  await ui.sees('#links li', /n3connected/);
+  await ui.page.unroute('/api/playground');
+  await ui.page.reload();
+  await ui.page.unroute('/api/playground/links');
+}
+
 module.exports = {
   async healthy(ui) {
-    for (const step of [forwarding, playground, tuples]) {
+    for (const step of [forwarding, playground, tuples, links]) {
       await step(ui);
     }
   },

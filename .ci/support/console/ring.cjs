@@ -84,7 +84,7 @@ async function selection(ui) {
   await ui.capture('ring');
   await ui.page.click('#circle .network [data-select="node=n2"]');
   await ui.sees('#selection', 'Reaches all nodes');
-  assert.equal(await count(ui, '#circle .track.dim'), 2);
+  assert.equal(await count(ui, '#circle .track.faint'), 2);
   await ui.page.locator('#circle .replicas .leader').click();
   await ui.sees('#selection', `${leader} leads it`);
   await ui.page.goBack();

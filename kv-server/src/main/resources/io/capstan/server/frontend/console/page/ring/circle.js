@@ -112,21 +112,21 @@ export class Circle {
     const [inner, outer] = this.#track(node);
     const runs = runsOf(this.#model.slices.map(slice => roleOf(slice, node.id)));
     const focus = this.#focus;
-    const dim = focus.node ? focus.node !== node.id : focus.shard !== undefined && !focus.replicas;
+    const dim = focus.node ? focus.node !== node.id && 'faint' : focus.shard !== undefined && focus.slice === undefined && 'dim';
     const thin = (outer - inner) * 0.32;
     const cells = role => runs.filter(run => run.value === role)
       .map(run => (role === 'joining' || role === 'planned' ? this.#sector(inner + thin, outer - thin, run) : this.#sector(inner, outer, run)));
-    return shape('g', {class: classes('track', this.#colors.of(node.id), !node.responds && 'silent', dim && 'dim'), 'data-node': node.id},
+    return shape('g', {class: classes('track', this.#colors.of(node.id), !node.responds && 'silent', dim)},
       shape('path', {class: 'empty', d: this.#sector(inner, outer, {first: 0, count: SLICES})}),
       ...[...new Set(runs.map(run => run.value))].map(role => shape('path', {class: role, d: cells(role).join('')})),
       this.#pitch >= TRACK_LABEL_MIN && shape('text',
-        {y: -(inner + outer) / 2, 'font-size': Math.min(12, this.#pitch), 'data-select': `node=${node.id}`},
+        {y: -(inner + outer) / 2, 'font-size': Math.min(this.#sizes.chip, this.#pitch), 'data-select': `node=${node.id}`},
         this.#model.label(node.id)));
   }
 
   #isDim(shard) {
-    const {node, shard: id, replicas} = this.#focus;
-    return node ? !membersOf(shard).includes(node) : (id !== undefined || Boolean(replicas)) && id !== shard.id;
+    const {node, shard: id, slice} = this.#focus;
+    return node ? !membersOf(shard).includes(node) : id !== undefined && slice === undefined && id !== shard.id;
   }
 
   #drawShard(shard) {
@@ -188,7 +188,7 @@ export class Circle {
     const dots = this.#model.nodes.filter(node => replicas?.includes(node.id)).map(node => {
       const [inner, outer] = this.#track(node);
       const [cx, cy] = point((inner + outer) / 2, angle);
-      return shape('circle', {cx, cy, r: Math.min(5.5, this.#pitch / 2), 'data-node': node.id});
+      return shape('circle', {cx, cy, r: Math.min(5.5, this.#pitch / 2)});
     });
     // The shard of a pinned key may be elsewhere on the ring.
     const inShard = shard === this.#model.shardOf(slice)?.id;

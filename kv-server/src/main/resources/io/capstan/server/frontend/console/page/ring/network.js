@@ -4,7 +4,7 @@ import {truncate} from '../bytes.js';
 import {arc, chip, classes, curvedText, point, shape, TURN} from './shapes.js';
 
 const CHIP_MAX = 16;
-const REGION_LABEL = 18;
+const REGION_LABEL_MAX = 18;
 const REGION_LENGTH_MAX = 16;
 const UPRIGHT_LENGTH_MAX = 3;
 const CROSSES_MAX = 6;
@@ -18,10 +18,12 @@ export function drawNetwork(model, colors, focus, room) {
   const regions = model.regions.length > 1 ? model.regions : [];
   const gap = regions.length > 0 ? 0.7 : 0;
   const step = TURN / (nodes.length + gap * regions.length);
-  const outside = room - 6 - (gap ? REGION_LABEL : 6);
+  const label = Math.min(REGION_LABEL_MAX, room / 6);
+  const outside = room - label / 3 - (gap ? label : label / 3);
   const radius = Math.min(CHIP_MAX, room / 6, (outside * step) / (2.3 + step));
   const distance = nodes.length === 1 ? 0 : Math.min(outside - radius - 4, room * 0.66);
-  const first = gap && (-step * (nodes.filter(node => node.region === regions[0]).length - 1)) / 2;
+  // At the top, a region's name would look like the label of a track.
+  const first = gap && (step * (1 + gap)) / 2;
   const angleOf = node => first + step * (nodes.indexOf(node) + gap * regions.indexOf(node.region));
   const spanOf = region => [nodes.find(node => node.region === region), nodes.findLast(node => node.region === region)].map(angleOf);
   const middleOf = region => (spanOf(region)[0] + spanOf(region)[1]) / 2;
@@ -32,7 +34,7 @@ export function drawNetwork(model, colors, focus, room) {
   return shape('g', {class: 'network'},
     ...regions.map((region, i) => shape('g', {class: 'region'},
       shape('path', {d: `M${arc(distance, spanOf(region)[0], spanOf(region)[1] + 0.001)}`, class: 'area', 'stroke-width': 2 * radius + 10}),
-      regionTitle(i, region, distance + radius + 8 + REGION_LABEL / 2, middleOf(region)))),
+      regionTitle(i, region, distance + radius + 8 + label / 2, middleOf(region)))),
     ...links.map(link => drawLink(endOf(link.a, link.bundle), endOf(link.b, link.bundle), link, crossed)),
     ...nodes.map(node => {
       const {id, responds} = node;
