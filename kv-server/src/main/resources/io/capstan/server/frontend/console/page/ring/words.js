@@ -59,10 +59,16 @@ export function describeMoves(model) {
   const copying = new Set(slices.flatMap(slice => slice.next.filter(id => !slice.replicas.includes(id))));
   return [
     ...model.migrations.map((migration, i) => describeMigration(migration, i === 0)),
-    ...model.shards.filter(isMoving).map(shard => `Shard ${shard.id} is moving: ${listReplicas(model, shard)}.`),
+    ...model.shards.filter(isMoving).map(shard => describeMove(model, shard)),
     slices.length > 0 && `${plural(slices.length, 'slice')} of the EVENTUAL keyspaces ${slices.length === 1 ? 'has' : 'have'} yet to move.`
       + (copying.size > 0 ? ` Copies to ${list([...copying].sort())} have begun.` : ''),
   ].filter(Boolean);
+}
+
+function describeMove(model, shard) {
+  const from = shard.replicas.filter(id => roleOf(shard, id) === 'leaving');
+  const to = membersOf(shard).filter(id => !shard.replicas.includes(id)).map(id => `${id} (${describeReplica(model, shard, id)})`);
+  return `Shard ${shard.id} is moving${from.length > 0 ? ` from ${list(from)}` : ''}${to.length > 0 ? ` to ${list(to)}` : ''}.`;
 }
 
 function describeMigration(migration, running) {
