@@ -29,7 +29,6 @@ import io.capstan.v1.Compaction;
 import io.capstan.v1.CreateKeyspaceRequest;
 import io.capstan.v1.CutPosition;
 import io.capstan.v1.DropKeyspaceRequest;
-import io.capstan.v1.EffectiveSetting;
 import io.capstan.v1.ExportUsersResponse;
 import io.capstan.v1.ExportedUser;
 import io.capstan.v1.GetNodeStatusRequest;
@@ -441,27 +440,9 @@ public final class Admin {
   }
 
   /**
-   * Returns the settings in effect on one node, with secrets masked. Needs the admin role in all
-   * keyspaces. Releases 1 to 4 fail with VERSION_UNSUPPORTED.
-   */
-  public CompletionStage<List<EffectiveSetting>> settings(String nodeId) {
-    return retries
-        .at(nodeId, address -> calls.settings(address, deadline))
-        .thenApply(
-            status -> {
-              if (status.getSettingsCount() == 0) {
-                throw CapstanException.of(
-                    Failure.VERSION_UNSUPPORTED,
-                    "the node runs an earlier release, which does not report its settings");
-              }
-              return status.getSettingsList();
-            });
-  }
-
-  /**
    * Overrides a live setting on one node for a while, or ends the override. After a timeout, the
-   * node may have applied the request, which is safe to repeat. Needs the same role and release as
-   * {@link #settings}.
+   * node may have applied the request, which is safe to repeat. Needs the admin role in all
+   * keyspaces. Releases 1 to 4 fail with VERSION_UNSUPPORTED.
    */
   public CompletionStage<OverrideSettingResponse> overrideSetting(
       String nodeId, OverrideSettingRequest request) {

@@ -152,11 +152,6 @@ public final class AdminCalls {
     return call(stub(address, limit), AdminStub::releaseSnapshot, request);
   }
 
-  public CompletableFuture<GetNodeStatusResponse> settings(String address, Duration limit) {
-    GetNodeStatusRequest request = GetNodeStatusRequest.newBuilder().setSettings(true).build();
-    return call(stub(address, limit), AdminStub::getNodeStatus, request);
-  }
-
   public CompletableFuture<OverrideSettingResponse> overrideSetting(
       String address, OverrideSettingRequest request, Duration limit) {
     return call(stub(address, limit), AdminStub::overrideSetting, request);

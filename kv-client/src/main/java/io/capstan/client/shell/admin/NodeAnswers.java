@@ -1,7 +1,6 @@
 package io.capstan.client.shell.admin;
 
 import io.capstan.client.CapstanClient;
-import io.capstan.client.admin.AdminRetries;
 import io.capstan.client.routing.ClusterView;
 import io.capstan.client.shell.Terminal;
 import io.capstan.client.shell.output.Bytes;
@@ -60,12 +59,18 @@ public record NodeAnswers<T>(
 
   private static <T> CompletionStage<NodeAnswers<T>> ask(
       ClusterView view, List<String> nodes, Function<String, CompletionStage<T>> request) {
-    nodes.forEach(id -> AdminRetries.address(view, id));
+    List<String> members = view.nodes().stream().map(Node::getId).toList();
+    for (String id : nodes) {
+      if (!members.contains(id)) {
+        throw CapstanException.of(
+            Failure.INVALID_ARGUMENT,
+            "no member has the id \"%s\"; the members are %s".formatted(id, members));
+      }
+    }
     Map<String, T> responses = new ConcurrentHashMap<>();
     Map<String, Throwable> failures = new ConcurrentHashMap<>();
     CompletableFuture<?>[] calls =
-        view.nodes().stream()
-            .map(Node::getId)
+        members.stream()
             .filter(id -> nodes.isEmpty() || nodes.contains(id))
             .map(
                 id ->

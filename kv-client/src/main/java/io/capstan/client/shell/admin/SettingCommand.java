@@ -13,6 +13,7 @@ import io.capstan.util.JsonWriter;
 import io.capstan.util.SettingText;
 import io.capstan.util.Spelling;
 import io.capstan.v1.EffectiveSetting;
+import io.capstan.v1.GetNodeStatusRequest;
 import io.capstan.v1.OverrideSettingRequest;
 import io.capstan.v1.OverrideSettingResponse;
 import java.time.Duration;
@@ -119,7 +120,7 @@ public final class SettingCommand implements Callable<Integer> {
   }
 
   private void list() {
-    NodeAnswers<List<EffectiveSetting>> answers = ask(Admin::settings);
+    NodeAnswers<List<EffectiveSetting>> answers = ask(SettingCommand::settings);
     if (!answers.responses().isEmpty()) {
       List<SettingComparison> shown = select(SettingComparison.of(answers.responses()));
       if (flags.json()) {
@@ -129,6 +130,18 @@ public final class SettingCommand implements Callable<Integer> {
       }
     }
     requireAllNodes(answers, "the list lacks the settings of");
+  }
+
+  private static CompletionStage<List<EffectiveSetting>> settings(Admin admin, String node) {
+    return admin
+        .nodeStatus(node, GetNodeStatusRequest.newBuilder().setSettings(true).build())
+        .thenApply(
+            status -> {
+              if (status.getSettingsCount() == 0) {
+                throw CapstanException.of(Failure.VERSION_UNSUPPORTED, "no settings are reported");
+              }
+              return status.getSettingsList();
+            });
   }
 
   private List<SettingComparison> select(List<SettingComparison> settings) {

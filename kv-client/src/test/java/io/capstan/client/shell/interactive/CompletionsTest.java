@@ -63,8 +63,10 @@ final class CompletionsTest {
             "replication",
             "setting",
             "shard",
+            "slow",
             "snapshot",
-            "upgrade"),
+            "upgrade",
+            "usage"),
         after("admin "));
   }
 

@@ -1,12 +1,12 @@
 package io.capstan.client.shell.admin.keyspace;
 
-import io.capstan.v1.GetNodeStatusResponse;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.protobuf.ByteString;
 import io.capstan.client.fake.FakeCluster;
 import io.capstan.client.shell.CapturedTerminal;
+import io.capstan.v1.GetNodeStatusResponse;
 import io.capstan.v1.HotKey;
 import java.io.IOException;
 import java.util.Map;
