@@ -30,6 +30,8 @@ import io.capstan.v1.ListConflictsResponse;
 import io.capstan.v1.ListSnapshotsRequest;
 import io.capstan.v1.MarkRequest;
 import io.capstan.v1.MarkResponse;
+import io.capstan.v1.MeasureUsageRequest;
+import io.capstan.v1.MeasureUsageResponse;
 import io.capstan.v1.OverrideSettingRequest;
 import io.capstan.v1.OverrideSettingResponse;
 import io.capstan.v1.ReadMergesRequest;
@@ -62,6 +64,7 @@ final class FakeAdmin extends AdminGrpc.AdminImplBase {
   private final AtomicInteger clusterCalls = new AtomicInteger();
   private final AtomicInteger changeCalls = new AtomicInteger();
   private volatile @Nullable KeyspaceSpace space;
+  private volatile @Nullable Function<MeasureUsageRequest, MeasureUsageResponse> usage;
   private volatile DigestScript digestScript = DigestScript.HONEST;
   private volatile List<Conflict> conflicts = List.of();
   private volatile List<ReadStaleness> staleness = List.of();
@@ -82,6 +85,10 @@ final class FakeAdmin extends AdminGrpc.AdminImplBase {
 
   void space(KeyspaceSpace size) {
     space = size;
+  }
+
+  void usage(Function<MeasureUsageRequest, MeasureUsageResponse> pages) {
+    usage = pages;
   }
 
   void staleness(List<ReadStaleness> counted) {
@@ -240,6 +247,17 @@ final class FakeAdmin extends AdminGrpc.AdminImplBase {
       super.overrideSetting(request, response);
     } else {
       answer(() -> live.override(request), response);
+    }
+  }
+
+  @Override
+  public void measureUsage(
+      MeasureUsageRequest request, StreamObserver<MeasureUsageResponse> response) {
+    Function<MeasureUsageRequest, MeasureUsageResponse> pages = usage;
+    if (pages == null) {
+      super.measureUsage(request, response);
+    } else {
+      answer(() -> pages.apply(request), response);
     }
   }
 

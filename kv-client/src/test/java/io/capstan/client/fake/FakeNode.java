@@ -11,6 +11,8 @@ import io.capstan.v1.HeldSnapshot;
 import io.capstan.v1.KeyValueGrpc;
 import io.capstan.v1.KeyspaceSpace;
 import io.capstan.v1.Level;
+import io.capstan.v1.MeasureUsageRequest;
+import io.capstan.v1.MeasureUsageResponse;
 import io.capstan.v1.Operation;
 import io.capstan.v1.OperationHeader;
 import io.capstan.v1.Outcome;
@@ -31,6 +33,7 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -143,6 +146,11 @@ public final class FakeNode {
   /** Makes the node report a size and accept compactions, which release 2 does not. */
   public void space(KeyspaceSpace size) {
     admin.space(size);
+  }
+
+  /** Makes the node answer MeasureUsage, which it otherwise lacks. */
+  public void usage(Function<MeasureUsageRequest, MeasureUsageResponse> pages) {
+    admin.usage(pages);
   }
 
   /** Sets the entries of the node's conflict journal, in order. */

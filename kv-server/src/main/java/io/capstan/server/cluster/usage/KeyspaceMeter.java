@@ -51,8 +51,8 @@ public final class KeyspaceMeter {
   private static final Duration SCRAPED_AGE_MAX = Duration.ofSeconds(90);
 
   private static final long SMALL_COST = 4 << 20;
-  private static final SizeSurvey.Limits SMALL = new SizeSurvey.Limits(SMALL_COST, SMALL_COST);
-  private static final SizeSurvey.Limits LARGE = new SizeSurvey.Limits(16 << 20, 256 << 20);
+  private static final SizeSurvey.Limits SMALL = new SizeSurvey.Limits(SMALL_COST, SMALL_COST, 0);
+  private static final SizeSurvey.Limits LARGE = new SizeSurvey.Limits(16 << 20, 256 << 20, 24);
 
   /** A figure that is still close is renewed at no more than one byte of work per this time. */
   private static final long NANOS_PER_OPTIONAL_COST = 1000;

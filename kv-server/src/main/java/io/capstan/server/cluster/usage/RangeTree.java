@@ -1,6 +1,7 @@
 package io.capstan.server.cluster.usage;
 
 import io.capstan.server.storage.RowKey;
+import io.capstan.server.storage.RowStore.Entry;
 import io.capstan.server.storage.RowStore.KeyRange;
 import io.capstan.server.storage.ScanOrder;
 import java.nio.ByteBuffer;
@@ -29,8 +30,17 @@ final class RangeTree {
 
   private static final int DEPTH_MAX = 200;
 
+  /** The size from which rows are so costly to read that ranges are halved by weight alone. */
+  private static final long LARGE_ROW_BYTES = 16 << 10;
+
+  /** The large rows in a range that is counted. Its weight can be wrong by one row. */
+  private static final int LEAF_ROWS = 7;
+
+  private static final int HALVING_STEPS_MAX = 256;
+
   private final Source source;
   private final KeyRange range;
+  private final Hint hint;
   private final long weight;
   private final int depth;
   private @Nullable Figures counted;
@@ -40,12 +50,21 @@ final class RangeTree {
   interface Source {
     long approximateBytes(KeyRange range);
 
-    /** Returns the first or last stored key of a range. */
-    Optional<byte[]> end(KeyRange range, ScanOrder order);
+    /** Returns the first or last entry of a range. */
+    Optional<Entry> end(KeyRange range, ScanOrder order);
 
     /** Counts a range, or returns empty if that takes more work. */
     Optional<Figures> count(KeyRange range, long costMax);
+
+    /** Returns a guess at the weight of one byte of large rows, which may be compressed. */
+    double weightPerByte();
+
+    /** Lowers that guess, because a range had more large rows than its weight suggested. */
+    void lowerWeightPerByte();
   }
+
+  /** Where most of a range's weight is, and the size of its rows, or 0 if they are not large. */
+  private record Hint(KeyRange span, long rowBytes) {}
 
   private record Halves(RangeTree light, RangeTree heavy) {
     double lightShare() {
@@ -54,12 +73,13 @@ final class RangeTree {
   }
 
   RangeTree(Source source, KeyRange range) {
-    this(source, range, 0);
+    this(source, range, new Hint(range, 0), 0);
   }
 
-  private RangeTree(Source source, KeyRange range, int depth) {
+  private RangeTree(Source source, KeyRange range, Hint hint, int depth) {
     this.source = source;
     this.range = range;
+    this.hint = hint;
     this.weight = source.approximateBytes(range);
     this.depth = depth;
   }
@@ -102,32 +122,54 @@ final class RangeTree {
   }
 
   private void expand() {
+    double largeLeaf = LEAF_ROWS * hint.rowBytes() * source.weightPerByte();
     if (depth == DEPTH_MAX) {
       tryCount(Long.MAX_VALUE);
-    } else if (weight > LEAF_WEIGHT || !tryCount(LEAF_COST_MAX)) {
-      Halves blind = halve(range, middle(range.from(), range.to()));
-      if (blind.light.weight > 0) {
-        halves = blind;
-      } else {
-        halveBetweenStoredKeys();
+    } else if (weight > (hint.rowBytes() == 0 ? LEAF_WEIGHT : largeLeaf)) {
+      halveByWeight();
+    } else if (!tryCount(Math.max(LEAF_COST_MAX, 2 * LEAF_ROWS * hint.rowBytes()))) {
+      long rowBytes = halveBetweenStoredKeys();
+      if (rowBytes > 0 && hint.rowBytes() > 0) {
+        source.lowerWeightPerByte();
       }
     }
   }
 
-  /** Skips the prefix that all keys share, at the cost of two reads. */
-  private void halveBetweenStoredKeys() {
-    byte[] first = source.end(range, ScanOrder.FORWARD).orElse(null);
-    byte[] last = first == null ? null : source.end(range, ScanOrder.REVERSE).orElse(null);
-    if (first == null || last == null || Arrays.equals(first, last)) {
-      tryCount(Long.MAX_VALUE);
-    } else {
-      halves = halve(new KeyRange(first, RowKey.successor(last)), middle(first, last));
+  /** Looks for a key with weight on both sides, without reading rows if it finds one. */
+  private void halveByWeight() {
+    KeyRange span = hint.span();
+    int steps = hint.rowBytes() == 0 ? 1 : HALVING_STEPS_MAX;
+    for (int i = 0; i < steps && Arrays.compareUnsigned(span.from(), span.to()) < 0; i++) {
+      Halves tried = halve(range, new Hint(span, hint.rowBytes()), middle(span.from(), span.to()));
+      if (tried.light.weight > 0) {
+        halves = tried;
+        return;
+      }
+      span = tried.heavy.hint.span();
     }
+    halveBetweenStoredKeys();
   }
 
-  private Halves halve(KeyRange whole, byte[] middle) {
-    var low = new RangeTree(source, new KeyRange(whole.from(), middle), depth + 1);
-    var high = new RangeTree(source, new KeyRange(middle, whole.to()), depth + 1);
+  /** Skips the prefix that all keys share, at the cost of two reads. Returns the new row size. */
+  private long halveBetweenStoredKeys() {
+    Entry first = source.end(range, ScanOrder.FORWARD).orElse(null);
+    Entry last = first == null ? null : source.end(range, ScanOrder.REVERSE).orElse(null);
+    if (first == null || last == null || Arrays.equals(first.key(), last.key())) {
+      tryCount(Long.MAX_VALUE);
+      return 0;
+    }
+    long smaller = Math.min(first.bytes(), last.bytes());
+    var stored = new KeyRange(first.key(), RowKey.successor(last.key()));
+    var found = new Hint(stored, smaller < LARGE_ROW_BYTES ? 0 : smaller);
+    halves = halve(stored, found, middle(first.key(), last.key()));
+    return found.rowBytes();
+  }
+
+  private Halves halve(KeyRange whole, Hint known, byte[] middle) {
+    Hint below = new Hint(new KeyRange(known.span().from(), middle), known.rowBytes());
+    Hint above = new Hint(new KeyRange(middle, known.span().to()), known.rowBytes());
+    var low = new RangeTree(source, new KeyRange(whole.from(), middle), below, depth + 1);
+    var high = new RangeTree(source, new KeyRange(middle, whole.to()), above, depth + 1);
     return low.weight <= high.weight ? new Halves(low, high) : new Halves(high, low);
   }
 

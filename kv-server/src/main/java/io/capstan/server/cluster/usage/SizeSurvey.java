@@ -25,7 +25,7 @@ final class SizeSurvey {
   private static final double ERROR_WANTED = 0.03;
   private static final double ERROR_MAX = 0.07;
 
-  /** The size of a first sample, which stands only if large values leave no work for another. */
+  /** The size of a first sample, which stands only if large values have made it costly. */
   private static final int FEW_DESCENTS = 2;
 
   private static final int FIRST_DESCENTS = 8;
@@ -38,11 +38,19 @@ final class SizeSurvey {
   private final Limits limits;
   private final RandomGenerator random;
   private long cost;
+  private int holdingCount;
+  private double weightPerByte = 1;
   private long largestBytes;
   private long firstExpiryMillis = Long.MAX_VALUE;
 
-  /** The work, in bytes, after which a survey stops counting, and after which it gives up. */
-  record Limits(long countCost, long totalCost) {}
+  /**
+   * The limits on a survey's work, in bytes.
+   *
+   * @param countCost the work after which it samples instead of counting
+   * @param totalCost the work after which it gives up
+   * @param rowsPerHolding further work, in largest rows, because each holding needs its own sample
+   */
+  record Limits(long countCost, long totalCost, int rowsPerHolding) {}
 
   /**
    * The result of a survey.
@@ -93,6 +101,7 @@ final class SizeSurvey {
   }
 
   Result run(List<Holding> holdings) {
+    holdingCount = holdings.size();
     List<Stratum> best = List.of();
     try (RowStore.View view = store.uncachedSnapshot()) {
       List<Stratum> strata =
@@ -102,12 +111,12 @@ final class SizeSurvey {
               .toList();
       strata.forEach(each -> count(each.tree, limits.countCost()));
       best = sample(strata, FEW_DESCENTS);
-      for (int descents = FIRST_DESCENTS; descents <= DESCENTS_MAX; descents *= 2) {
+      boolean isEnough = cost > limits.totalCost() / 4 && isPrecise(best);
+      for (int descents = FIRST_DESCENTS; !isEnough && descents <= DESCENTS_MAX; descents *= 2) {
         best = sample(strata, descents);
-        if (Math.max(error(best, Figures::rows), error(best, Figures::bytes)) <= ERROR_WANTED) {
-          break;
-        }
-        if (total(best).cost() < Math.min(2.0 * cost, (limits.totalCost() - cost) / 2.0)) {
+        isEnough = isPrecise(best);
+        if (!isEnough
+            && total(best).cost() < Math.min(2.0 * cost, (limits.totalCost() - cost) / 2.0)) {
           strata.forEach(each -> count(each.tree, limits.totalCost()));
         }
       }
@@ -143,6 +152,10 @@ final class SizeSurvey {
       sampled.add(new Stratum(each.holding, each.tree, !each.tree.isCounted(), estimates));
     }
     return sampled;
+  }
+
+  private static boolean isPrecise(List<Stratum> strata) {
+    return Math.max(error(strata, Figures::rows), error(strata, Figures::bytes)) <= ERROR_WANTED;
   }
 
   private static Figures total(List<Stratum> strata) {
@@ -189,10 +202,11 @@ final class SizeSurvey {
     }
 
     private long costLeft() {
-      if (cost >= limits.totalCost()) {
+      long limit = limits.totalCost() + limits.rowsPerHolding() * largestBytes * holdingCount;
+      if (cost >= limit) {
         throw new TooMuchWork();
       }
-      return limits.totalCost() - cost;
+      return limit - cost;
     }
 
     @Override
@@ -202,11 +216,21 @@ final class SizeSurvey {
     }
 
     @Override
-    public Optional<byte[]> end(KeyRange range, ScanOrder order) {
+    public Optional<Entry> end(KeyRange range, ScanOrder order) {
       cost += Math.min(costLeft(), LiveRows.SEEK_COST);
       List<Entry> found = view.scan(range.from(), range.to(), order, PageLimit.FIRST);
       cost += found.stream().mapToLong(Entry::bytes).sum();
-      return found.stream().map(Entry::key).findFirst();
+      return found.stream().findFirst();
+    }
+
+    @Override
+    public double weightPerByte() {
+      return weightPerByte;
+    }
+
+    @Override
+    public void lowerWeightPerByte() {
+      weightPerByte /= 3;
     }
 
     @Override

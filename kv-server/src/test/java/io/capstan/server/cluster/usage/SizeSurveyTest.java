@@ -26,7 +26,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Samples of awkward keyspaces. The surveys may count nothing, so that small keyspaces suffice. */
 class SizeSurveyTest {
-  private static final SizeSurvey.Limits SAMPLING = new SizeSurvey.Limits(0, 256 << 20);
+  private static final SizeSurvey.Limits SAMPLING = new SizeSurvey.Limits(0, 256 << 20, 24);
   private static final long NOW = 1000;
 
   private final Random random = new Random(1);
@@ -88,10 +88,23 @@ class SizeSurveyTest {
   }
 
   @Test
+  void largeValuesAreSampledWithinABudgetOfFewRows() {
+    for (boolean compressible : List.of(true, false)) {
+      int size = 32 << 10;
+      long bytes = stored.put(STRONG, "blob/", 1500, i -> compressible ? zeros(size) : noise(size));
+      stored
+          .store
+          .space()
+          .compact(List.of(RowStore.KeyRange.ALL), () -> Long.MAX_VALUE, done -> {});
+      assertClose(STRONG, 1500, bytes, new SizeSurvey.Limits(0, 256L * size, 24), 1);
+    }
+  }
+
+  @Test
   void aSampleThatFindsOnlyTombstonesIsUnknownInsteadOfZero() {
     stored.put(EVENTUAL, "k", 150_000, i -> i == 7 ? noise(10) : Row.tombstone(VERSION));
     stored.store.space().flushMemtables();
-    var limits = new SizeSurvey.Limits(0, 12 << 20);
+    var limits = new SizeSurvey.Limits(0, 12 << 20, 0);
     var survey = new SizeSurvey(stored.store, EVENTUAL, NOW, limits, Randoms.seeded(1));
 
     SizeSurvey.Result result = survey.run(stored.holdings(stored.state).apply(EVENTUAL));
@@ -109,16 +122,17 @@ class SizeSurveyTest {
 
   private void assertCloseInMemoryAndInFiles(Keyspace keyspace, long rows, long bytes) {
     for (int seed = 0; seed < Integer.getInteger("capstan.rounds", 2); seed++) {
-      assertClose(keyspace, rows, bytes, seed);
+      assertClose(keyspace, rows, bytes, SAMPLING, seed);
     }
     stored.store.space().flushMemtables();
     for (int seed = 0; seed < Integer.getInteger("capstan.rounds", 2); seed++) {
-      assertClose(keyspace, rows, bytes, seed);
+      assertClose(keyspace, rows, bytes, SAMPLING, seed);
     }
   }
 
-  private void assertClose(Keyspace keyspace, long rows, long bytes, int seed) {
-    var survey = new SizeSurvey(stored.store, keyspace, NOW, SAMPLING, Randoms.seeded(seed));
+  private void assertClose(
+      Keyspace keyspace, long rows, long bytes, SizeSurvey.Limits limits, int seed) {
+    var survey = new SizeSurvey(stored.store, keyspace, NOW, limits, Randoms.seeded(seed));
     List<SlicesSize> sizes = survey.run(stored.holdings(stored.state).apply(keyspace)).sizes();
     double foundRows = (double) sizes.stream().mapToLong(SlicesSize::getRows).sum();
     double foundBytes = (double) sizes.stream().mapToLong(SlicesSize::getBytes).sum();

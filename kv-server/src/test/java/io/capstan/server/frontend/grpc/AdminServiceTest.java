@@ -357,6 +357,25 @@ class AdminServiceTest {
   }
 
   @Test
+  void onlyAReaderOfAKeyspaceMeasuresItsPrefixes() {
+    KnownUser reader = KnownUser.of("reader", Role.ROLE_READ, "orders");
+    view.advance(ClusterMetadata.newBuilder().setEpoch(1).addUsers(reader.record()).build());
+    var own = new RecordingObserver<MeasureUsageResponse>();
+    var foreign = new RecordingObserver<MeasureUsageResponse>();
+    MeasureUsageRequest.Builder request = MeasureUsageRequest.newBuilder();
+
+    reader.context().run(() -> service().measureUsage(request.setKeyspace("orders").build(), own));
+    runWork();
+    reader
+        .context()
+        .run(() -> service().measureUsage(request.setKeyspace("carts").build(), foreign));
+    runWork();
+
+    assertTrue(own.end.isDone() && !own.end.isCompletedExceptionally());
+    assertEquals(Failure.PERMISSION_DENIED, Await.code(foreign.end));
+  }
+
+  @Test
   void onlyAClusterAdministratorRaisesVersionsAheadOfTheClock() {
     KnownUser owner = KnownUser.of("owner", Role.ROLE_ADMIN, "orders");
     KnownUser root = KnownUser.of("root", Role.ROLE_ADMIN, "");

@@ -13,12 +13,12 @@ import io.capstan.client.shell.output.Bytes;
 import io.capstan.client.shell.output.ProgressLine;
 import io.capstan.client.shell.output.Table;
 import io.capstan.tuple.Tuple;
+import io.capstan.tuple.TupleNotation;
 import io.capstan.util.JsonWriter;
 import io.capstan.v1.MeasureUsageRequest;
 import io.capstan.v1.UsageGroup;
 import java.util.List;
 import java.util.Locale;
-import java.util.Optional;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
@@ -169,14 +169,9 @@ public final class UsageCommand implements Callable<Integer> {
     if (name.isEmpty()) {
       return byTag ? "(no tag)" : "(no prefix)";
     }
-    String stored = Bytes.visible(name.toByteArray());
-    return tuple(name)
-        .map(tuple -> stored + "  " + Bytes.visible(tuple.components().toString()))
-        .orElse(stored);
-  }
-
-  private static Optional<Tuple> tuple(ByteString name) {
-    return Bytes.utf8(name.toByteArray()).flatMap(Tuple::parse);
+    return Tuple.parse(name)
+        .map(TupleNotation::readable)
+        .orElseGet(() -> Bytes.visible(name.toByteArray()));
   }
 
   private void printJson(UsageTotals totals) {
@@ -191,12 +186,10 @@ public final class UsageCommand implements Callable<Integer> {
   }
 
   private void writeGroup(JsonWriter json, UsageGroup group) {
-    json.bytes(byTag ? "tag" : "prefix", group.getName());
-    tuple(group.getName())
-        .ifPresent(
-            tuple ->
-                json.array(
-                    "components", tuple.components().stream().map(String::valueOf).toList()));
+    String field = byTag ? "tag" : "prefix";
+    json.bytes(field, group.getName());
+    Tuple.parse(group.getName())
+        .ifPresent(tuple -> json.raw(field + "_tuple", TupleNotation.json(tuple)));
     figures(json, group);
   }
 

@@ -93,7 +93,8 @@ final class UsageRun {
     }
     throw CapstanException.of(
         allLackIt ? Failure.VERSION_UNSUPPORTED : Failure.UNAVAILABLE,
-        "no replica of slice %d can measure it (%s)".formatted(slice, String.join("; ", reasons)));
+        "no replica of slice %d can measure it (%s); see kv status, and try again"
+            .formatted(slice, String.join("; ", reasons)));
   }
 
   /** Returns the replicas of a slice. A leader, which has the latest writes, comes first. */
