@@ -12,6 +12,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.function.BiPredicate;
+import java.util.stream.Stream;
 
 /** The checks of the network between the nodes that respond. */
 final class LinkChecks {
@@ -97,11 +98,16 @@ final class LinkChecks {
     return roundTripMicros(a, b) >= (isLocal ? SLOW_MICROS : SLOW_BETWEEN_REGIONS_MICROS);
   }
 
-  /** Returns the shorter of the two ends' measurements, or 0 if neither has one. */
+  /**
+   * Returns the shorter of the two ends' measurements, or 0 if one is missing: a node that warms up
+   * answers slowly. An earlier release measures nothing, so the other end alone counts.
+   */
   private long roundTripMicros(String a, String b) {
-    long there = measured(a, b);
-    long back = measured(b, a);
-    return there == 0 || back == 0 ? Math.max(there, back) : Math.min(there, back);
+    return Stream.of(List.of(a, b), List.of(b, a))
+        .filter(link -> Examination.hasDiagnostics(exam.status(link.get(0))))
+        .mapToLong(link -> measured(link.get(0), link.get(1)))
+        .min()
+        .orElse(0);
   }
 
   private long measured(String from, String to) {

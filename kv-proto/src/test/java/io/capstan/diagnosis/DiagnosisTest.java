@@ -54,16 +54,15 @@ class DiagnosisTest {
         row(
             "a node that warms up",
             p -> {
-              p.node(1).setUptimeMillis(25_000);
-              p.samples(
-                  1,
-                  s -> s.setUptimeMillis(20_000).setProcessCpu(1).putRoundTripMicros("n2", 30_000));
-            }),
+              link(p, 1, 2, 30_000);
+p.node(1).setUptimeMillis(25_000);
+p.samples(1, s -> s.setUptimeMillis(20_000).setProcessCpu(1));
+}),
         row(
             "distant regions",
             p -> {
               p.node(1).setRegion("eu");
-              p.samples(1, s -> s.putRoundTripMicros("n2", 80_000));
+              link(p, 1, 2, 80_000);
             }),
         row("evenly busy keys", p -> IntStream.range(0, 32).forEach(i -> hot(p, 1, "k" + i, 500))),
         row(
@@ -196,12 +195,10 @@ class DiagnosisTest {
                     .setReachable(true)
                     .setEventualLagMillis(5 * MINUTE),
             "WARNING Writes from region eu reach region us 5 minutes late."),
-        row(
-            "slow links",
-            p ->
-                p.samples(
-                    1, s -> s.putRoundTripMicros("n2", 52_000).putRoundTripMicros("n3", 60_000)),
-            "WARNING The network is slow between node n1 and nodes n2 and n3: a round trip takes at least 52 ms."));
+        row("slow links", p -> {
+ link(p, 1, 2, 52_000);
+ link(p, 1, 3, 60_000);
+}, "WARNING The network is slow between node n1 and nodes n2 and n3: a round trip takes at least 52 ms."));
   }
 
   @TestFactory
@@ -399,6 +396,11 @@ class DiagnosisTest {
                   .toList());
           assertFalse(diagnosis.toString().contains(SECRET), diagnosis::toString);
         });
+  }
+
+  private static void link(Patient patient, int one, int other, long micros) {
+    patient.samples(one, sample -> sample.putRoundTripMicros("n" + other, micros));
+    patient.samples(other, sample -> sample.putRoundTripMicros("n" + one, micros));
   }
 
   private static void size(Patient patient, long bytes) {
