@@ -55,9 +55,9 @@ class DiagnosisTest {
             "a node that warms up",
             p -> {
               link(p, 1, 2, 30_000);
-p.node(1).setUptimeMillis(25_000);
-p.samples(1, s -> s.setUptimeMillis(20_000).setProcessCpu(1));
-}),
+              p.node(1).setUptimeMillis(25_000);
+              p.samples(1, s -> s.setUptimeMillis(20_000).setProcessCpu(1));
+            }),
         row(
             "distant regions",
             p -> {
@@ -195,10 +195,13 @@ p.samples(1, s -> s.setUptimeMillis(20_000).setProcessCpu(1));
                     .setReachable(true)
                     .setEventualLagMillis(5 * MINUTE),
             "WARNING Writes from region eu reach region us 5 minutes late."),
-        row("slow links", p -> {
- link(p, 1, 2, 52_000);
- link(p, 1, 3, 60_000);
-}, "WARNING The network is slow between node n1 and nodes n2 and n3: a round trip takes at least 52 ms."));
+        row(
+            "slow links",
+            p -> {
+              link(p, 1, 2, 52_000);
+              link(p, 1, 3, 60_000);
+            },
+            "WARNING The network is slow between node n1 and nodes n2 and n3: a round trip takes at least 52 ms."));
   }
 
   @TestFactory

@@ -98,7 +98,7 @@ final class DoctorCommandTest {
         .lines()
         .skip(1)
         .filter(line -> !line.startsWith(" "))
-        .map(line -> line.split(" ")[1])
+        .map(line -> line.split(" ", -1)[1])
         .toList();
   }
 

@@ -42,7 +42,7 @@ public final class RecentResources {
   public void watch(Metrics metrics) {
     metrics.countNanos(Metric.PROCESS_CPU, () -> Math.max(0, last.process().cpuNanos()));
     metrics.watch(Metric.PROCESS_CPUS, () -> last.process().cpus());
-    metrics.watch(Metric.PROCESS_RESIDENT, () -> orNaN(last.process().residentBytes(), 1));
+    metrics.watch(Metric.PROCESS_RESIDENT, () -> orNaN((double) last.process().residentBytes(), 1));
     metrics.watch(Metric.MACHINE_CPU, () -> orNaN(last.process().machineCpu(), 0));
     metrics.watch(Metric.HEAP_LIVE, () -> (double) last.process().heapLiveBytes());
   }
