@@ -81,7 +81,8 @@ public record LogConfig(
           "log-slow-requests",
           ValueTypes.duration("0", "10min"),
           "1s",
-          "requests that take at least this long are logged in slow.log. 0 turns this" + " log off",
+          "requests that take at least this long are listed by kv admin slow, and logged in"
+              + " slow.log. 0 turns both off",
           "far above what a healthy cluster needs, so that the log stays short");
 
   static final Setting<AuditOutput> AUDIT =

@@ -109,6 +109,7 @@ public final class RequestAccounting {
     private final long beganNanos;
     Stages stages = Stages.NONE;
     private long endedNanos;
+    private boolean succeeded;
 
     Charge(OperationRequest request, int operations, long bytes, long beganNanos) {
       this.request = request;
@@ -175,14 +176,16 @@ public final class RequestAccounting {
     }
 
     final Breakdown breakdown() {
-      return stages.breakdown(beganNanos, endedNanos);
+      return stages.breakdown(beganNanos, endedNanos, succeeded);
     }
 
     @Override
     public final void accept(R response, @Nullable Throwable failure) {
       long now = ticker.nanos();
       endedNanos = now;
-      release(failure == null ? successes(response) : 0, now);
+      int successes = failure == null ? successes(response) : 0;
+      succeeded = successes > 0;
+      release(successes, now);
       if (failure == null) {
         settle(response);
         record(response, now);

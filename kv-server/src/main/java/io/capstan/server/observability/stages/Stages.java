@@ -54,6 +54,14 @@ public final class Stages {
       this.number = previous == null ? 1 : previous.number + 1;
     }
 
+    private boolean isOpenAt(long time) {
+      return start <= time && time < end;
+    }
+
+    private boolean isPeerAfter(long time) {
+      return wait instanceof Wait.Peer && end > time;
+    }
+
     public void end() {
       endAt(ticker.nanos());
     }
@@ -105,41 +113,55 @@ public final class Stages {
     return work.whenComplete((result, failure) -> interval.end());
   }
 
-  /** Divides the time from a request's arrival to its end. */
+  /** Divides the time from a request's arrival to its end, without knowing its outcome. */
   public Breakdown breakdown(long arrivedNanos, long endNanos) {
+    return breakdown(arrivedNanos, endNanos, false);
+  }
+
+  /**
+   * Divides the time from a request's arrival to its end.
+   *
+   * @param succeeded true if the request did not need the peers that had not answered by its end
+   */
+  public Breakdown breakdown(long arrivedNanos, long endNanos, boolean succeeded) {
     Breakdown all = new Breakdown();
     all.add(Stage.STAGE_ADMISSION, startNanos - arrivedNanos, "");
     Interval last = latest;
     long total = endNanos - startNanos;
     for (long at = 0; at < total; ) {
-      at = explainFrom(at, total, last, all);
+      Interval first = firstToEnd(last, at, total);
+      long until = Math.min(nextStart(last, at, total), first == null ? total : first.end);
+      until = Math.max(until, at + 1); // the wait may have ended meanwhile
+      boolean isTail = at > 0 && until == total;
+      if (first == null || (succeeded && isTail && first.isPeerAfter(total))) {
+        all.add(ownStage(isTail), until - at, "");
+      } else if (first.wait instanceof Wait.Peer) {
+        all.add(Stage.STAGE_REPLICATION, until - at, slowestPeers(last, at, total));
+      } else {
+        first.wait.explain(startNanos + at, startNanos + until, all);
+      }
+      at = until;
     }
     return all;
   }
 
-  /** Explains the time until the next wait begins or ends, and returns that time. */
-  private long explainFrom(long at, long total, @Nullable Interval last, Breakdown into) {
+  /** Returns the open wait that ends first. In a tie, it is the inner one, which began last. */
+  private static @Nullable Interval firstToEnd(@Nullable Interval last, long at, long total) {
     Interval first = null;
-    long firstEnd = total;
-    long nextStart = total;
     for (Interval each = last; each != null; each = each.previous) {
-      long end = Math.min(each.end, total);
-      if (each.start > at) {
-        nextStart = Math.min(nextStart, each.start);
-      } else if (end > at && (first == null || end < firstEnd)) {
+      if (each.isOpenAt(at) && (first == null || (each.end <= total && each.end < first.end))) {
         first = each;
-        firstEnd = end;
       }
     }
-    long until = Math.min(firstEnd, nextStart);
-    if (first == null) {
-      into.add(ownStage(at > 0 && until == total), until - at, "");
-    } else if (firstEnd == total && first.wait instanceof Wait.Peer) {
-      into.add(Stage.STAGE_REPLICATION, until - at, peersAwaited(at, total, last));
-    } else {
-      first.wait.explain(startNanos + at, startNanos + until, into);
+    return first;
+  }
+
+  private static long nextStart(@Nullable Interval last, long at, long total) {
+    long next = total;
+    for (Interval each = last; each != null; each = each.previous) {
+      next = each.start > at ? Math.min(next, each.start) : next;
     }
-    return until;
+    return next;
   }
 
   private Stage ownStage(boolean afterWaits) {
@@ -149,14 +171,21 @@ public final class Stages {
     return afterWaits ? Stage.STAGE_RESPONSE : Stage.STAGE_QUEUE;
   }
 
-  /** Names the peers that a request awaited from a given time to its end, as in a timeout. */
-  private static String peersAwaited(long at, long total, @Nullable Interval last) {
-    Set<String> nodes = new TreeSet<>();
+  /** Of the peers awaited at a time, names the last that answered, or all if none did. */
+  private static String slowestPeers(@Nullable Interval last, long at, long total) {
+    Set<String> silent = new TreeSet<>();
+    String slowest = null;
+    long latestEnd = 0;
     for (Interval each = last; each != null; each = each.previous) {
-      if (each.start <= at && each.end >= total && each.wait instanceof Wait.Peer peer) {
-        nodes.add(peer.node());
+      if (each.isOpenAt(at) && each.wait instanceof Wait.Peer peer) {
+        if (each.end > total) {
+          silent.add(peer.node());
+        } else if (each.end > latestEnd) {
+          slowest = peer.node();
+          latestEnd = each.end;
+        }
       }
     }
-    return String.join(", ", nodes);
+    return slowest != null ? slowest : String.join(", ", silent);
   }
 }

@@ -86,6 +86,16 @@ public final class LockQueue {
         .orElse(null);
   }
 
+  /** Returns a key that another queued request also needs, or null if there is none. */
+  @SuppressWarnings("ReferenceEquality") // an equal claim of another request is a rival
+  public synchronized Claim.@Nullable Key queuedKey(Claim claim) {
+    return tickets.conflicts(claim).stream()
+        .filter(ticket -> ticket.claim != claim)
+        .findFirst()
+        .map(ticket -> claim.contendedKey(ticket.claim))
+        .orElse(null);
+  }
+
   /** Returns a future for the resolution of the conflicting intents at or below a log index. */
   public synchronized CompletableFuture<?> resolved(Claim claim, long index) {
     return allOf(

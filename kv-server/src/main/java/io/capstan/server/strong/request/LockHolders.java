@@ -29,13 +29,13 @@ public record LockHolders(IntFunction<String> leaders, InstantSource clock) {
   Wait ofIntents(LockQueue locks, Claim claim, long nowNanos) {
     LockQueue.Holder holder = locks.holder(claim);
     if (holder == null) {
-      return ofQueue(claim);
+      return ofQueue(locks.queuedKey(claim));
     }
     Intent intent = holder.intent();
     AttemptId attempt = intent.getAttempt();
     long ageMillis = intent.getTimeMillis() == 0 ? -1 : clock.millis() - intent.getTimeMillis();
     long lockedNanos = nowNanos - TimeUnit.MILLISECONDS.toNanos(ageMillis);
-    return wait(
+    return lockWait(
         holder.key(),
         endNanos ->
             "transaction %s via %s%s"
@@ -51,14 +51,12 @@ public record LockHolders(IntFunction<String> leaders, InstantSource clock) {
   }
 
   /** Returns the wait behind requests that are queued for the same rows, but hold none yet. */
-  static Wait ofQueue(Claim claim) {
-    boolean isOneRow = claim.keys().size() == 1 && claim.ranges().isEmpty();
-    return wait(
-        isOneRow ? claim.keys().keySet().iterator().next() : null, endNanos -> "earlier requests");
+  static Wait ofQueue(Claim.@Nullable Key key) {
+    return lockWait(key, endNanos -> "earlier requests");
   }
 
   /** Returns a lock wait. {@code holder} describes the holder, given the time of the wait's end. */
-  static Wait wait(Claim.@Nullable Key key, LongFunction<String> holder) {
+  static Wait lockWait(Claim.@Nullable Key key, LongFunction<String> holder) {
     return (from, to, into) -> {
       into.add(Stage.STAGE_LOCK_WAIT, to - from, holder.apply(to));
       if (key != null) {

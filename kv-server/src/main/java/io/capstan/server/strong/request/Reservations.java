@@ -206,11 +206,11 @@ public final class Reservations {
     ReservationQueue<Reservation> queue = queues.get(shard);
     for (Reservation holder : queue == null ? List.<Reservation>of() : queue.holders(claim)) {
       if (holder.id.number != command.getReservation()) {
-        return LockHolders.wait(
+        return LockHolders.lockWait(
             claim.contendedKey(holder.claim), endNanos -> describe(holder, endNanos));
       }
     }
-    return LockHolders.ofQueue(claim);
+    return LockHolders.ofQueue(null);
   }
 
   private synchronized String describe(Reservation holder, long endNanos) {

@@ -16,18 +16,30 @@ class StagesTest {
   private final Stages write = new Stages(() -> now, now, true);
 
   @Test
-  void ofParallelWaitsTheNextToEndIsBlamed() {
+  void theSlowestPeerThatAnsweredIsNamed() {
     Stages.Interval disk = write.begin(Wait.LOG_SYNC);
     Stages.Interval second = write.begin(new Wait.Peer("n2"));
     Stages.Interval third = write.begin(new Wait.Peer("n3"));
     endAfter(3, disk);
-    endAfter(1, third);
-    endAfter(40, second);
+    endAfter(30, third);
+    endAfter(11, second);
     now += MILLI;
 
     assertEquals(
         "replication 41.0 ms (n2), log sync 3.0 ms, admission 2.0 ms, response 1.0 ms",
         text(write));
+  }
+
+  @Test
+  void aPeerThatTheQuorumDidNotNeedIsNotBlamed() {
+    Stages.Interval disk = write.begin(Wait.LOG_SYNC);
+    write.begin(new Wait.Peer("n2"));
+    endAfter(3, disk);
+    now += 8 * MILLI;
+
+    assertEquals(
+        "response 8.0 ms, log sync 3.0 ms, admission 2.0 ms",
+        StageText.of(write.breakdown(0, now, true).stages()));
   }
 
   @Test

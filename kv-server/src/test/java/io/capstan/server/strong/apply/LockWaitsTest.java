@@ -87,6 +87,25 @@ class LockWaitsTest {
   }
 
   @Test
+  void aPrepareBehindAnotherNamesTheirCommonKey() {
+    var first = submit(PREPARE);
+    long start = time.nanos();
+    Stages stages = new Stages(time, start, true);
+
+    var second =
+        waits
+            .timed(stages)
+            .prepare(log, locks, PREPARE, () -> false, DEADLINE)
+            .toCompletableFuture();
+    time.advance(Duration.ofMillis(30));
+
+    assertFalse(first.isDone() || second.isDone());
+    Breakdown spent = stages.breakdown(start, time.nanos());
+    assertEquals("lock wait 30.0 ms (earlier requests)", StageText.of(spent.stages()));
+    assertEquals(new Breakdown.Row(WRITE.getKeyspaceIncarnation(), Plans.KEY), spent.contended());
+  }
+
+  @Test
   void aWaitingReadPrecedesTheNextPrepare() {
     lock(1, false);
     var prepare = submit(PREPARE);
