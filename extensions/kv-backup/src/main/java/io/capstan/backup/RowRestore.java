@@ -147,6 +147,7 @@ final class RowRestore {
     }
     files.finish();
     consumers.apply(name -> name, this::requireCurrent);
+    names.forEach((source, name) -> setLimits(source, name, name));
     ingested.forEach(this::print);
     return true;
   }
@@ -241,6 +242,7 @@ final class RowRestore {
     Map<String, String> filled = new HashMap<>();
     replacements.forEach(each -> filled.put(each.name(), each.staging().getName()));
     consumers.apply(name -> Objects.requireNonNull(filled.get(name)), this::requireCurrent);
+    replacements.forEach(each -> setLimits(each.source(), each.staging().getName(), each.name()));
     retries.run(this::requireCurrent);
     swap(replacements);
     return true;
@@ -335,6 +337,10 @@ final class RowRestore {
     retries.run(() -> TargetKeyspaces.requireUnchanged(client, target(name)));
     retries.run(() -> TargetKeyspaces.alter(client, name, source.getOptions()));
     retries.run(() -> TargetKeyspaces.startFeed(client, source, name, finalName, terminal));
+  }
+
+  /** Sets the limits last, because they could refuse the rows of a repeated restore. */
+  private void setLimits(Keyspace source, String name, String finalName) {
     retries.run(() -> TargetKeyspaces.setLimits(client, source, name, finalName, terminal));
   }
 

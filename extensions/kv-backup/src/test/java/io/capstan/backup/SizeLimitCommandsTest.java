@@ -2,6 +2,7 @@ package io.capstan.backup;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.capstan.server.node.Seams;
@@ -59,6 +60,27 @@ class SizeLimitCommandsTest {
         assertEquals(List.of(1L << 20, 9000L), limits(bank, "reports"));
         assertFalse(keyspace(bank, "reports").getOverLimit());
       }
+    }
+  }
+
+  @Test
+  void anInterruptedRestoreSetsNoLimitThatCouldRefuseItsRepetition() throws IOException {
+    try (Bank bank = new Bank(root, 1, Seams.system())) {
+      List<String> names = List.of("a", "b");
+      for (String name : names) {
+        bank.run(0, "keyspace", "create", name, "--max-bytes", "1MiB");
+      }
+      bank.backUp("copy");
+      names.forEach(name -> bank.run(0, "keyspace", "alter", name, "--max-bytes", "0"));
+
+      String arguments = "-k a -k b --overwrite";
+      RestoreRun run = new RestoreRun(bank, root.resolve("copy"), arguments, 2);
+      assertTrue(run.isSuspended(), run::output);
+      assertNotEquals(0, run.interrupt());
+      names.forEach(name -> assertEquals(List.of(0L, 0L), limits(bank, name)));
+
+      assertEquals(0, new RestoreRun(bank, root.resolve("copy"), arguments, 0).finish());
+      names.forEach(name -> assertEquals(List.of(1L << 20, 0L), limits(bank, name)));
     }
   }
 

@@ -64,10 +64,18 @@ public record UnstampedWrite(
     OperationRequest lookup = request.with(request.header().toBuilder().clearSession().build());
     return new UnstampedWrite(state, keyspace, lookup, stamps, executor)
         .readRowStamp(Quorum.QUORUM_MAJORITY)
-        .handle(
-            (row, failure) ->
-                failure == null && row.filter(at -> at.compareTo(stamp) >= 0).isPresent())
+        .exceptionallyCompose(failure -> CompletableFuture.failedFuture(withLookupAdvice(failure)))
+        .thenApply(row -> row.filter(at -> at.compareTo(stamp) >= 0).isPresent())
         .thenCompose(stored -> stored ? execute() : CompletableFuture.failedFuture(refusal));
+  }
+
+  private Throwable withLookupAdvice(Throwable failure) {
+    return CapstanException.from(failure).failure() != Failure.UNAVAILABLE
+        ? failure
+        : CapstanException.of(
+            Failure.UNAVAILABLE,
+            "keyspace '%s' is full, and too few replicas responded to tell whether this write repeats an applied one; retry when a majority is back"
+                .formatted(keyspace.getName()));
   }
 
   private CompletionStage<OperationResponse> writeAfter(Optional<Stamp> predecessor) {

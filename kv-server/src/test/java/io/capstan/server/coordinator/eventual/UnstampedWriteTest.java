@@ -69,6 +69,20 @@ class UnstampedWriteTest {
     assertRefused(Failure.UNAVAILABLE, "replica", behind, put("k", "v"));
   }
 
+  @ParameterizedTest
+  @ValueSource(strings = {"eventual", "registers"})
+  void aFullKeyspaceRefusesOnlyAWriteThatIsKnownToBeNew(String keyspace) {
+    OperationResponse first = run(keyed(keyspace, 0), put("k", "v"));
+    var full = node.metadata.toBuilder();
+    full.getKeyspacesBuilderList().forEach(each -> each.setOverLimit(true));
+    node.metadata = full.build();
+
+    assertEquals(first.outcome(), run(keyed(keyspace, 0), put("k", "v")).outcome());
+    assertRefused(Failure.LIMIT_EXCEEDED, "size limit", keyed(keyspace, 1), put("k", "v"));
+    node.n2.outOfReach(true);
+    assertRefused(Failure.UNAVAILABLE, "repeats an applied", keyed(keyspace, 0), put("k", "v"));
+  }
+
   @Test
   void aRetryDoesNotOverwriteALaterWrite() {
     run(keyed("eventual", -2), put("k", "v"));
