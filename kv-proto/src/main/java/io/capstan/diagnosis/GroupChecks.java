@@ -100,7 +100,7 @@ final class GroupChecks {
             group ->
                 group.serving()
                     && !group.leader().isEmpty()
-                    && spare(group) <= 0
+                    && spare(group) == 0
                     && !missing(List.of(group)).isEmpty());
     Set<String> missing = missing(critical);
     List<String> subjects = new ArrayList<>(critical.stream().map(Group::name).toList());

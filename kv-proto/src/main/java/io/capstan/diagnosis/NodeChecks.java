@@ -20,6 +20,7 @@ final class NodeChecks {
   private NodeChecks() {}
 
   static void run(Examination exam) {
+    minority(exam);
     exam.cluster.getNodesList().stream()
         .map(Node::getId)
         .filter(id -> !exam.responds(id))
@@ -32,6 +33,19 @@ final class NodeChecks {
           certificate(exam, id, status.getCertificateExpiresMillis());
         });
     hints(exam);
+  }
+
+  /** Qualifies all other findings, because the silent nodes may be the side that still serves. */
+  private static void minority(Examination exam) {
+    int members = exam.cluster.getNodesCount();
+    if (2 * exam.statuses.size() < members) {
+      exam.add(
+          CRITICAL,
+          "network",
+          "Fewer than half of the %d nodes respond. If the network is split, the others may still be serving, and these findings describe only this side."
+              .formatted(members),
+          "Check the cluster from one of the other nodes before you attempt any recovery.");
+    }
   }
 
   private static void silent(Examination exam, String id) {

@@ -21,6 +21,8 @@ import org.junit.jupiter.api.TestFactory;
 
 class DiagnosisTest {
   private static final String SECRET = "secret";
+  private static final String MINORITY =
+      "CRITICAL Fewer than half of the 3 nodes respond. If the network is split, the others may still be serving, and these findings describe only this side.";
   private static final String AT_RISK =
       "WARNING One more failure can stop the metadata group and shards 0 and 1.";
 
@@ -96,11 +98,18 @@ class DiagnosisTest {
         row(
             "the minority side",
             p -> p.withEventualKeyspace().stop(2).stop(3).loseLeaders(),
+            MINORITY,
             "CRITICAL Node n2 is not responding.",
             "CRITICAL Node n3 is not responding.",
             "CRITICAL Shards 0 and 1 have no leader.",
             "CRITICAL Metadata has no leader.",
             "CRITICAL A majority of the replicas is missing for 256 EVENTUAL slices."),
+        row(
+            "the minority side, before its leader steps down",
+            p -> p.stop(2).stop(3),
+            MINORITY,
+            "CRITICAL Node n2 is not responding.",
+            "CRITICAL Node n3 is not responding."),
         row(
             "not ready",
             p -> p.node(2).setReady(false).setNotReadyBecause("it is stopping"),
@@ -356,7 +365,7 @@ class DiagnosisTest {
   void theRemedyForALostMajorityNamesTheMissingNodes() {
     var patient = new Patient(3);
     patient.stop(2).stop(3).loseLeaders();
-    String remedy = patient.diagnose().problems().get(2).remedy();
+    String remedy = patient.diagnose().problems().get(3).remedy();
     assertTrue(remedy.endsWith("kv admin recover --lost n2,n3 --plan"), remedy);
   }
 

@@ -12,6 +12,7 @@ import io.capstan.util.JsonWriter;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
@@ -61,8 +62,11 @@ public final class DoctorCommand implements Callable<Integer> {
 
   private List<Finding> remote() {
     try {
-      return ClusterFindings.of(survey(), Map.of());
+      return ClusterFindings.of(survey(terminal), Map.of());
     } catch (CompletionException e) {
+      if (!CapstanException.from(e).failure().mayPass()) {
+        throw e; // a refusal, such as of wrong credentials, says nothing about the cluster
+      }
       return List.of(unanswered(e, "check the address and the network, or name another node"));
     }
   }
@@ -127,7 +131,7 @@ public final class DoctorCommand implements Callable<Integer> {
   private List<Finding> diagnose(List<String> running, Map<String, Finding> processes) {
     List<Finding> found = new ArrayList<>();
     try {
-      ClusterSurvey.Result survey = survey();
+      ClusterSurvey.Result survey = survey(withoutCredentials());
       running.stream()
           .filter(id -> !ClusterFindings.isMember(survey, id))
           .forEach(id -> found.add(Finding.fail(id, "has not joined the cluster", "see kv logs")));
@@ -139,18 +143,29 @@ public final class DoctorCommand implements Callable<Integer> {
     return found;
   }
 
-  private ClusterSurvey.Result survey() {
-    Duration timeout =
-        connection.withDefaults(terminal).timeout().orElse(NodeProbe.DEFAULT_TIMEOUT);
-    return connection.use(terminal, client -> new ClusterSurvey(client, timeout).run());
+  /** Makes the client use the directory's own credentials, whatever the environment names. */
+  private Terminal withoutCredentials() {
+    Map<String, String> environment = new HashMap<>(terminal.environment());
+    environment
+        .keySet()
+        .removeIf(name -> name.startsWith("KV_TOKEN") || name.startsWith("KV_TLS_"));
+    return new Terminal(
+        terminal.in(),
+        terminal.out(),
+        terminal.err(),
+        terminal.interactive(),
+        environment,
+        terminal.shared());
   }
 
-  /** Rethrows a refusal, such as of wrong credentials, which says nothing about the cluster. */
+  private ClusterSurvey.Result survey(Terminal via) {
+    Duration timeout =
+        connection.withDefaults(terminal).timeout().orElse(NodeProbe.DEFAULT_TIMEOUT);
+    return connection.use(via, client -> new ClusterSurvey(client, timeout).run());
+  }
+
   private static Finding unanswered(CompletionException e, String advice) {
     CapstanException cause = CapstanException.from(e);
-    if (!cause.failure().mayPass()) {
-      throw e;
-    }
     return Finding.fail("cluster", "no node answers: " + cause.error().getMessage(), advice);
   }
 

@@ -5,6 +5,7 @@ import io.capstan.server.eventual.slice.EventualStatus;
 import io.capstan.server.metadata.ClusterState;
 import io.capstan.server.metadata.MembershipView;
 import io.capstan.server.security.NodeCertificates;
+import io.capstan.server.storage.CorruptRowException;
 import io.capstan.server.strong.raft.RaftGroup;
 import io.capstan.server.strong.raft.host.RaftHost;
 import io.capstan.server.strong.shard.LocalShards;
@@ -65,7 +66,8 @@ public final class HealthChecks {
         .or(this::rejoining)
         .or(eventual::failure)
         .or(eventual::incomplete)
-        .or(eventual::notReady);
+        .or(eventual::notReady)
+        .map(CorruptRowException::withoutKey);
   }
 
   /** Returns why a local STRONG replica cannot serve, even if the node is ready without it. */

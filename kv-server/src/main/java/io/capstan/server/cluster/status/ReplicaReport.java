@@ -1,6 +1,7 @@
 package io.capstan.server.cluster.status;
 
 import io.capstan.server.eventual.slice.EventualStatus;
+import io.capstan.server.storage.CorruptRowException;
 import io.capstan.server.strong.migration.Migrations;
 import io.capstan.server.strong.raft.GroupStatus;
 import io.capstan.server.strong.raft.RaftGroup;
@@ -106,10 +107,12 @@ public final class ReplicaReport {
             .setCommittedIndex(group.committed())
             .setAppliedIndex(group.applied().index())
             .setLogBytes(group.logBytes());
-    status.setCopyFailure(copyFailure);
+    status.setCopyFailure(CorruptRowException.withoutKey(copyFailure));
     if (copiedBytes != null) {
       status.setCopiedBytes(copiedBytes);
     }
-    return group.failure() == null ? status : status.setFailure(group.failure());
+    return group.failure() == null
+        ? status
+        : status.setFailure(CorruptRowException.withoutKey(group.failure()));
   }
 }

@@ -15,6 +15,7 @@ import io.capstan.server.core.migration.MigrationRun;
 import io.capstan.server.metadata.ClusterState;
 import io.capstan.server.metadata.MembershipView;
 import io.capstan.server.scheduling.WorkerLagProbe;
+import io.capstan.server.storage.CorruptRowException;
 import io.capstan.server.storage.RowKey;
 import io.capstan.server.strong.apply.ShardApplier;
 import io.capstan.server.strong.request.CommandResult;
@@ -182,10 +183,11 @@ public final class Migrations {
       LOG.info("The migration of {} has ended; {} bytes copied", name, progress.getCopiedBytes());
     } catch (RuntimeException e) {
       String reason = CapstanException.from(e).error().getMessage();
-      if (!reason.equals(progress.getFailure())) {
+      String reported = CorruptRowException.withoutKey(reason);
+      if (!reported.equals(progress.getFailure())) {
         LOG.warn("An attempt to migrate {} was interrupted: {}", name, reason);
       }
-      progress = progress.toBuilder().setFailure(reason).build();
+      progress = progress.toBuilder().setFailure(reported).build();
       return;
     } finally {
       scans.end();
