@@ -54,7 +54,7 @@ const scenarios = {
     await ui.signIn('mistyped');
     await ui.sees('#access-error', 'UNAUTHENTICATED');
     await ui.capture('sign-in');
-    await signIn(ui, 'operator', '--admin');
+    await signIn(ui, 'operator', '--admin', '*');
     await stage('administrator', ui);
     await signOut(ui);
     await signIn(ui, 'reader', '--read', 'orders');
