@@ -21,6 +21,8 @@ import java.util.stream.Collectors;
  *
  * @param rows the number of live rows, or empty if no report covers some slice
  * @param bytes the logical size: the keys and values of those rows, each counted once
+ * @param bytesAtLeast the lower figure if replicas disagree, which one that is behind cannot raise
+ * @param bytesAtMost the higher figure, which an inconclusive sample can also provide
  * @param sampled true if the rows or bytes are estimates instead of exact counts
  * @param nodes the number of nodes that the disk figures cover; if 0, those are unknown
  * @param diskBytes the disk space of all replicas, including feeds but without garbage
@@ -30,6 +32,8 @@ import java.util.stream.Collectors;
 public record KeyspaceSize(
     OptionalLong rows,
     OptionalLong bytes,
+    OptionalLong bytesAtLeast,
+    OptionalLong bytesAtMost,
     boolean sampled,
     int nodes,
     long diskBytes,
@@ -58,8 +62,14 @@ public record KeyspaceSize(
   private static KeyspaceSize combine(List<KeyspaceSpace> nodes) {
     List<SlicesSize> parts = nodes.stream().flatMap(node -> node.getSizesList().stream()).toList();
     return new KeyspaceSize(
-        total(parts, SlicesSize::hasRows, SlicesSize::getRows),
-        total(parts, SlicesSize::hasBytes, SlicesSize::getBytes),
+        total(parts, SlicesSize::hasRows, SlicesSize::getRows, true),
+        total(parts, SlicesSize::hasBytes, SlicesSize::getBytes, true),
+        total(parts, SlicesSize::hasBytes, SlicesSize::getBytes, false),
+        total(
+            parts,
+            part -> part.hasBytes() || part.hasBytesMax(),
+            part -> part.hasBytes() ? part.getBytes() : part.getBytesMax(),
+            true),
         parts.stream().anyMatch(SlicesSize::getSampled),
         nodes.size(),
         nodes.stream().mapToLong(KeyspaceSpace::getLiveBytes).sum(),
@@ -69,10 +79,13 @@ public record KeyspaceSize(
 
   /**
    * Sums ranges that cover every slice once. The nodes can disagree on the ranges during a split or
-   * move, in which case the largest sum counts.
+   * move, in which case the largest or else the smallest sum counts.
    */
   private static OptionalLong total(
-      List<SlicesSize> parts, Predicate<SlicesSize> isKnown, ToLongFunction<SlicesSize> figure) {
+      List<SlicesSize> parts,
+      Predicate<SlicesSize> isKnown,
+      ToLongFunction<SlicesSize> figure,
+      boolean upper) {
     Map<SliceRange, List<SlicesSize>> replicas =
         parts.stream()
             .filter(part -> isKnown.test(part) && SliceRanges.isValid(part.getSlices()))
@@ -83,16 +96,20 @@ public record KeyspaceSize(
     for (SliceRange range : ranges) {
       Long before = sumBefore.get(range.getFirst());
       if (before != null && range.getCount() > 0) {
-        long sum = before + median(replicas.getOrDefault(range, List.of()), figure);
-        sumBefore.merge(SliceRanges.end(range), sum, Math::max);
+        long sum = before + median(replicas.getOrDefault(range, List.of()), figure, upper);
+        sumBefore.merge(SliceRanges.end(range), sum, upper ? Math::max : Math::min);
       }
     }
     Long all = sumBefore.get(Token.SLICES);
     return all == null ? OptionalLong.empty() : OptionalLong.of(all);
   }
 
-  /** Returns the upper median, which disregards a minority of replicas that are behind. */
-  private static long median(List<SlicesSize> replicas, ToLongFunction<SlicesSize> figure) {
-    return replicas.stream().mapToLong(figure).sorted().toArray()[replicas.size() / 2];
+  /** Returns the upper or lower median, which disregards a minority of replicas that are behind. */
+  private static long median(
+      List<SlicesSize> replicas, ToLongFunction<SlicesSize> figure, boolean upper) {
+    return replicas.stream()
+        .mapToLong(figure)
+        .sorted()
+        .toArray()[(replicas.size() - (upper ? 0 : 1)) / 2];
   }
 }

@@ -16,11 +16,13 @@ import io.capstan.server.observability.metrics.Metrics;
 import io.capstan.v1.GetNodeStatusRequest;
 import io.capstan.v1.GetNodeStatusResponse;
 import io.capstan.v1.Keyspace;
+import io.capstan.v1.KeyspaceSpace;
 import io.capstan.v1.SpaceReport;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -60,6 +62,12 @@ public final class SizeLimitTask {
   /** The latest known size of each keyspace with a limit, by incarnation. */
   private volatile Map<Integer, Long> sizes = Map.of();
 
+  /** The flags as this leader last saw them, by incarnation. */
+  private volatile Map<Integer, Flag> seen = Map.of();
+
+  /** A flag, and the time at which this leader first saw it with that value. */
+  private record Flag(boolean isOver, long sinceNanos) {}
+
   public SizeLimitTask(
       Supplier<ClusterState> cluster,
       BooleanSupplier leadsMetadata,
@@ -80,11 +88,18 @@ public final class SizeLimitTask {
     List<Keyspace> limited = leadsMetadata.getAsBoolean() ? limited(state) : List.of();
     if (limited.isEmpty()) {
       sizes = Map.of();
+      seen = Map.of();
     } else if (ticker.nanos() - dueNanos >= 0 && busy.compareAndSet(false, true)) {
+      observe(limited);
       Futures.onCompletion(
           CompletableFuture.completedFuture(state)
               .thenCompose(this::reports)
-              .thenCompose(reports -> judge(limited, KeyspaceSize.of(limited, reports))),
+              .thenCompose(
+                  reports ->
+                      judge(
+                          limited,
+                          KeyspaceSize.of(
+                              limited, reports.stream().map(this::sinceLastFlip).toList()))),
           (done, failure) -> {
             if (failure != null) {
               LOG.info(
@@ -101,6 +116,31 @@ public final class SizeLimitTask {
     return state.metadata().getKeyspacesList().stream()
         .filter(keyspace -> keyspace.getOptions().getMaxBytes() != 0)
         .toList();
+  }
+
+  private void observe(List<Keyspace> limited) {
+    Map<Integer, Flag> now = new HashMap<>();
+    for (Keyspace keyspace : limited) {
+      Flag before = seen.get(keyspace.getIncarnation());
+      boolean isSame = before != null && before.isOver() == keyspace.getOverLimit();
+      now.put(
+          keyspace.getIncarnation(),
+          isSame ? requireNonNull(before) : new Flag(keyspace.getOverLimit(), ticker.nanos()));
+    }
+    seen = now;
+  }
+
+  /** Drops the outdated figures from before a flag last changed, which would change it back. */
+  private SpaceReport sinceLastFlip(SpaceReport report) {
+    SpaceReport.Builder recent = SpaceReport.newBuilder();
+    for (KeyspaceSpace space : report.getKeyspacesList()) {
+      Flag flag = seen.get(space.getIncarnation());
+      long ageNanos = Duration.ofMillis(space.getSizesAgeMillis()).toNanos();
+      if (flag != null && ageNanos <= ticker.nanos() - flag.sinceNanos()) {
+        recent.addKeyspaces(space);
+      }
+    }
+    return recent.build();
   }
 
   /** Asks all members. One that does not respond has an empty report. */
@@ -120,15 +160,14 @@ public final class SizeLimitTask {
     latest.keySet().retainAll(limited.stream().map(Keyspace::getIncarnation).toList());
     Map<Keyspace, Long> changed = new HashMap<>();
     for (Keyspace keyspace : limited) {
-      requireNonNull(measured.get(keyspace.getName()))
-          .bytes()
-          .ifPresent(
-              bytes -> {
-                latest.put(keyspace.getIncarnation(), bytes);
-                if (SizeLimits.isOver(keyspace, bytes) != keyspace.getOverLimit()) {
-                  changed.put(keyspace, bytes);
-                }
-              });
+      KeyspaceSize size = requireNonNull(measured.get(keyspace.getName()));
+      size.bytes().ifPresent(known -> latest.put(keyspace.getIncarnation(), known));
+      // In doubt, the flag stays as it is.
+      OptionalLong bytes = keyspace.getOverLimit() ? size.bytesAtMost() : size.bytesAtLeast();
+      if (bytes.isPresent()
+          && SizeLimits.isOver(keyspace, bytes.getAsLong()) != keyspace.getOverLimit()) {
+        changed.put(keyspace, bytes.getAsLong());
+      }
     }
     sizes = Map.copyOf(latest);
     return changed.isEmpty() ? CompletableFuture.completedFuture(null) : flip(changed);

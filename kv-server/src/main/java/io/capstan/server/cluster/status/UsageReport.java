@@ -10,7 +10,6 @@ import io.capstan.server.storage.files.DiskGuard;
 import io.capstan.v1.GetNodeStatusRequest;
 import io.capstan.v1.GetNodeStatusResponse;
 import io.capstan.v1.KeyspaceSpace;
-import io.capstan.v1.SlicesSize;
 import io.capstan.v1.SpaceReport;
 import java.util.HashMap;
 import java.util.List;
@@ -56,11 +55,13 @@ public record UsageReport(
   }
 
   private static GetNodeStatusResponse merge(GetNodeStatusResponse status, SpaceReport measured) {
-    Map<Integer, List<SlicesSize>> sizes = new HashMap<>();
-    measured.getKeyspacesList().forEach(k -> sizes.put(k.getIncarnation(), k.getSizesList()));
+    Map<Integer, KeyspaceSpace> sizes = new HashMap<>();
+    measured.getKeyspacesList().forEach(k -> sizes.put(k.getIncarnation(), k));
     GetNodeStatusResponse.Builder merged = status.toBuilder();
     for (KeyspaceSpace.Builder space : merged.getSpaceBuilder().getKeyspacesBuilderList()) {
-      space.clearSizes().addAllSizes(sizes.getOrDefault(space.getIncarnation(), List.of()));
+      KeyspaceSpace own =
+          sizes.getOrDefault(space.getIncarnation(), KeyspaceSpace.getDefaultInstance());
+      space.addAllSizes(own.getSizesList()).setSizesAgeMillis(own.getSizesAgeMillis());
     }
     return merged.build();
   }

@@ -1,6 +1,7 @@
 package io.capstan.server.cluster.usage;
 
 import io.capstan.error.CapstanException;
+import io.capstan.runtime.Futures;
 import io.capstan.runtime.Ticker;
 import io.capstan.runtime.Timers;
 import io.capstan.server.metadata.ClusterState;
@@ -45,7 +46,7 @@ public final class KeyspaceMeter {
   private static final Duration WAIT_MAX = Duration.ofMillis(400);
 
   /** A limit is soft, so its enforcement prefers a figure of this age to none. */
-  private static final Duration LIMITED_AGE_MAX = Duration.ofSeconds(10);
+  private static final Duration LIMITED_AGE_MAX = Duration.ofMinutes(5);
 
   /** A scrape cannot wait, so it reports what the previous scrape had measured. */
   private static final Duration SCRAPED_AGE_MAX = Duration.ofSeconds(90);
@@ -209,28 +210,33 @@ public final class KeyspaceMeter {
     Function<Keyspace, List<Holding>> holdings = rows.holdings(state);
     SpaceReport.Builder report = SpaceReport.newBuilder();
     for (Keyspace keyspace : state.metadata().getKeyspacesList()) {
-      report
-          .addKeyspacesBuilder()
-          .setKeyspace(keyspace.getName())
-          .setIncarnation(keyspace.getIncarnation())
-          .addAllSizes(sizes(keyspace, holdings.apply(keyspace), sinceNanos));
+      KeyspaceSpace.Builder space = report.addKeyspacesBuilder().setKeyspace(keyspace.getName());
+      addSizes(
+          space.setIncarnation(keyspace.getIncarnation()),
+          keyspace,
+          holdings.apply(keyspace),
+          sinceNanos);
     }
     return report.build();
   }
 
-  private List<SlicesSize> sizes(Keyspace keyspace, List<Holding> holdings, long sinceNanos) {
+  private void addSizes(
+      KeyspaceSpace.Builder space, Keyspace keyspace, List<Holding> holdings, long sinceNanos) {
     Measurement last = measured.get(keyspace.getIncarnation());
     Churn churn = churn(keyspace);
     if (last == null || churn == null || !last.holdings().equals(holdings)) {
-      return List.of();
+      return;
     }
     long millis = environment.clock().millis();
     if (last.isUnchanged(churn, millis)) {
-      return last.result().sizes();
+      space.addAllSizes(last.result().sizes());
+    } else if (last.isClose(churn, millis)) {
+      space.addAllSizes(last.approximateSizes());
+    } else if (last.nanos() - sinceNanos > 0) {
+      space
+          .addAllSizes(last.approximateSizes())
+          .setSizesAgeMillis(Math.max(1, millis - last.millis()));
     }
-    return last.nanos() - sinceNanos > 0 || last.isClose(churn, millis)
-        ? last.approximateSizes()
-        : List.of();
   }
 
   public void watch(Metrics metrics) {
@@ -250,7 +256,7 @@ public final class KeyspaceMeter {
         sums.put(space.getKeyspace(), sizes.stream().mapToLong(figure).sum());
       }
     }
-    var unused = nextRound(false);
+    Futures.ignoreFailure(nextRound(false));
     return sums;
   }
 }

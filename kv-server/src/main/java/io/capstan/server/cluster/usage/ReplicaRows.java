@@ -21,8 +21,8 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 
 /**
- * The rows of this node's replicas, without the replicas that have failed, have lost rows, or are
- * still being filled.
+ * The rows of this node's replicas, without the replicas that have failed, have lost rows, are far
+ * behind, or are still being filled.
  */
 public record ReplicaRows(
     String self,
@@ -32,6 +32,7 @@ public record ReplicaRows(
     RowStore eventualRows,
     EventualStatus eventual)
     implements LocalRows {
+  private static final long UNAPPLIED_MAX = 1000;
 
   @Override
   public RowStore store(Keyspace keyspace) {
@@ -67,7 +68,7 @@ public record ReplicaRows(
   private boolean isComplete(int id, LocalShard local) {
     return !restore.isCopying(id)
         && local.log().group().catchUpError() == null
-        && local.log().status().failure() == null;
+        && local.log().group().keepsUp(UNAPPLIED_MAX);
   }
 
   private static void add(List<Holding> holdings, int shard, OwnershipRecord owned) {

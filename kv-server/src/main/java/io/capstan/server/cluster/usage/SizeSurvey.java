@@ -73,7 +73,7 @@ final class SizeSurvey {
 
   /** A holding with independent estimates of its contents. */
   private record Stratum(
-      Holding holding, RangeTree tree, boolean sampled, List<Figures> estimates) {
+      Holding holding, RangeTree tree, boolean sampled, int descents, List<Figures> estimates) {
     Figures mean() {
       return estimates.stream().reduce(Figures.NONE, Figures::plus).times(1.0 / estimates.size());
     }
@@ -128,7 +128,11 @@ final class SizeSurvey {
 
   private Stratum stratum(RowStore.View view, Holding holding) {
     return new Stratum(
-        holding, new RangeTree(new Rows(view, holding), holding.keys(keyspace)), false, List.of());
+        holding,
+        new RangeTree(new Rows(view, holding), holding.keys(keyspace)),
+        false,
+        0,
+        List.of());
   }
 
   private void count(RangeTree tree, long untilCost) {
@@ -149,7 +153,8 @@ final class SizeSurvey {
       for (int i = 0; i < repeats; i++) {
         estimates.add(each.tree.estimate(share, random));
       }
-      sampled.add(new Stratum(each.holding, each.tree, !each.tree.isCounted(), estimates));
+      sampled.add(
+          new Stratum(each.holding, each.tree, !each.tree.isCounted(), share * repeats, estimates));
     }
     return sampled;
   }
@@ -177,6 +182,7 @@ final class SizeSurvey {
   private Result result(List<Stratum> strata) {
     boolean knowsRows = error(strata, Figures::rows) <= ERROR_MAX;
     boolean knowsBytes = error(strata, Figures::bytes) <= ERROR_MAX;
+    int descents = strata.stream().filter(Stratum::sampled).mapToInt(Stratum::descents).sum();
     List<SlicesSize> sizes = new ArrayList<>();
     for (Stratum each : strata) {
       var size = SlicesSize.newBuilder().setSlices(each.holding.slices()).setSampled(each.sampled);
@@ -185,10 +191,19 @@ final class SizeSurvey {
       }
       if (knowsBytes) {
         size.setBytes(Math.round(each.mean().bytes()));
+      } else {
+        size.setBytesMax(Math.round(bytesAtMost(each, descents)));
       }
       sizes.add(size.build());
     }
     return new Result(sizes, total(strata), largestBytes, firstExpiryMillis);
+  }
+
+  /** Adds three standard errors, and the share of the entries that all descents can have missed. */
+  private static double bytesAtMost(Stratum stratum, int descents) {
+    Figures mean = stratum.mean();
+    double margin = Math.sqrt(stratum.varianceOfMean(Figures::bytes)) + mean.cost() / descents;
+    return mean.bytes() + (stratum.sampled ? 3 * margin : 0);
   }
 
   /** The rows of one holding. Each method throws TooMuchWork once the limit is reached. */

@@ -574,7 +574,7 @@ public enum Metric {
       Labels.NONE,
       "estimated space of deleted data that awaits compaction, including dropped keyspaces and hints"),
   KEYSPACE_ROWS(
-      "capstan_keyspace_rows",
+      "capstan_keyspace_live_rows",
       Kind.GAUGE,
       Labels.KEYSPACE,
       "live rows in this node's replicas of the keyspace, as of the previous scrape; absent if unknown"),

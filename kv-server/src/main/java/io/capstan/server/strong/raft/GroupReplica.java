@@ -77,6 +77,13 @@ public interface GroupReplica extends EntryLog {
    */
   void regainLog();
 
+  /** Returns true if the replica has not failed, and has applied nearly all committed entries. */
+  default boolean keepsUp(long unappliedMax) {
+    GroupStatus status = status();
+    return status.failure() == null
+        && status.committed() - status.applied().index() <= unappliedMax;
+  }
+
   /** See {@link AppliedIndex#catchUpError}. */
   @Nullable CapstanException catchUpError();
 

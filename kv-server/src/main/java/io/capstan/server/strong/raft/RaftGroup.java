@@ -578,6 +578,13 @@ public final class RaftGroup implements GroupReplica {
         directory.logBytes(lineage));
   }
 
+  /** Avoids {@link #status}, which lists the log's files. */
+  @Override
+  public boolean keepsUp(long unappliedMax) {
+    return failure() == null
+        && division.getRaftLog().getLastCommittedIndex() - applied().index() <= unappliedMax;
+  }
+
   private static Set<String> ids(Collection<RaftPeer> peers) {
     return peers.stream().map(peer -> peer.getId().toString()).collect(Collectors.toSet());
   }

@@ -14,6 +14,7 @@ import io.capstan.server.metadata.MetadataTransition;
 import io.capstan.server.observability.metrics.Metrics;
 import io.capstan.v1.GetNodeStatusResponse;
 import io.capstan.v1.Keyspace;
+import io.capstan.v1.KeyspaceSpace;
 import io.capstan.v1.Mode;
 import java.io.IOException;
 import java.util.HashSet;
@@ -21,6 +22,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.function.BiConsumer;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 
@@ -31,6 +33,7 @@ class SizeLimitTaskTest {
   private boolean leads = true;
   private long nanos;
   private long bytes;
+  private BiConsumer<String, KeyspaceSpace.Builder> script = (node, space) -> {};
   private int requests;
   private int proposals;
   private Runnable beforeCommit = () -> {};
@@ -67,6 +70,44 @@ class SizeLimitTaskTest {
     stopped.addAll(List.of("n1", "n3"));
     assertTrue(measure(0));
     stopped.remove("n3");
+    assertFalse(measure(0));
+  }
+
+  @Test
+  void anInconclusiveSampleClearsTheFlagByItsUpperBoundButNeverSetsIt() {
+    limit(1000);
+    assertTrue(measure(5000));
+    script = (node, space) -> space.getSizesBuilder(0).clearBytes().setBytesMax(bytes);
+    assertTrue(measure(950));
+    assertFalse(measure(100));
+    assertFalse(measure(5000));
+  }
+
+  @Test
+  void anOutdatedFigureCountsOnlyIfItIsFromAfterTheFlagChanged() {
+    limit(1000);
+    assertTrue(measure(5000));
+    assertFalse(measure(0));
+    script = (node, space) -> space.setSizesAgeMillis(3000);
+    assertFalse(measure(5000));
+    assertFalse(measure(5000));
+    assertTrue(measure(5000));
+  }
+
+  @Test
+  void oneReplicaThatIsBehindCannotSetTheFlagEvenAfterASplit() {
+    limit(1000);
+    stopped.add("n2");
+    script = (node, space) -> space.getSizesBuilder(0).setBytes(node.equals("n1") ? 5000 : 10);
+    assertFalse(measure(0));
+    script =
+        script.andThen(
+            (node, space) -> {
+              if (node.equals("n3")) {
+                space.getSizesBuilder(0).setSlices(SliceRanges.between(0, 128));
+                space.addSizesBuilder().setSlices(SliceRanges.between(128, 256)).setBytes(10);
+              }
+            });
     assertFalse(measure(0));
   }
 
@@ -175,6 +216,7 @@ class SizeLimitTaskTest {
         .addSizesBuilder()
         .setSlices(SliceRanges.ALL)
         .setBytes(bytes);
+    script.accept(node, status.getSpaceBuilder().getKeyspacesBuilder(0));
     return stopped.contains(node)
         ? CompletableFuture.failedFuture(new IOException("connection refused"))
         : CompletableFuture.completedFuture(status.build());

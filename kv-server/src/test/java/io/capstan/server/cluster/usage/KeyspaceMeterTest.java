@@ -159,6 +159,12 @@ class KeyspaceMeterTest {
     timers.advance(Duration.ofSeconds(1));
     assertEquals(List.of(), sizes(first, STRONG));
     assertEquals(List.of(), sizes(second, STRONG));
+
+    nowMillis += 60_000;
+    CompletableFuture<SpaceReport> forLimits = meter.measure(true).toCompletableFuture();
+    timers.advance(Duration.ofMinutes(1));
+    assertEquals(1, sizes(forLimits, STRONG).size());
+    assertEquals(60_000, forLimits.join().getKeyspaces(0).getSizesAgeMillis());
   }
 
   @Test

@@ -111,6 +111,8 @@ class SizeSurveyTest {
 
     assertEquals(1, result.sizes().size());
     assertFalse(result.sizes().get(0).hasRows() || result.sizes().get(0).hasBytes());
+    long bound = result.sizes().get(0).getBytesMax();
+    assertTrue(bound >= 18 && bound < result.total().cost() / 3, "the upper bound was " + bound);
     assertTrue(survey.cost() < 13 << 20, "the work was " + survey.cost());
   }
 

@@ -36,6 +36,9 @@ final class KeyspaceListCommand implements Callable<Integer> {
     var keyspaces = flags.ask(terminal, CapstanClient::cluster).keyspaces();
     Map<String, KeyspaceSize> sizes =
         space ? KeyspaceSizes.fetch(terminal, flags, keyspaces) : Map.of();
+    if (!sizes.isEmpty() && sizes.values().stream().allMatch(size -> size.nodes() == 0)) {
+      terminal.warn("no node reported keyspace sizes; releases 1 and 2 do not");
+    }
     KeyspaceText.print(terminal, flags.json(), keyspaces, sizes);
     return Exit.OK.code();
   }

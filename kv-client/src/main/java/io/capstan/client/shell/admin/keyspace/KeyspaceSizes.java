@@ -38,7 +38,7 @@ final class KeyspaceSizes {
         flags.ask(
             terminal,
             client -> CompletableFuture.completedFuture(fetch(terminal, client, keyspaces)));
-    if (!sizes.values().stream().allMatch(KeyspaceSizes::isKnown)) {
+    if (sizes.values().stream().anyMatch(size -> size.nodes() > 0 && !isKnown(size))) {
       terminal.warn(
           "a size is unknown if its replicas are down, run an earlier release, or have not been"
               + " able to measure it yet; try again, or count it with kv admin usage KEYSPACE");
@@ -61,7 +61,9 @@ final class KeyspaceSizes {
       // Each attempt can wait a whole deadline for a node that does not respond.
       if (attempt >= (answers.unresponsive().isEmpty() ? ATTEMPTS : 2)
           || sizes.values().stream().allMatch(KeyspaceSizes::isKnown)) {
-        answers.warnOfUnresponsive(terminal);
+        if (!reports.isEmpty()) {
+          answers.warnOfUnresponsive(terminal);
+        }
         return sizes;
       }
     }
