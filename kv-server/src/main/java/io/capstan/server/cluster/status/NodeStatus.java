@@ -122,7 +122,7 @@ public final class NodeStatus implements LocalNode {
       status.addAllSettings(settings.list());
     }
     health.addTo(status);
-    usage.addTo(status, request);
+    usage.addTo(status, request, view.get());
     replicas.addTo(status, request.getProbe());
     activity.addTo(status, request);
     regions.addTo(status);

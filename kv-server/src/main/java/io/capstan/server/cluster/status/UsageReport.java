@@ -4,6 +4,7 @@ import io.capstan.server.cluster.usage.KeyspaceMeter;
 import io.capstan.server.cluster.usage.UsagePages;
 import io.capstan.server.coordinator.admission.RequestRates;
 import io.capstan.server.coordinator.admission.SlowRequests;
+import io.capstan.server.metadata.ClusterState;
 import io.capstan.server.observability.metrics.RecentRequests;
 import io.capstan.server.observability.metrics.StalenessMeters;
 import io.capstan.server.storage.files.DiskGuard;
@@ -29,7 +30,8 @@ public record UsageReport(
     RequestRates rates,
     SlowRequests slow,
     StalenessMeters staleness) {
-  void addTo(GetNodeStatusResponse.Builder status, GetNodeStatusRequest request) {
+  void addTo(
+      GetNodeStatusResponse.Builder status, GetNodeStatusRequest request, ClusterState state) {
     status
         .setDiskFreeBytes(disk.usableBytes())
         .setDiskTotalBytes(disk.totalBytes())
@@ -42,7 +44,7 @@ public record UsageReport(
     }
     status.setSlowRequestMicros(TimeUnit.MICROSECONDS.convert(slow.threshold()));
     if (request.getSlowRequests()) {
-      status.addAllSlowRequests(slow.list());
+      status.addAllSlowRequests(slow.list(state));
     }
     compactions.latest().ifPresent(status::setCompaction);
   }

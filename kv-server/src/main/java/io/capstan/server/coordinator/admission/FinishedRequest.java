@@ -78,6 +78,29 @@ record FinishedRequest(
     names.stream().filter(state::hasKeyspace).forEach(slow::addKeyspaces);
   }
 
+  /** Returns the incarnation of the keyspace that the described key belongs to, or 0. */
+  int incarnation(ClusterState state, SlowRequest described) {
+    Breakdown.Row row = time.contended();
+    if (row != null) {
+      return row.keyspaceIncarnation();
+    }
+    List<Transact.Step> steps = request.operation().getTransact().getStepsList();
+    int stated =
+        steps.isEmpty() || steps.get(0).getKeyspace().isEmpty()
+            ? request.header().getKeyspaceIncarnation()
+            : steps.get(0).getKeyspaceIncarnation();
+    if (stated != 0 || !described.hasKey()) {
+      return stated;
+    }
+    return named(state, described.getKeyspaces(0)).map(Keyspace::getIncarnation).orElse(0);
+  }
+
+  private static Optional<Keyspace> named(ClusterState state, String name) {
+    return state.metadata().getKeyspacesList().stream()
+        .filter(each -> each.getName().equals(name))
+        .findFirst();
+  }
+
   private Optional<String> contendedKeyspace(ClusterState state) {
     Breakdown.Row row = time.contended();
     return state.metadata().getKeyspacesList().stream()
@@ -87,11 +110,7 @@ record FinishedRequest(
   }
 
   private Level level(ClusterState state) {
-    Keyspace keyspace =
-        state.metadata().getKeyspacesList().stream()
-            .filter(each -> each.getName().equals(request.header().getKeyspace()))
-            .findFirst()
-            .orElse(null);
+    Keyspace keyspace = named(state, request.header().getKeyspace()).orElse(null);
     if (keyspace == null) {
       return Level.LEVEL_UNSPECIFIED;
     }

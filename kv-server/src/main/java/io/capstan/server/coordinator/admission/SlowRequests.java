@@ -4,13 +4,16 @@ import io.capstan.protocol.SnapshotRequests;
 import io.capstan.protocol.StageText;
 import io.capstan.server.coordinator.request.OperationRequest;
 import io.capstan.server.metadata.ClusterState;
+import io.capstan.v1.Keyspace;
 import io.capstan.v1.SlowRequest;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -52,9 +55,13 @@ public final class SlowRequests {
     return Duration.ofNanos(thresholdNanos);
   }
 
-  /** Returns the sample, oldest first, with all keys and user names. */
-  public List<SlowRequest> list() {
-    return sample.list();
+  /** Returns the sample, oldest first, with user names and the keys of existing keyspaces. */
+  public List<SlowRequest> list(ClusterState state) {
+    Set<Integer> existing =
+        state.metadata().getKeyspacesList().stream()
+            .map(Keyspace::getIncarnation)
+            .collect(Collectors.toSet());
+    return sample.list(existing::contains);
   }
 
   boolean isOn() {
@@ -82,8 +89,9 @@ public final class SlowRequests {
     if (number == 0) {
       return;
     }
-    SlowRequest slow = details.get().describe(state, clock.millis());
-    sample.add(kind, slow);
+    FinishedRequest finished = details.get();
+    SlowRequest slow = finished.describe(state, clock.millis());
+    sample.add(kind, slow, finished.incarnation(state, slow));
     if (mayLog(number == 1, nowNanos)) {
       log(slow);
     }

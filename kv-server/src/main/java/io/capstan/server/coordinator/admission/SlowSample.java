@@ -7,6 +7,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
+import java.util.function.IntPredicate;
 
 /**
  * A bounded sample of a node's slow requests. When everything is slow, the requests that cause it
@@ -26,7 +27,7 @@ final class SlowSample {
   /** A kind of request. Its keyspace must exist, or be empty. */
   record Kind(String keyspace, Operation.KindCase operation) {}
 
-  private record Entry(Kind kind, Usage usage, SlowRequest request) {}
+  private record Entry(Kind kind, Usage usage, SlowRequest request, int incarnation) {}
 
   private static final class Usage {
     int listed;
@@ -56,10 +57,11 @@ final class SlowSample {
     return ++usage.admitted;
   }
 
-  synchronized void add(Kind kind, SlowRequest request) {
+  /** Adds a request, given the incarnation of its key's keyspace. */
+  synchronized void add(Kind kind, SlowRequest request, int incarnation) {
     Usage usage = kinds.computeIfAbsent(kind, unused -> new Usage());
     usage.listed++;
-    entries.add(new Entry(kind, usage, request));
+    entries.add(new Entry(kind, usage, request, incarnation));
     if (entries.size() > CAPACITY) {
       removeOldestOfMostFrequent();
     }
@@ -78,8 +80,19 @@ final class SlowSample {
     }
   }
 
-  /** Returns the requests, oldest first. */
-  synchronized List<SlowRequest> list() {
-    return entries.stream().map(Entry::request).toList();
+  /**
+   * Returns the requests, oldest first. The keys of a dropped keyspace are left out, because the
+   * readers of a new keyspace with its name must not see them.
+   *
+   * @param exists tests a keyspace's incarnation
+   */
+  synchronized List<SlowRequest> list(IntPredicate exists) {
+    return entries.stream()
+        .map(
+            entry ->
+                exists.test(entry.incarnation())
+                    ? entry.request()
+                    : entry.request().toBuilder().clearKey().build())
+        .toList();
   }
 }

@@ -139,7 +139,7 @@ final class StrongLookup {
 
   /** Records that the read waits for its read point, and then for a thread. */
   void suspend() {
-    waiting = request.stages().begin(replica.log().readWait());
+    waiting = request.stages().begin(replica.log().readWait(floor));
   }
 
   /** Records that the read continues on this thread, and returns its read point. */

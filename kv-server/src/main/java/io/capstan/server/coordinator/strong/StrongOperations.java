@@ -196,7 +196,7 @@ public final class StrongOperations {
         primary.log().readPoint(Level.LEVEL_STRONG, 0, 0, deadline, keyspace.getIncarnation());
     return request
         .stages()
-        .during(primary.log().readWait(), point)
+        .during(primary.log().readWait(0), point)
         .thenCombine(rows, receipts::snapshot)
         .whenComplete(
             (response, failure) -> {

@@ -7,6 +7,7 @@ import io.capstan.v1.StageTime.Stage;
 public interface Wait {
   Wait QUEUE = of(Stage.STAGE_QUEUE);
   Wait LOG_SYNC = of(Stage.STAGE_LOG_SYNC);
+  Wait APPLY = of(Stage.STAGE_APPLY);
   Wait READ = of(Stage.STAGE_READ);
 
   /** Adds the whole time between two past ticker readings to a breakdown. Must not block. */

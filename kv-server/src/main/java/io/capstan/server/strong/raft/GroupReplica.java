@@ -89,6 +89,11 @@ public interface GroupReplica extends EntryLog {
 
   Readers readers();
 
+  /** Returns the last index that this replica has and knows to be committed. */
+  default long committedIndex() {
+    return applied().index();
+  }
+
   /** Returns the explanation of the time that writes have waited for this replica's log. */
   default Wait progress() {
     return Wait.QUEUE;

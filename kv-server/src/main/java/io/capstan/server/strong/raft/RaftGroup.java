@@ -172,6 +172,11 @@ public final class RaftGroup implements GroupReplica {
   }
 
   @Override
+  public long committedIndex() {
+    return division.getRaftLog().getLastCommittedIndex();
+  }
+
+  @Override
   public Wait progress() {
     return machine.progress();
   }

@@ -66,7 +66,7 @@ public abstract class ForwardingShardLog implements ShardLog {
   }
 
   @Override
-  public Wait readWait() {
-    return own.readWait();
+  public Wait readWait(long floorIndex) {
+    return own.readWait(floorIndex);
   }
 }

@@ -9,7 +9,7 @@ import io.capstan.v1.StageTime.Stage;
 
 /**
  * The record of what a replica's reads have been waiting for before their read points: on a leader
- * its rounds of confirmation, and on a follower its leader. Thread-safe.
+ * its rounds of confirmation, and on a follower the replication from its leader. Thread-safe.
  */
 final class ReadWaits implements Wait {
   private static final int PERIODS = 2 * RoundQueue.ROUNDS_MAX;
@@ -41,10 +41,19 @@ final class ReadWaits implements Wait {
 
   @Override
   public void explain(long fromNanos, long toNanos, Breakdown into) {
-    Wait betweenRounds = group.leads() ? this::explainAtLeader : new Peer(group.leaderNodeId());
+    Wait betweenRounds = group.leads() ? this::explainAtLeader : this::explainAtFollower;
     synchronized (this) {
       rounds.explain(fromNanos, toNanos, into, betweenRounds);
     }
+  }
+
+  /** Names both nodes, because the follower's own disk may be what keeps it behind. */
+  private void explainAtFollower(long fromNanos, long toNanos, Breakdown into) {
+    String leader = group.leaderNodeId();
+    into.add(
+        Stage.STAGE_REPLICATION,
+        toNanos - fromNanos,
+        leader.isEmpty() ? "" : leader + ", " + group.nodeId());
   }
 
   /** A confirmed read waits only for committed entries, and so never for a sync or a follower. */

@@ -92,8 +92,12 @@ public interface ShardLog {
     return Wait.QUEUE;
   }
 
-  /** Returns the explanation of the time that a read point has taken. */
-  default Wait readWait() {
+  /**
+   * Returns the wait for a read point that has just been requested.
+   *
+   * @param floorIndex as for {@link #readPoint}
+   */
+  default Wait readWait(long floorIndex) {
     return Wait.QUEUE;
   }
 }

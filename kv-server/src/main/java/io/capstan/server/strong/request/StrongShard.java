@@ -249,8 +249,12 @@ public final class StrongShard implements ShardLog, AutoCloseable {
   }
 
   @Override
-  public Wait readWait() {
-    return reads.waits();
+  public Wait readWait(long floorIndex) {
+    boolean onlyUnapplied =
+        floorIndex > 0
+            && floorIndex <= group.committedIndex()
+            && floorIndex > group.applied().index();
+    return onlyUnapplied ? Wait.APPLY : reads.waits();
   }
 
   /** Returns the replica's status for operators. Reads the log size from disk. */

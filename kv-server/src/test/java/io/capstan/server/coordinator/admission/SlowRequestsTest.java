@@ -98,7 +98,7 @@ class SlowRequestsTest {
           return completedFuture(OperationResponse.refused(unknown));
         });
 
-    SlowRequest listed = slow.list().get(0);
+    SlowRequest listed = slow.list(STATE).get(0);
     assertEquals(
         List.of(
             "put in keyspace orders took 800.0 ms and failed with OUTCOME_UNKNOWN: replication"
@@ -123,7 +123,7 @@ class SlowRequestsTest {
     slow.setThreshold(Duration.ZERO);
     finish("orders", get("k"), 900, DONE);
 
-    assertEquals(List.of(5000L), slow.list().stream().map(SlowRequest::getMicros).toList());
+    assertEquals(List.of(5000L), slow.list(STATE).stream().map(SlowRequest::getMicros).toList());
     assertEquals(1, logged().size());
   }
 
@@ -138,8 +138,8 @@ class SlowRequestsTest {
     assertEquals(1, logged().stream().filter(line -> line.startsWith("scan")).count());
     getsFor(100);
 
-    assertEquals(SlowSample.CAPACITY, slow.list().size());
-    SlowRequest scan = slow.list().get(0);
+    assertEquals(SlowSample.CAPACITY, slow.list(STATE).size());
+    SlowRequest scan = slow.list(STATE).get(0);
     assertEquals(
         List.of(List.of("reports"), text("2027/"), 1000, 10L),
         List.of(scan.getKeyspacesList(), scan.getKey(), scan.getRows(), scan.getBytes() / 10_000));
@@ -150,7 +150,7 @@ class SlowRequestsTest {
     getsFor(1);
     finish("orders", get("k"), 1300, DONE);
 
-    assertEquals(SlowSample.PER_KIND_AND_SECOND + 1, slow.list().size());
+    assertEquals(SlowSample.PER_KIND_AND_SECOND + 1, slow.list(STATE).size());
   }
 
   @Test
@@ -168,8 +168,26 @@ class SlowRequestsTest {
   void aKeyspaceThatDoesNotExistIsNotNamedAndHasNoKey() {
     finish("missing", get("k"), 800, DONE);
 
-    assertEquals(List.of(), slow.list().get(0).getKeyspacesList());
-    assertFalse(slow.list().get(0).hasKey());
+    assertEquals(List.of(), slow.list(STATE).get(0).getKeyspacesList());
+    assertFalse(slow.list(STATE).get(0).hasKey());
+  }
+
+  @Test
+  void theKeysOfADroppedKeyspaceAreNotShownUnderItsSuccessorsName() {
+    finish("orders", get("old"), 800, DONE);
+    OperationRequest stale = request("reports", get("older"));
+    accounting.runSingle(
+        stale.with(stale.header().toBuilder().setKeyspaceIncarnation(7).build()),
+        -800 * MILLI,
+        request ->
+            completedFuture(new OperationResponse(OutcomeHeader.getDefaultInstance(), DONE)));
+    ClusterMetadata.Builder recreated = STATE.metadata().toBuilder();
+    recreated.getKeyspacesBuilder(0).setIncarnation(3);
+
+    assertEquals(List.of(true, false), slow.list(STATE).stream().map(SlowRequest::hasKey).toList());
+    assertEquals(
+        List.of(false, false),
+        slow.list(new ClusterState(recreated.build())).stream().map(SlowRequest::hasKey).toList());
   }
 
   @Test
@@ -197,10 +215,11 @@ class SlowRequestsTest {
                     subpack)
                 .start());
 
-    assertEquals(List.of(2), slow.list().stream().map(SlowRequest::getRows).toList());
-    assertEquals("queue 700.0 ms, read 1.0 ms", StageText.of(slow.list().get(0).getStagesList()));
+    assertEquals(List.of(2), slow.list(STATE).stream().map(SlowRequest::getRows).toList());
     assertEquals(
-        slow.list().get(0).getStagesList(), response.header().getReceipt().getStagesList());
+        "queue 700.0 ms, read 1.0 ms", StageText.of(slow.list(STATE).get(0).getStagesList()));
+    assertEquals(
+        slow.list(STATE).get(0).getStagesList(), response.header().getReceipt().getStagesList());
   }
 
   private void getsFor(int seconds) {

@@ -11,7 +11,9 @@ import io.capstan.peer.v1.FreshnessRequest;
 import io.capstan.peer.v1.FreshnessResponse;
 import io.capstan.peer.v1.TermCheckRequest;
 import io.capstan.peer.v1.TermCheckResponse.GroupTerm;
+import io.capstan.protocol.StageText;
 import io.capstan.server.core.EntryCodec;
+import io.capstan.server.observability.stages.Breakdown;
 import io.capstan.server.strong.apply.ShardEntries;
 import io.capstan.server.strong.log.ShardSettings;
 import io.capstan.server.strong.raft.Disk;
@@ -218,6 +220,31 @@ class StrongShardTest {
       slow.disk.release();
     }
     assertEquals(applied + 5, Await.result(followerRead(follower)).index());
+  }
+
+  @Test
+  void aFollowerThatIsBehindDoesNotBlameOnlyItsLeader() {
+    String self = follower.group().nodeId();
+    Disk lagging = cluster.node(self).disk;
+    lagging.hold();
+    try {
+      long index = write();
+      Await.until(
+          "the follower knows of the commit", () -> follower.group().committedIndex() >= index);
+
+      assertEquals("apply 1.0 ms", followersWait(index));
+      assertEquals(
+          "replication 1.0 ms (%s, %s)".formatted(leader.group().nodeId(), self),
+          followersWait(index + 100));
+    } finally {
+      lagging.release();
+    }
+  }
+
+  private String followersWait(long floorIndex) {
+    Breakdown time = new Breakdown();
+    follower.readWait(floorIndex).explain(0, 1_000_000, time);
+    return StageText.of(time.stages());
   }
 
   private long write() {
