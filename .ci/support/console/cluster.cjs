@@ -78,9 +78,10 @@ module.exports = {
   },
 
   async administrator(ui) {
-    await ui.call('GET', 'orders/keys?snapshot=true&limit=1');
+    await Promise.all(['a', 'b'].map(key => ui.call('PUT', `strong/keys/${key}`, 'v')));
+    await ui.call('GET', 'strong/keys?snapshot=5m&limit=1');
     await ui.open('operations');
-    await ui.sees('#snapshots tr', 'ordersoperator');
+    await ui.sees('#snapshots tr', 'strongoperator');
     await ui.capture('operations');
   },
 

@@ -55,7 +55,7 @@ module.exports = {
     const value = 'x'.repeat(1 << 18);
     await until(ui, '#slow-requests a', 'not-for-readers', () => ui.call('PUT', keyPath('strong', 'not-for-readers'), value));
     await ui.page.selectOption('#slow [name=operation]', 'put');
-    await until(ui, '#slow-requests tr', `put in orders by operator${MARKUP}`, () => ui.call('PUT', keyPath('orders', MARKUP), value));
+    await until(ui, '#slow-requests tr', /put in orders.* by operator<img src=x>/, () => ui.call('PUT', keyPath('orders', MARKUP), value));
     await ui.capture('slow');
   },
 
