@@ -1,4 +1,5 @@
 import threading
+import time
 from concurrent.futures import ThreadPoolExecutor, wait
 from itertools import islice
 
@@ -120,3 +121,24 @@ def test_a_consumer_continues_from_its_stored_bookmark(db, ks, node):
         ks.put(key, 0)
         assert take_one() == [key]
     assert ks.name in node.kv("consumer", "list")
+
+
+def test_a_full_keyspace_is_not_held_against_a_change(connect, node, proxy, ks):
+    far, name = connect(proxy.url), ks.name + "-full"
+    far.ensure(name, max_bytes=1024)
+    full = far.keyspace(name)
+    with refused("LIMIT_EXCEEDED"):
+        for _ in range(1200):
+            full.put("large", "x" * 2000)
+            time.sleep(0.1)
+    ks.put("a", 1)
+    consumer, attempts = far.consumer(name, far.keyspace(ks.name), start="scan"), []
+
+    def handle(tx, change):
+        tx.put(full, change.key, "copied")
+        attempts.append(change.key)
+        if len(attempts) == 4:
+            consumer.stop()
+
+    consumer.transact(handle)
+    assert not [path for _, path, _ in proxy.requests if "/failure" in path]

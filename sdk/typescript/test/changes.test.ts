@@ -112,3 +112,18 @@ test("a session covers the changes that it has been given, and a lost lock ends 
   await assert.rejects(running, { name: "LockLostError" });
   assert.notEqual(seen, empty);
 });
+
+test("a full keyspace is not held against a change", async (t) => {
+  const proxy = await FaultyProxy.start(t);
+  const far = client(proxy.url);
+  const [source, full] = [far.keyspace(await create(FEED)), far.keyspace(await create({ maxBytes: 1024 }))];
+  const isRefused = (error: { code: string }) => error.code === "LIMIT_EXCEEDED";
+  await until(() => full.put("large", "x".repeat(2000)).then(() => false, isRefused));
+  await source.put("a", "v");
+  const controller = new AbortController();
+  let errors = 0;
+  await far
+    .consumer(unique(), source, { start: "oldest", onError: () => ++errors === 3 && controller.abort() })
+    .transact((tx, { key }) => tx.put(full, key, "copied"), { signal: controller.signal });
+  assert.ok(!proxy.requests.some((request) => request.url?.includes("/failure")));
+});
