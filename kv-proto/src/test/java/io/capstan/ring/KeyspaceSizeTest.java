@@ -1,6 +1,6 @@
 package io.capstan.ring;
 
-import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.capstan.v1.Keyspace;
 import io.capstan.v1.KeyspaceSpace;
@@ -8,6 +8,7 @@ import io.capstan.v1.SlicesSize;
 import io.capstan.v1.SpaceReport;
 import java.util.List;
 import java.util.Objects;
+import java.util.OptionalLong;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
@@ -19,9 +20,9 @@ class KeyspaceSizeTest {
   void replicasCountOnceAndOneThatIsBehindIsOutvoted() {
     KeyspaceSize size = of(node(part(0, 256, 10)), node(part(0, 256, 900)), node(part(0, 256, 10)));
 
-    assertThat(size.rows()).hasValue(10);
-    assertThat(size.bytes()).hasValue(1000);
-    assertThat(size.diskBytes()).isEqualTo(15);
+    assertEquals(OptionalLong.of(10), size.rows());
+    assertEquals(OptionalLong.of(1000), size.bytes());
+    assertEquals(15, size.diskBytes());
   }
 
   @Test
@@ -29,32 +30,32 @@ class KeyspaceSizeTest {
     KeyspaceSize size =
         of(node(part(0, 256, 10)), node(part(0, 128, 4), part(128, 256, 6)), node(part(0, 128, 4)));
 
-    assertThat(size.rows()).hasValue(10);
+    assertEquals(OptionalLong.of(10), size.rows());
   }
 
   @Test
   void aSliceThatNoNodeReportsMakesTheSizeUnknown() {
     KeyspaceSize size = of(node(part(0, 100, 4)), node(part(101, 256, 6)), node(part(9, 9, 0)));
 
-    assertThat(size.rows()).isEmpty();
-    assertThat(size.bytes()).isEmpty();
+    assertEquals(OptionalLong.empty(), size.rows());
+    assertEquals(OptionalLong.empty(), size.bytes());
   }
 
   @Test
   void theBytesCanBeKnownWithoutTheRows() {
     KeyspaceSize size = of(node(part(0, 256, 4).toBuilder().clearRows().build()));
 
-    assertThat(size.rows()).isEmpty();
-    assertThat(size.bytes()).hasValue(400);
+    assertEquals(OptionalLong.empty(), size.rows());
+    assertEquals(OptionalLong.of(400), size.bytes());
   }
 
   @Test
   void anEarlierReleaseAddsOnlyDiskSpaceAndADroppedNamesakeNothing() {
     KeyspaceSize size = of(node().setIncarnation(0), node(part(0, 256, 4)).setIncarnation(6));
 
-    assertThat(size.bytes()).isEmpty();
-    assertThat(size.nodes()).isEqualTo(1);
-    assertThat(size.diskBytes()).isEqualTo(5);
+    assertEquals(OptionalLong.empty(), size.bytes());
+    assertEquals(1, size.nodes());
+    assertEquals(5, size.diskBytes());
   }
 
   private static KeyspaceSize of(KeyspaceSpace.Builder... nodes) {
