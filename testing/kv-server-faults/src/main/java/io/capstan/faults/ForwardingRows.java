@@ -31,6 +31,11 @@ interface ForwardingRows extends RowReader {
   }
 
   @Override
+  default boolean hasOutcome(int keyspaceIncarnation, ByteString id) {
+    return own().hasOutcome(keyspaceIncarnation, id);
+  }
+
+  @Override
   default HistoryReader history() {
     return own().history();
   }
