@@ -60,7 +60,7 @@ module.exports = {
 
   async nodeDown(ui) {
     await ui.open('overview');
-    await ui.sees('#findings li', /^criticalNode n3 is not responding\.\w/);
+    await ui.sees('#findings li', /^criticalNode n3 is not responding\..*Start it/);
     await ui.sees('#timeline tr', /failure.*n3/);
     await ui.capture('overview-node-down');
     await ui.open('nodes');

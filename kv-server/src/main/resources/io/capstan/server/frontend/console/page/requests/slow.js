@@ -88,8 +88,8 @@ export class SlowRequests {
     this.#report = await this.#app.read('/api/slow', REPORT_MILLIS);
     const {requests, threshold_micros: thresholds} = this.#report;
     show(this.#find('.notice'), missingText(this.#report, cluster));
-    patch(this.#find('#threshold'), `${thresholdText(thresholds)} To see faster ones for a while, run `,
-      html('code', '', 'kv admin setting log-slow-requests=5ms --for 10m'), '.');
+    patch(this.#find('#threshold'), `${thresholdText(thresholds)} To change it for a while, run: `,
+      html('code', '', 'kv admin setting log-slow-requests=5ms --for 10m'));
     this.#filters.offer('keyspace', 'All', requests.flatMap(request => request.keyspaces));
     this.#filters.offer('node', 'All', cluster.nodes.map(node => node.id));
     this.#filters.offer('operation', 'All', requests.map(request => request.operation));

@@ -6,7 +6,7 @@ import {micros} from '../format.js';
 /** The stages in their usual order, each with the cause that it suggests. */
 const STAGES = new Map([
   ['admission', {color: 'color-8', cause: 'waiting to be served: the node is overloaded or short of CPU'}],
-  ['queue', {color: 'color-9', cause: 'waiting for a thread or a place in the log'}],
+  ['queue', {color: 'color-14', cause: 'waiting for a thread or a place in the log'}],
   ['lock_wait', {color: 'color-3', cause: 'waiting for a row that another request held'}],
   ['log_sync', {color: 'color-1', cause: 'waiting for the disk of the node that served the request'}],
   ['replication', {color: 'color-0', cause: 'waiting for other nodes: their links or their disks'}],
@@ -16,7 +16,7 @@ const STAGES = new Map([
 ]);
 
 export function describe(stage) {
-  return {name: stage.replace('_', ' ') || 'other', color: 'color-14', cause: '', ...STAGES.get(stage)};
+  return {name: stage.replace('_', ' ') || 'other', color: 'color-8', cause: '', ...STAGES.get(stage)};
 }
 
 export const longestOf = stages => stages.reduce((longest, each) => (each.micros > longest.micros ? each : longest), {stage: '', micros: 0});
