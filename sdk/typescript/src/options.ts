@@ -26,7 +26,6 @@ export interface Receipt {
   shard?: number;
   log_index?: number;
   term?: number;
-  stages?: { stage: string; micros: number; waited_for?: string }[];
 }
 
 export interface RequestOptions extends CallOptions {

@@ -33,6 +33,7 @@ final class PackingRules {
           OperationHeader.MAX_STALENESS_MILLIS_FIELD_NUMBER,
           OperationHeader.SESSION_FIELD_NUMBER,
           OperationHeader.WANT_RECEIPT_FIELD_NUMBER,
+          OperationHeader.OMIT_STAGES_FIELD_NUMBER,
           OperationHeader.DEADLINE_MILLIS_FIELD_NUMBER,
           OperationHeader.QUORUM_FIELD_NUMBER,
           OperationHeader.STAMP_FIELD_NUMBER,

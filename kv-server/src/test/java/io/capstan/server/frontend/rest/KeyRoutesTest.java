@@ -2,6 +2,7 @@ package io.capstan.server.frontend.rest;
 
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -55,6 +56,9 @@ class KeyRoutesTest {
     assertEquals(put.header("ETag"), get.header("ETag"));
     assertEquals("nosniff", get.header("X-Content-Type-Options"));
     assertTrue(get.header("Capstan-Receipt").contains("\"level_asked\":\"session\""));
+    assertFalse(get.header("Capstan-Receipt").contains("stages"));
+    assertTrue(
+        api.get(path, "Capstan-Stages", "true").header("Capstan-Receipt").contains("\"stages\""));
     assertTrue(Instant.parse(get.header("Capstan-Expires-At")).isAfter(Instant.now()));
     assertEquals("8", api.send("HEAD " + path, "").expect(200).header("Content-Length"));
 
@@ -200,6 +204,7 @@ class KeyRoutesTest {
     "Capstan-Session,?,400",
     "Capstan-Session,AAAA,400",
     "Capstan-Forward,no,400",
+    "Capstan-Stages,yes,400",
     "Content-Range,bytes 0-0/9,400",
     "Content-Encoding,gzip,415",
     "Origin,http://other.example,403",

@@ -109,6 +109,7 @@ public final class Call {
             .setNoForwarding(forbidsForwarding(request))
             .setTraceparent(request.header("traceparent"))
             .setRegion(Regions.of(backend, request, query))
+            .setOmitStages(!wantsStages(request))
             .setWantReceipt(true);
     Regions.requireSupport(backend, header.getQuorum());
   }
@@ -173,6 +174,14 @@ public final class Call {
     Errors.require(
         forward.orElse("never").equalsIgnoreCase("never"), "Capstan-Forward can only be 'never'");
     return forward.isPresent();
+  }
+
+  private static boolean wantsStages(WebRequest request) {
+    String wanted = onlyHeader(request, "Capstan-Stages").orElse("false");
+    Errors.require(
+        wanted.equalsIgnoreCase("true") || wanted.equalsIgnoreCase("false"),
+        "Capstan-Stages must be true or false");
+    return wanted.equalsIgnoreCase("true");
   }
 
   /** Returns a header that may appear at most once. */

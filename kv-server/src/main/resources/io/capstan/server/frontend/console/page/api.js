@@ -70,7 +70,7 @@ export class Api {
     const parameters = query({key, level, quorum, region, max_staleness: level === 'bounded' ? '1s' : ''});
     const response = await this.#send(`${keysPath(base, keyspace)}/?${parameters}`, {
       method: verb.toUpperCase(),
-      headers: {'Capstan-Session': session, ...(forward ? {} : {'Capstan-Forward': 'never'})},
+      headers: {'Capstan-Session': session, 'Capstan-Stages': 'true', ...(forward ? {} : {'Capstan-Forward': 'never'})},
       body: value,
     });
     return {
