@@ -551,7 +551,6 @@
                 <arg>-XDcompilePolicy=simple</arg>
                 <arg>--should-stop=ifError=FLOW</arg>
                 <arg>-XDaddTypeAnnotationsToSymbol=true</arg>
-                <arg>-Xplugin:ErrorProne -XepExcludedPaths:${lint.excluded} ${lint.options} -Xep:NullAway:ERROR -XepOpt:NullAway:AnnotatedPackages=${lint.packages} -XepOpt:NullAway:UnannotatedSubPackages=io.capstan.(v1|peer.v1|log.v1) -XepOpt:NullAway:HandleTestAssertionLibraries=true -XepOpt:NullAway:ExcludedFieldAnnotations=picocli.CommandLine.Option,picocli.CommandLine.Parameters,picocli.CommandLine.Mixin,picocli.CommandLine.ParentCommand,picocli.CommandLine.Spec,org.junit.jupiter.api.io.TempDir</arg>
               </compilerArgs>
               <annotationProcessorPaths>
                 <path>
@@ -566,6 +565,25 @@
                 </path>
               </annotationProcessorPaths>
             </configuration>
+            <executions>
+              <execution>
+                <id>default-compile</id>
+                <configuration>
+                  <compilerArgs combine.children="append">
+                    <arg>-Xplugin:ErrorProne -XepExcludedPaths:${lint.excluded} ${lint.options} -Xep:NullAway:ERROR -XepOpt:NullAway:AnnotatedPackages=${lint.packages} -XepOpt:NullAway:UnannotatedSubPackages=io.capstan.(v1|peer.v1|log.v1) -XepOpt:NullAway:ExcludedFieldAnnotations=picocli.CommandLine.Option,picocli.CommandLine.Parameters,picocli.CommandLine.Mixin,picocli.CommandLine.ParentCommand,picocli.CommandLine.Spec</arg>
+                  </compilerArgs>
+                </configuration>
+              </execution>
+              <execution>
+                <!-- Tests need no nullness annotations. -->
+                <id>default-testCompile</id>
+                <configuration>
+                  <compilerArgs combine.children="append">
+                    <arg>-Xplugin:ErrorProne -XepExcludedPaths:${lint.excluded} ${lint.options} -Xep:NullAway:OFF -XepOpt:NullAway:AnnotatedPackages=${lint.packages}</arg>
+                  </compilerArgs>
+                </configuration>
+              </execution>
+            </executions>
           </plugin>
           <plugin>
             <groupId>com.diffplug.spotless</groupId>
