@@ -15,7 +15,7 @@ async function keyspaces(ui) {
   await ui.open('keyspaces');
   await ui.sees('#keyspace-list tr', /^basketssiblings, read quorum majority, write quorum oneEVENTUAL/);
   await ui.sees('#keyspace-list tr', /default level strong, hash tags, history of 10 minSTRONG/);
-  await ui.sees('#keyspace-list tr', /^mail.*STRONG1512 KiBsize 50%/);
+  await ui.sees('#keyspace-list tr', /^mail.*STRONG1524.3 kBsize 50%/);
   await ui.capture('keyspaces');
   await ui.call('GET', 'mail/keys/k?level=strong');
   await ui.page.getByRole('link', {name: 'mail', exact: true}).click();
@@ -41,7 +41,7 @@ async function consumers(ui) {
 async function overview(ui) {
   await ui.open('overview');
   await ui.sees('#charts .legend', 'mail');
-  await ui.sees('#machines tr', /^n3Ready.*\d+%.*MiB/);
+  await ui.sees('#machines tr', /^n3Ready.*\d+%.*[MG]B/);
   await ui.sees('#timeline tr', 'election');
   assert.equal(await ui.page.locator('#charts canvas').count(), 6);
   assert.equal(await ui.page.locator('#charts .name', {hasText: /^none$/}).count(), 0);

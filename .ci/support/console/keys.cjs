@@ -50,7 +50,7 @@ async function unusualRows(ui) {
   const rows = [
     ['markup', encodeURIComponent(MARKUP), MARKUP, MARKUP, MARKUP],
     ['binary', 'b%FF%00%5C', 'b\\xff\\x00\\\\', Uint8Array.from({length: 256}, (_, i) => 255 - i), 'ff fe fd'],
-    ['long', '%C3%A9'.repeat(2048), 'é'.repeat(2048), 'x'.repeat(1 << 20), '1.0 MiB'],
+    ['long', '%C3%A9'.repeat(2048), 'é'.repeat(2048), 'x'.repeat(1 << 20), '1.0 MB'],
     ['empty', '?key=..', '..', '', 'Empty'],
   ];
   for (const [name, path, key, value, shown] of rows) {

@@ -109,8 +109,8 @@ async function largeCluster(ui) {
   await ui.page.route('/api/ring', route => route.fulfill({json: ring}));
   await ui.open('ring');
   await serves(ui, 'Writes and strong reads', '15 of 16 shards');
-  await ui.sees('#moves', 'Slices 184–191 are migrating from shard 11 to shard 16, 3.0 MiB so far');
-  await ui.sees('#moves', /Shard 2 is moving from n\d to n\d \(being copied, 5.0 MiB so far\)/);
+  await ui.sees('#moves', 'Slices 184–191 are migrating from shard 11 to shard 16, 3.1 MB so far');
+  await ui.sees('#moves', /Shard 2 is moving from n\d to n\d \(being copied, 5.2 MB so far\)/);
   assert.deepEqual(await Promise.all(['.track', '.shard', '.leader', '.leaderless', '.migration'].map(css => count(ui, `#circle ${css}`))), [12, 16, 15, 1, 1]);
   for (const [reducedMotion, moving] of [['no-preference', true], ['reduce', false]]) {
     await ui.page.emulateMedia({reducedMotion});

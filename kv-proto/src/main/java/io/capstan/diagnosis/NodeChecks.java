@@ -5,7 +5,6 @@ import static io.capstan.diagnosis.Problem.Severity.WARNING;
 
 import io.capstan.v1.GetNodeStatusResponse;
 import io.capstan.v1.Node;
-import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 
@@ -49,20 +48,11 @@ final class NodeChecks {
   }
 
   private static void silent(Examination exam, String id) {
-    List<Long> silences =
-        exam.statuses.values().stream()
-            .filter(Examination::hasDiagnostics)
-            .map(status -> status.getSilentMillisOrDefault(id, 0))
-            .toList();
-    long least = silences.stream().min(Long::compare).orElse(0L);
     exam.add(
         CRITICAL,
         id,
         "Node %s is not responding.".formatted(id)
-            + (least == 0
-                ? ""
-                : " The nodes that respond have not heard from it for %s."
-                    .formatted(Words.millis(least))),
+            + exam.observed.silenceOf(id).map(text -> " " + text).orElse(""),
         "Start it, or check the network to it. If its disk is lost, see: kv admin node replace --help");
   }
 

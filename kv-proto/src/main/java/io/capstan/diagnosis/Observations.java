@@ -6,6 +6,7 @@ import io.capstan.v1.GetNodeStatusResponse;
 import io.capstan.v1.HeldSnapshot;
 import java.util.Collection;
 import java.util.List;
+import java.util.Optional;
 
 /**
  * The input of a {@link Diagnosis}.
@@ -44,5 +45,18 @@ public record Observations(
   public Observations(
       GetClusterResponse cluster, Collection<GetNodeStatusResponse> statuses, long nowMillis) {
     this(cluster, statuses, nowMillis, List.of(), List.of());
+  }
+
+  /** Returns a sentence that says for how long no node has heard from a node, if that is known. */
+  public Optional<String> silenceOf(String node) {
+    return statuses.stream()
+        .filter(Examination::hasDiagnostics)
+        .map(status -> status.getSilentMillisOrDefault(node, 0))
+        .min(Long::compare)
+        .filter(least -> least > 0)
+        .map(
+            least ->
+                "The nodes that respond have not heard from it for %s."
+                    .formatted(Words.millis(least)));
   }
 }

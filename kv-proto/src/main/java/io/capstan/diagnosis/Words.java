@@ -79,12 +79,12 @@ public final class Words {
   }
 
   static String bytes(long bytes) {
-    if (bytes < 1024) {
+    if (bytes < 1000) {
       return count(bytes, "byte");
     }
-    int power = (63 - Long.numberOfLeadingZeros(bytes)) / 10;
+    int power = (int) Math.log10((double) bytes) / 3;
     return String.format(
-        Locale.ROOT, "%.1f %siB", bytes / Math.pow(1024, power), "KMGTPE".charAt(power - 1));
+        Locale.ROOT, "%.1f %sB", bytes / Math.pow(1000, power), "kMGTPE".charAt(power - 1));
   }
 
   static String percent(double share) {

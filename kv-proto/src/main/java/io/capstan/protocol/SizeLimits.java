@@ -3,6 +3,8 @@ package io.capstan.protocol;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.v1.Keyspace;
+import java.util.Optional;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /** The thresholds of a keyspace's {@code max_bytes}, and the error of a write beyond it. */
@@ -12,6 +14,8 @@ public final class SizeLimits {
   /** Identifies the refusal to the clients of all languages, so it must never change. */
   private static final String MARKER = "is over its size limit";
 
+  private static final Pattern SUBJECT = Pattern.compile("keyspace '([\\w.-]+)' " + MARKER);
+
   private SizeLimits() {}
 
   /** Returns the next value of {@code over_limit} for a keyspace that has a limit. */
@@ -20,15 +24,26 @@ public final class SizeLimits {
     return keyspace.getOverLimit() ? bytes * 100 >= max * RESUME_PERCENT : bytes > max;
   }
 
+  /** Returns the exact limit with a unit, such as {@code 2MiB} or {@code 10 B}. */
+  public static String limitText(Keyspace keyspace) {
+    String text = OptionType.SIZE.text(keyspace.getOptions().getMaxBytes());
+    return text.endsWith("B") ? text : text + " B";
+  }
+
+  /** Returns the keyspace that the message of a {@link #refusal} names. */
+  public static Optional<String> keyspaceOf(CapstanException refusal) {
+    return SUBJECT
+        .matcher(refusal.error().getMessage())
+        .results()
+        .map(found -> found.group(1))
+        .findFirst();
+  }
+
   /** Describes a keyspace that is over its limit, with the remedies. */
   public static String describe(Keyspace keyspace) {
     return "keyspace '%s' %s of %s, and refuses writes that add data; delete rows until it is below %d%% of that, or raise the limit: kv keyspace alter %s --max-bytes SIZE"
         .formatted(
-            keyspace.getName(),
-            MARKER,
-            OptionType.SIZE.text(keyspace.getOptions().getMaxBytes()),
-            RESUME_PERCENT,
-            keyspace.getName());
+            keyspace.getName(), MARKER, limitText(keyspace), RESUME_PERCENT, keyspace.getName());
   }
 
   public static CapstanException refusal(Keyspace keyspace) {

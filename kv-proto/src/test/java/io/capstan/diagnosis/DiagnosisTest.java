@@ -228,7 +228,7 @@ class DiagnosisTest {
               p.node(2).setDiskFreeBytes(1).setWritesRefusedForDisk(true);
             },
             "CRITICAL Node n2 refuses writes: its disk is too full.",
-            "WARNING The disk of node n1 is nearly full: 8.0 GiB of 100.0 GiB are free."),
+            "WARNING The disk of node n1 is nearly full: 8.6 GB of 107.4 GB are free."),
         row(
             "one slow disk",
             p -> p.samples(1, s -> s.setSyncMicros(20_000)),
@@ -312,7 +312,7 @@ class DiagnosisTest {
         row(
             "near the limit",
             p -> size(p, 850),
-            "WARNING Keyspace orders uses 85% of its limit of 1,000 bytes."),
+            "WARNING Keyspace orders uses 85% of its limit of 1.0 kB."),
         row(
             "over the limit",
             p ->
@@ -321,7 +321,7 @@ class DiagnosisTest {
                     .setOverLimit(true)
                     .getOptionsBuilder()
                     .setMaxBytes(1 << 20),
-            "CRITICAL Keyspace orders is over its limit of 1.0 MiB, and refuses writes that add data."),
+            "CRITICAL Keyspace orders is over its limit of 1.0 MB, and refuses writes that add data."),
         row(
             "consumers",
             p ->

@@ -15,7 +15,8 @@ final class Hints {
 
   static String of(CapstanException error) {
     if (SizeLimits.isRefusal(error)) {
-      return "see what uses the space: kv admin usage NAME";
+      return "see what uses the space: kv admin usage "
+          + SizeLimits.keyspaceOf(error).orElse("NAME");
     }
     return error.failure() == Failure.UNAVAILABLE
             && TlsFailures.within(String.valueOf(error.getMessage())).isPresent()

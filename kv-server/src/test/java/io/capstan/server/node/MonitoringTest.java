@@ -51,7 +51,7 @@ class MonitoringTest {
       long stoppedMillis = Clocks.system().millis();
       nodes.stop(number);
       awaitEvent(nodes, stoppedMillis, "became the leader of");
-      awaitEvent(nodes, 0, "Node " + leader + " stopped responding to");
+      awaitEvent(nodes, 0, "Node " + leader + " was last heard from by");
       Await.untilPollingSlowly(
           "the diagnosis knows how long the node has been silent",
           () -> failures(nodes).get(0).contains("have not heard from it for"));

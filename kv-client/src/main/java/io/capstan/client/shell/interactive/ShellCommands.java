@@ -196,8 +196,8 @@ final class ShellCommands {
         return null;
       }
       return switch (option.longestName()) {
-        // A repeatable --keyspace is a filter, and its absence means all keyspaces.
-        case "--keyspace" -> option.isMultiValue() ? null : settings.keyspace();
+        // A --keyspace without a default is a filter, and its absence means all keyspaces.
+        case "--keyspace" -> option.defaultValue() == null ? null : settings.keyspace();
         case "--level" ->
             settings.level().equals(ShellSettings.KEYSPACE_LEVEL) ? null : settings.level();
         // picocli would toggle a flag to false if it defaults to true and is also given.

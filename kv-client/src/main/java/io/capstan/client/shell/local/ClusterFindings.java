@@ -31,12 +31,19 @@ final class ClusterFindings {
               .noneMatch(status -> status.getNodeId().equals(problem.check()));
       Finding found =
           new Finding(problem.check(), grade(problem), problem.text(), problem.remedy());
-      findings.add(isSilent ? processes.getOrDefault(problem.check(), found) : found);
+      Finding process = isSilent ? processes.get(problem.check()) : null;
+      findings.add(process == null ? found : withSilence(process, survey.observations()));
     }
     Stream.concat(diagnosis.notChecked().stream(), survey.notChecked().stream())
         .forEach(text -> findings.add(new Finding("not checked", Grade.SKIPPED, text, "")));
     findings.add(summary(survey.observations()));
     return findings;
+  }
+
+  private static Finding withSilence(Finding process, Observations observed) {
+    String silence = observed.silenceOf(process.check()).map(text -> ". " + text).orElse("");
+    return new Finding(
+        process.check(), process.grade(), process.found() + silence, process.advice());
   }
 
   static boolean isMember(ClusterSurvey.Result survey, String node) {

@@ -6,8 +6,12 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.capstan.client.fake.FakeCluster;
 import io.capstan.client.shell.CapturedTerminal;
+import io.capstan.client.shell.admin.ClusterSurvey;
+import io.capstan.diagnosis.Observations;
+import io.capstan.v1.GetClusterResponse;
 import io.capstan.v1.GetNodeStatusResponse;
 import io.capstan.v1.HeldSnapshot;
+import io.capstan.v1.Node;
 import io.capstan.v1.ShardStatus;
 import java.io.IOException;
 import java.time.Duration;
@@ -33,6 +37,24 @@ final class DoctorCommandTest {
   @AfterEach
   void stop() {
     cluster.close();
+  }
+
+  @Test
+  void aStoppedLocalNodeIsReportedWithItsSilence() {
+    var members =
+        GetClusterResponse.newBuilder()
+            .addNodes(Node.newBuilder().setId("n1"))
+            .addNodes(Node.newBuilder().setId("n3"));
+    var status = healthy().setNodeId("n1").putSilentMillis("n3", 23_000).build();
+    var survey =
+        new ClusterSurvey.Result(new Observations(members.build(), List.of(status), 0), List.of());
+    assertEquals(
+        Finding.fail(
+            "n3",
+            "is not running. The nodes that respond have not heard from it for 23 s.",
+            "kv up"),
+        ClusterFindings.of(survey, Map.of("n3", Finding.fail("n3", "is not running", "kv up")))
+            .get(0));
   }
 
   @Test

@@ -82,7 +82,7 @@ public final class NodeWatch {
         log.add(Event.inSeries(Kind.RECOVERY, "Node " + peer + " responded again to", self, ""));
       }
     } else if (listened >= SILENCE_MILLIS && silent.add(peer)) {
-      String verb = silence.isPresent() ? " stopped responding to" : " did not respond to";
+      String verb = silence.isPresent() ? " was last heard from by" : " did not respond to";
       log.add(
           Event.inSeries(Kind.FAILURE, "Node " + peer + verb, self, ""),
           Math.min(listened, silence.orElse(listened)));

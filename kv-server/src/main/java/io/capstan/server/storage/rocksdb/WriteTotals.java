@@ -89,6 +89,10 @@ final class WriteTotals {
       return new Total(entries, bytes, Long.MAX_VALUE);
     }
 
+    synchronized boolean hasMarkAfter(long sequence) {
+      return marks.get(marks.size() - 1).sequence() > Math.max(0, sequence);
+    }
+
     /** Returns the bytes since a flush. Between two marks, it relies on the estimated entries. */
     synchronized double bytesSince(long sequence, long estimatedEntries) {
       Total after = total();
@@ -143,12 +147,24 @@ final class WriteTotals {
       return OptionalLong.empty();
     }
     long inRange = memtables.entries(range);
+    // RocksDB samples the entries, and often counts none if there are few, however large they are.
+    if (inRange == 0
+        && coversSection(range, whole)
+        && section.hasMarkAfter(memtables.flushedSequence())) {
+      inRange = 1;
+    }
     if (inRange == 0) {
       return OptionalLong.of(0);
     }
     long inSection = Math.max(inRange, memtables.entries(whole));
     double bytes = section.bytesSince(memtables.flushedSequence(), inSection);
     return OptionalLong.of(Math.round(bytes * inRange / inSection));
+  }
+
+  /** No key of a section sorts before the prefix of its shard 0. */
+  private static boolean coversSection(KeyRange range, KeyRange whole) {
+    return Arrays.equals(range.from(), Arrays.copyOf(whole.from(), range.from().length))
+        && Arrays.equals(range.to(), whole.to());
   }
 
   private static long sectionOf(byte[] key) {

@@ -29,7 +29,7 @@ class NodeWatchTest {
     answers = true;
     pass(5);
     assertEvents(
-        "20 failure Node n2 stopped responding to n1.",
+        "20 failure Node n2 was last heard from by n1.",
         "51 recovery Node n2 responded again to n1.");
   }
 

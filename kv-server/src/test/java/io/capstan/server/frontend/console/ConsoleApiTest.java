@@ -77,6 +77,19 @@ class ConsoleApiTest {
   }
 
   @Test
+  void aKeyspaceOverItsLimitIsAnAlarm() {
+    var metadata = THREE.metadata().toBuilder();
+    metadata
+        .addKeyspacesBuilder()
+        .setName("files")
+        .setOverLimit(true)
+        .getOptionsBuilder()
+        .setMaxBytes(2 << 20);
+    state = new ClusterState(metadata.build());
+    assertShows("\"alarms\":[\"Keyspace files is over its limit of 2.1 MB,");
+  }
+
+  @Test
   void aHealthyClusterHasNoAlarms() {
     assertShows("\"alarms\":[]");
     assertShows("\"cluster_id\":\"demo\",\"epoch\":7,\"answered_by\":\"n1\",\"moves_left\":1");

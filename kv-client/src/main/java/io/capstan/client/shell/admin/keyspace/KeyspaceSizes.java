@@ -29,6 +29,12 @@ final class KeyspaceSizes {
   /** A node answers after a short time, even if it is still measuring. */
   private static final int ATTEMPTS = 8;
 
+  /** Smaller estimates of disk space can be off by any factor. The console has the same rules. */
+  private static final long RESOLUTION_BYTES = 1_000_000;
+
+  /** Three replicas of this many bytes can reach the resolution. */
+  private static final long SMALL_BYTES = 300_000;
+
   private KeyspaceSizes() {}
 
   /** Returns the size of each keyspace by name, and warns if figures are partial or unknown. */
@@ -78,14 +84,18 @@ final class KeyspaceSizes {
     return List.of(
         logical(size, size.rows(), rows -> String.format(Locale.ROOT, "%,d", rows)),
         logical(size, size.bytes(), bytes -> ByteSizes.text(bytes) + useOfLimit(keyspace, bytes)),
-        disk(size, size.diskBytes()),
+        size.diskBytes() < RESOLUTION_BYTES && size.bytes().orElse(0) > SMALL_BYTES
+            ? UNKNOWN
+            : disk(size, size.diskBytes()),
         FeedOptions.isOn(keyspace) ? disk(size, size.feedBytes()) : "-",
         disk(size, size.garbageBytes()));
   }
 
   private static String useOfLimit(Keyspace keyspace, long bytes) {
     long limit = keyspace.getOptions().getMaxBytes();
-    return limit == 0 ? "" : " (%d%% of limit)".formatted((long) (100.0 * bytes / limit));
+    return limit == 0
+        ? ""
+        : " (%d%% of %s)".formatted((long) (100.0 * bytes / limit), ByteSizes.text(limit));
   }
 
   private static String logical(KeyspaceSize size, OptionalLong figure, LongFunction<String> text) {
@@ -95,7 +105,10 @@ final class KeyspaceSizes {
   }
 
   private static String disk(KeyspaceSize size, long bytes) {
-    return size.nodes() == 0 ? UNKNOWN : ByteSizes.text(bytes);
+    if (size.nodes() == 0) {
+      return UNKNOWN;
+    }
+    return bytes < RESOLUTION_BYTES ? "<1 MB" : "~" + ByteSizes.text(bytes);
   }
 
   static void writeJson(JsonWriter json, Keyspace keyspace, KeyspaceSize size) {

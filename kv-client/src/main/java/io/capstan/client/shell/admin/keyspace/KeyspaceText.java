@@ -25,6 +25,7 @@ import io.capstan.error.Failure;
 import io.capstan.protocol.KeyspaceDefinition;
 import io.capstan.protocol.KeyspaceOption;
 import io.capstan.protocol.OptionValues;
+import io.capstan.protocol.SizeLimits;
 import io.capstan.ring.KeyspaceSize;
 import io.capstan.util.JsonWriter;
 import io.capstan.util.Spelling;
@@ -104,9 +105,11 @@ final class KeyspaceText {
     var notes = new StringBuilder();
     for (KeyspaceOption option : NOTES) {
       if (!option.shortLabel().isEmpty() && OptionValues.stored(option, keyspace) != 0) {
-        notes
-            .append(", ")
-            .append(option.shortLabel().formatted(OptionValues.text(option, definition)));
+        String value =
+            option == KeyspaceOption.MAX_BYTES
+                ? SizeLimits.limitText(keyspace)
+                : OptionValues.text(option, definition);
+        notes.append(", ").append(option.shortLabel().formatted(value));
         if (option == FEED) {
           notes.append(" up to ").append(OptionValues.text(FEED_BYTES, definition));
         }

@@ -17,10 +17,12 @@ import io.capstan.tuple.TupleNotation;
 import io.capstan.util.JsonWriter;
 import io.capstan.v1.MeasureUsageRequest;
 import io.capstan.v1.UsageGroup;
+import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Locale;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -48,12 +50,19 @@ public final class UsageCommand implements Callable<Integer> {
   private static final long MEMORY_BYTES = 32 << 20;
   private static final int DEPTH_MAX = 64;
   private static final int LIMIT_MAX = 100_000;
+  private static final Pattern UNQUOTABLE = Pattern.compile("['\\p{C}\\p{Zl}\\p{Zp}]");
 
   @Mixin private AdminFlags flags = new AdminFlags();
   @Mixin private KeyForm form = new KeyForm();
 
-  @Parameters(paramLabel = "KEYSPACE", description = "The keyspace.")
+  @Parameters(arity = "0..1", paramLabel = "KEYSPACE", description = "The keyspace.")
   private String keyspace = "";
+
+  @Option(
+      names = {"-k", "--keyspace"},
+      paramLabel = "NAME",
+      description = "The keyspace, instead of the argument.")
+  private @Nullable String keyspaceOption;
 
   @Option(
       names = "--prefix",
@@ -91,6 +100,11 @@ public final class UsageCommand implements Callable<Integer> {
 
   @Override
   public Integer call() {
+    if (keyspace.isEmpty() == (keyspaceOption == null)) {
+      throw CommandFailed.usage(
+          "name one keyspace, as the argument or with -k", "see: kv keyspace list");
+    }
+    keyspace = keyspaceOption == null ? keyspace : keyspaceOption;
     MeasureUsageRequest request = request();
     UsageTotals totals =
         flags.ask(terminal, client -> CompletableFuture.completedFuture(measure(client, request)));
@@ -98,6 +112,13 @@ public final class UsageCommand implements Callable<Integer> {
       printJson(totals);
     } else {
       printTable(totals);
+    }
+    if (totals.total().getRows() == 0 && !prefix.isEmpty()) {
+      terminal.warn(
+          "no key in %s starts with '%s'".formatted(keyspace, Bytes.visible(prefix))
+              + (prefix.startsWith("(")
+                  ? "; for a tuple, copy the option from the column TO LOOK INSIDE"
+                  : ""));
     }
     if (totals.hasDropped()) {
       terminal.warn(
@@ -144,21 +165,26 @@ public final class UsageCommand implements Callable<Integer> {
   }
 
   private void printTable(UsageTotals totals) {
-    var table = new Table("ROWS", "BYTES", "SHARE", byTag ? "TAG" : "PREFIX");
     List<UsageGroup> largest = totals.largest(limit);
-    largest.forEach(group -> addRow(table, group, totals, name(group.getName())));
+    boolean hasOptions = largest.stream().anyMatch(group -> !option(group.getName()).isEmpty());
+    var table =
+        new Table(
+            "ROWS", "BYTES", "SHARE", byTag ? "TAG" : "PREFIX", hasOptions ? "TO LOOK INSIDE" : "");
+    largest.forEach(
+        group -> addRow(table, group, totals, name(group.getName()), option(group.getName())));
     if (totals.others(largest).getRows() > 0) {
-      addRow(table, totals.others(largest), totals, "(others)");
+      addRow(table, totals.others(largest), totals, "(others)", "");
     }
-    addRow(table, totals.total(), totals, "(total)");
+    addRow(table, totals.total(), totals, "(total)", "");
     table.print(terminal.out());
   }
 
-  private static void addRow(Table table, UsageGroup group, UsageTotals totals, String name) {
+  private static void addRow(
+      Table table, UsageGroup group, UsageTotals totals, String name, String option) {
     long all = totals.total().getBytes();
     String share =
         all == 0 ? "-" : String.format(Locale.ROOT, "%.1f%%", 100.0 * group.getBytes() / all);
-    table.row(rows(group), ByteSizes.text(group.getBytes()), share, name);
+    table.row(rows(group), ByteSizes.text(group.getBytes()), share, name, option);
   }
 
   private static String rows(UsageGroup group) {
@@ -172,6 +198,23 @@ public final class UsageCommand implements Callable<Integer> {
     return Tuple.parse(name)
         .map(TupleNotation::readable)
         .orElseGet(() -> Bytes.visible(name.toByteArray()));
+  }
+
+  /** Returns the option that selects a group whose printed name is not its prefix, or else "". */
+  private String option(ByteString name) {
+    // Only a tuple's tag is certain to be at the start of its keys.
+    if (name.isEmpty()
+        || (byTag ? Tuple.parse(name).isEmpty() : name(name).equals(name.toStringUtf8()))) {
+      return "";
+    }
+    byte[] stored =
+        byTag
+            ? ("{" + name.toStringUtf8() + "}").getBytes(StandardCharsets.UTF_8)
+            : name.toByteArray();
+    return Bytes.utf8(stored)
+        .filter(text -> !UNQUOTABLE.matcher(text).find())
+        .map(text -> "--prefix '" + text + "'")
+        .orElseGet(() -> "--key-hex --prefix " + Bytes.hex(stored));
   }
 
   private void printJson(UsageTotals totals) {

@@ -72,7 +72,7 @@ record Slow(String node, SlowRequest request) {
         orDash(level()),
         orDash(key()),
         orDash(Bytes.visible(request.getUser())),
-        String.format(Locale.ROOT, "%,d", request.getRows()),
+        failure.isEmpty() ? String.format(Locale.ROOT, "%,d", request.getRows()) : "-",
         ByteSizes.text(request.getBytes()),
         StageText.millis(request.getMicros()),
         Bytes.visible(StageText.of(major) + failure));

@@ -90,7 +90,9 @@ public final class SlowCommand implements Callable<Integer> {
     List<Slow> recent = from(fromMillis, matching);
 
     if (recent.isEmpty()) {
-      terminal.say("No slow requests were found. " + SlowSummary.nothingRecorded(statuses));
+      terminal.say(
+          "No slow requests were found%s. %s"
+              .formatted(filters(), SlowSummary.nothingRecorded(statuses)));
     } else if (flags.json()) {
       Slow.choose(recent, limit).forEach(slow -> JsonWriter.print(terminal.out(), slow::writeTo));
     } else {
@@ -99,7 +101,10 @@ public final class SlowCommand implements Callable<Integer> {
       out.println();
       out.println(count(recent.size(), fromMillis, matching.size() - recent.size()));
       out.println(SlowSummary.mostTime(recent));
-      SlowSummary.large(from(fromMillis, all)).ifPresent(out::println);
+      SlowSummary.large("Large requests can delay others", recent).ifPresent(out::println);
+      List<Slow> others = from(fromMillis, all).stream().filter(slow -> !matches(slow)).toList();
+      SlowSummary.large("Large requests in other keyspaces can delay these", others)
+          .ifPresent(out::println);
       SlowSummary.busyMachines(statuses).ifPresent(out::println);
     }
     return Exit.OK.code();
@@ -135,6 +140,15 @@ public final class SlowCommand implements Callable<Integer> {
       terminal.warn(lacking);
     }
     return current;
+  }
+
+  private String filters() {
+    return (keyspace == null ? "" : " in keyspace " + keyspace)
+        + flags.node().map(node -> " on node " + node).orElse("")
+        + (since == null
+            ? ""
+            : " since "
+                + Instant.ofEpochMilli(windowStart(List.of())).truncatedTo(ChronoUnit.SECONDS));
   }
 
   private boolean matches(Slow slow) {

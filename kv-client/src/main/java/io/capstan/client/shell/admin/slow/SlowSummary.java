@@ -88,7 +88,7 @@ final class SlowSummary {
   }
 
   /** Names the kinds of large requests, which can delay all others on their nodes. */
-  static Optional<String> large(List<Slow> requests) {
+  static Optional<String> large(String opening, List<Slow> requests) {
     Map<String, List<Slow>> byKind =
         requests.stream()
             .filter(slow -> slow.request().getBytes() >= LARGE_BYTES)
@@ -99,9 +99,7 @@ final class SlowSummary {
             .limit(LARGE_KINDS_SHOWN)
             .map(SlowSummary::size)
             .collect(Collectors.joining("; "));
-    return kinds.isEmpty()
-        ? Optional.empty()
-        : Optional.of("Large requests can delay others: " + kinds + ".");
+    return kinds.isEmpty() ? Optional.empty() : Optional.of(opening + ": " + kinds + ".");
   }
 
   private static long bytes(List<Slow> requests) {

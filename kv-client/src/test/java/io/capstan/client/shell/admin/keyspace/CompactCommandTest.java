@@ -81,7 +81,7 @@ final class CompactCommandTest {
     assertContains("earlier release", terminal.err());
     kv(0, "keyspace list --space");
     assertContains("RECLAIMABLE", terminal.out());
-    assertContains("200 B", terminal.out());
+    assertContains("<1 MB", terminal.out());
     kv(0, "keyspace list");
     assertFalse(terminal.out().contains("RECLAIMABLE"));
   }

@@ -7,11 +7,14 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import com.google.protobuf.ByteString;
 import io.capstan.client.fake.FakeCluster;
 import io.capstan.client.shell.CapturedTerminal;
+import io.capstan.ring.KeyspaceSize;
 import io.capstan.ring.SliceRanges;
+import io.capstan.v1.Keyspace;
 import io.capstan.v1.KeyspaceSpace;
 import io.capstan.v1.MeasureUsageRequest;
 import io.capstan.v1.MeasureUsageResponse;
 import io.capstan.v1.SlicesSize;
+import io.capstan.v1.SpaceReport;
 import io.capstan.v1.UsageGroup;
 import io.grpc.Status;
 import java.io.IOException;
@@ -39,6 +42,51 @@ final class UsageCommandTest {
   }
 
   @Test
+  void aGroupWhoseNameIsNotItsPrefixComesWithTheOptionThatSelectsIt() {
+    cluster
+        .node(1)
+        .usage(
+            request ->
+                MeasureUsageResponse.newBuilder()
+                    .addGroups(group("a\n/", 1, 1))
+                    .addGroups(group("bob#", 1, 1))
+                    .build());
+    kv(0, "admin usage -k orders");
+    assertContains("--key-hex --prefix 610a2f", terminal.out());
+    assertContains("--prefix 'bob#'", terminal.out());
+    kv(0, "admin usage orders --tags");
+    assertContains("--prefix '{bob#}'", terminal.out());
+  }
+
+  @Test
+  void aPrefixWithoutKeysIsReported() {
+    cluster.node(1).usage(request -> MeasureUsageResponse.getDefaultInstance());
+    kv(0, "admin usage orders --prefix (bob)");
+    assertContains("no key in orders starts with '(bob)'; for a tuple, copy", terminal.err());
+  }
+
+  @Test
+  void diskFiguresAreEstimatesAndALimitIsInTheUnitOfTheSize() {
+    SlicesSize.Builder size =
+        SlicesSize.newBuilder()
+            .setRows(3)
+            .setBytes(3_145_728)
+            .setSlices(SliceRanges.between(0, 256));
+    var space = KeyspaceSpace.newBuilder().setKeyspace("orders").addSizes(size);
+    Keyspace.Builder keyspace = Keyspace.newBuilder().setName("orders");
+    keyspace.getOptionsBuilder().setMaxBytes(2 << 20);
+    assertEquals(
+        List.of("3", "3.1 MB (150% of 2.1 MB)", "~9.5 MB", "-", "<1 MB"),
+        cells(keyspace.build(), space.setLiveBytes(9_500_000)));
+    assertEquals("unknown", cells(keyspace.build(), space.setLiveBytes(797_700)).get(2));
+  }
+
+  private static List<String> cells(Keyspace keyspace, KeyspaceSpace.Builder space) {
+    List<SpaceReport> reports = List.of(SpaceReport.newBuilder().addKeyspaces(space).build());
+    return KeyspaceSizes.cells(keyspace, KeyspaceSize.of(List.of(keyspace), reports).get("orders"));
+  }
+
+  @Test
   void anotherReplicaContinuesAfterAFailureWithoutCountingAPageTwice() {
     cluster.node(1).usage(request -> pageIf(request, 0));
     cluster.node(3).usage(request -> pageIf(request, 128));
@@ -46,8 +94,8 @@ final class UsageCommandTest {
     kv(0, "admin usage orders --limit 2");
     assertEquals(
         """
-        ROWS  BYTES   SHARE   PREFIX
-        2     1.2 kB  60.0%   ({acme}, 7)
+        ROWS  BYTES   SHARE   PREFIX       TO LOOK INSIDE
+        2     1.2 kB  60.0%   ({acme}, 7)  --prefix '{acme#}%n0000000000000000007#'
         4     600 B   30.0%   a/
         6     200 B   10.0%   (others)
         12    2.0 kB  100.0%  (total)
@@ -73,6 +121,8 @@ final class UsageCommandTest {
     kv(2, "admin usage orders --depth 0");
     kv(2, "admin usage orders --limit 0");
     kv(3, "admin usage order");
+    kv(2, "admin usage");
+    kv(2, "admin usage orders -k orders");
   }
 
   @Test
@@ -99,6 +149,7 @@ final class UsageCommandTest {
     cluster.node(3).space(space(128, 256));
     kv(0, "keyspace describe orders");
     assertContains("~2,000  ~10.0 kB", terminal.out());
+    assertContains("<1 MB", terminal.out());
     assertEquals("", terminal.err());
   }
 

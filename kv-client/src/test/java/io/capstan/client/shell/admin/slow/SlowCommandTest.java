@@ -41,6 +41,26 @@ final class SlowCommandTest {
   }
 
   @Test
+  void theKeyspaceOfTheShellIsNoFilter() {
+    report(1, List.of(slow("get", Stage.STAGE_READ, "").build()));
+    String[] line = {"shell", "-k", "k", "--server", cluster.address("n1"), "-e", "admin slow"};
+    assertEquals(0, terminal.kv(line), terminal.err());
+    assertContains("get in strong", terminal.out());
+  }
+
+  @Test
+  void aFailureHasNoRowsAndLargeRequestsOfOtherKeyspacesAreSetApart() {
+    report(
+        1,
+        List.of(
+            slow("get", Stage.STAGE_QUEUE, "").setKeyspaces(0, "k").setError("OVERLOADED").build(),
+            slow("scan", Stage.STAGE_READ, "").setBytes(2_000_000).build()));
+    String output = kv(0, "-k", "k");
+    assertContains(" ann - 20 B ", output);
+    assertContains("Large requests in other keyspaces can delay these: scan in strong", output);
+  }
+
+  @Test
   void aRareScanIsListedAmongManyGets() {
     report(1, Collections.nCopies(50, slow("get", Stage.STAGE_QUEUE, "").build()));
     report(
@@ -108,7 +128,9 @@ final class SlowCommandTest {
     assertContains(
         "The threshold is 5.0 ms. To change it for a while, run: kv admin setting log-slow-requests=5ms --for 10m",
         terminal.err());
-    assertEquals("", kv(0, "--since", "1h"));
+    assertContains("No slow requests were found in keyspace k. ", terminal.err());
+    assertEquals("", kv(0, "--since", "1h", "--node", "n1"));
+    assertContains("were found on node n1 since 2", terminal.err());
   }
 
   @Test

@@ -7,7 +7,6 @@ import {named} from './widgets.js';
 
 const HEIGHT = 124;
 const FONT = '11px system-ui, sans-serif';
-const BINARY_STEPS = Array.from({length: 48}, (_, i) => 2 ** i);
 
 export class Chart {
   #options;
@@ -17,7 +16,7 @@ export class Chart {
   #plot = null;
   #lines = [];
 
-  /** The options are the `title`, the `format` of values, the `least` top of the axis, and `binary` for sizes. */
+  /** The options are the `title`, the `format` of values, the `least` top of the axis, and `wide` for long labels. */
   constructor(parent, options) {
     this.#options = options;
     set(this.#area, {'aria-hidden': true});
@@ -46,7 +45,7 @@ export class Chart {
   }
 
   #configuration() {
-    const {format, least, binary} = this.#options;
+    const {format, least, wide} = this.#options;
     const variable = name => () => getComputedStyle(this.#area).getPropertyValue(name);
     const axis = {stroke: variable('--muted'), font: FONT, ticks: {show: false}, gap: 4};
     const colors = [...this.#legend.querySelectorAll('.swatch')].map(swatch => getComputedStyle(swatch).getPropertyValue('--color'));
@@ -58,7 +57,7 @@ export class Chart {
       scales: {y: {range: (plot, min, max) => [0, Math.max(least, 1.1 * (max ?? 0))]}},
       axes: [
         {...axis, size: 22, gap: 8, grid: {show: false}, incrs: [60, 120], values: (plot, times) => times.map(time => new Date(time * 1000).toTimeString().slice(0, 5))},
-        {...axis, size: binary ? 56 : 48, space: 26, grid: {stroke: variable('--line'), width: 1}, ...(binary && {incrs: BINARY_STEPS}),
+        {...axis, size: wide ? 64 : 48, space: 26, grid: {stroke: variable('--line'), width: 1},
           values: (plot, values) => values.map(value => (value === 0 ? '0' : format(value)))},
       ],
       series: [{}, ...colors.map(stroke => ({stroke, width: 1.5, points: {show: false, size: 4, fill: stroke, filter: isolatedPoints}}))],

@@ -1,6 +1,6 @@
 // Formats of numbers and times. An unknown value, null or undefined, is shown as a dash.
 
-const UNITS = ['bytes', 'KiB', 'MiB', 'GiB', 'TiB', 'PiB'];
+const UNITS = ['B', 'kB', 'MB', 'GB', 'TB'];
 const PERIODS = [['d', 86_400_000], ['h', 3_600_000], ['min', 60_000], ['s', 1000], ['ms', 1]];
 
 // Creating a format costs far more than using one.
@@ -20,13 +20,11 @@ export const rate = known(value => (value < 100 ? ROUNDED : WHOLE).format(value)
 /** Formats a share from 0 to 1. */
 export const percent = known(share => `${WHOLE.format(share * 100)}%`);
 
+/** Formats a size in decimal units, as kv does. */
 export const bytes = known(size => {
-  if (size === 1) {
-    return '1 byte';
-  }
-  const unit = size < 1 ? 0 : Math.min(UNITS.length - 1, Math.floor(Math.log2(size) / 10));
-  const value = size / 1024 ** unit;
-  return `${value.toFixed(unit === 0 || value >= 100 ? 0 : 1)} ${UNITS[unit]}`;
+  const unit = size < 1 ? 0 : Math.min(UNITS.length - 1, Math.floor(Math.log10(size) / 3));
+  const value = size / 1000 ** unit;
+  return `${value.toFixed(unit === 0 ? 0 : 1)} ${UNITS[unit]}`;
 });
 
 /** Formats a latency. */

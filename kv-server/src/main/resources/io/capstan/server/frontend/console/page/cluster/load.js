@@ -11,7 +11,7 @@ const KEYSPACES_MAX = 6;
 
 const RESOURCES = [
   {title: 'CPU of the node\'s process', format: percent, least: 0.25, value: sample => sample.process_cpu},
-  {title: 'Heap in use', format: bytes, least: 1 << 20, binary: true, value: sample => sample.heap_bytes},
+  {title: 'Heap in use', format: bytes, least: 1e6, wide: true, value: sample => sample.heap_bytes},
   {title: 'Disk sync latency', format: micros, least: 1000, value: slowestSync},
   {title: 'Round trip to the farthest node', format: micros, least: 1000, value: sample => slowestLink(sample)?.[1]},
 ];

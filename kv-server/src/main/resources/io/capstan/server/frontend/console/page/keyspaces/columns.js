@@ -5,15 +5,28 @@ import {badge, keyspaceLink, meter, muted, note, toneOf} from '../widgets.js';
 
 // The formats of the types of options. Other types are shown as they are.
 const FORMATS = {count, bytes, size: bytes, millis: period, period};
+// The same thresholds as in kv keyspace list: smaller estimates of disk space can be off by any factor.
+const RESOLUTION_BYTES = 1e6;
+const SMALL_BYTES = 3e5;
 
 export function optionsOf({default_level: level, options}) {
   const notes = options.map(({label, type, value}) => label.replace('%s', (FORMATS[type] ?? String)(value)));
   return [`default level ${level}`, ...notes].slice(level === 'session' ? 1 : 0).join(', ');
 }
 
-/** Formats a size or a row count, which is null if unknown, and marked if it comes from a sample. */
+/** Formats a size or a row count, which is null if unknown, and marked if it is an estimate. */
 export function estimate(keyspace, field, format) {
-  return keyspace[field] === null ? 'unknown' : `${keyspace.sampled && (field === 'rows' || field === 'bytes') ? '~' : ''}${format(keyspace[field])}`;
+  const value = keyspace[field];
+  if (value === null) {
+    return 'unknown';
+  }
+  if (field === 'rows' || field === 'bytes') {
+    return `${keyspace.sampled ? '~' : ''}${format(value)}`;
+  }
+  if (value >= RESOLUTION_BYTES) {
+    return `~${format(value)}`;
+  }
+  return field === 'live_bytes' && keyspace.bytes > SMALL_BYTES ? 'unknown' : '<1 MB';
 }
 
 /** Returns the used share of the size limit and of the rate limit: undefined without one, and null if unknown. */

@@ -101,7 +101,7 @@ function tilesOf(keyspace) {
   return [
     tile('Rows', estimate(keyspace, 'rows', count)),
     tile('Size', estimate(keyspace, 'bytes', bytes), limit(shares.size, bytes(limits.bytes)), limits.exceeded ? 'bad' : toneOf(shares.size)),
-    tile('On disk', estimate(keyspace, 'live_bytes', bytes), keyspace.feed_bytes >= 0 ? `${bytes(keyspace.feed_bytes)} of it in the feed` : 'all replicas'),
+    tile('On disk', estimate(keyspace, 'live_bytes', bytes), keyspace.feed_bytes >= 0 ? `${estimate(keyspace, 'feed_bytes', bytes)} of it in the feed` : 'all replicas'),
     tile('Garbage', estimate(keyspace, 'reclaimable_bytes', bytes), 'until a compaction'),
     tile('Requests', keyspace.latencies ? `${rate(rateOf(keyspace))}/s` : 'unknown', limit(shares.rate, `${count(limits.rate)}/s per node`), toneOf(shares.rate)),
     ...(checked > 0 ? [tile('Stale reads', `${rate(100 * (1 - latest / checked))}%`, `of ${plural(checked, 'checked read')}`)] : []),

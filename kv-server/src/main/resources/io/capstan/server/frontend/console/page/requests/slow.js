@@ -35,7 +35,7 @@ function requestColumns(colors) {
     {title: 'Time', kind: 'time', cell: request => clock(request.time_millis)},
     {title: 'Node', kind: 'id', cell: ({node}) => named(node, colors.of(node))},
     {title: 'Request', kind: 'subject', cell: subjectOf},
-    {title: 'Size', kind: 'number', cell: request => [plural(request.rows, 'row'), note(bytes(request.bytes))]},
+    {title: 'Size', kind: 'number', cell: request => [request.error ? '–' : plural(request.rows, 'row'), note(bytes(request.bytes))]},
     {title: 'Duration', kind: 'number', cell: request => html('b', '', micros(request.micros))},
     {title: 'Stages', kind: 'breakdown', cell: request => [stageBar(request.stages), note(stagesOf(request))]},
   ];
