@@ -22,6 +22,7 @@ Only if named:
   eventual-quorums    majority and ONE on the same rows
   strong-N            strong with N shards: strong-12    beside strong
   strong-Nms          strong with a round trip of N ms between nodes: strong-20ms
+  limited             strong with size and rate limits that it does not reach    beside strong
   failover            the time from SIGKILL of Capstan's leader to the next acknowledged write
   rheakv-defaults     rheakv without the JVM options of Capstan's nodes; also for ignite, cassandra
 Only if named, with three shards and a blocking thread for each operation in flight:
@@ -81,7 +82,7 @@ missing or a build failed; 128+N ended by signal N. docs/verification/benchmarks
 EOF
 }
 
-capstan_stores=(strong etcd-api session local eventual eventual-{majority,one,interval,quorums} failover
+capstan_stores=(strong etcd-api session local eventual eventual-{majority,one,interval,quorums} failover limited
   web-{strong,eventual,tls} http ycsb-{strong,eventual} gc-{g1,serial,z})
 other_stores=({rheakv,ignite,cassandra}{,-defaults} etcd valkey{,-interval} echo)
 

@@ -49,6 +49,12 @@ run_strong() {
   measure_capstan strong "$raft_cases"
 }
 
+run_limited() {
+  start_capstan
+  use_keyspace limited --max-bytes 1TiB --max-rate 10000000
+  measure_capstan limited put:256,get:256
+}
+
 # run_sharded SHARDS
 run_sharded() {
   start_capstan --strong-shards "$1"

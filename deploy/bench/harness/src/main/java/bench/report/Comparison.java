@@ -18,6 +18,8 @@ record Comparison(Summary subject, Summary reference) {
       Map.of(
           "strong",
           List.of("rheakv", "ignite", "etcd"),
+          "limited",
+          List.of("strong"),
           "etcd-api",
           List.of("etcd"),
           "eventual-majority",
