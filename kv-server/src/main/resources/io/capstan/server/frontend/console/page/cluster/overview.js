@@ -93,8 +93,8 @@ export class Overview {
   #showTotals({nodes}) {
     const [all] = this.#traffic.series('cluster');
     const up = nodes.filter(node => node.answers);
-    const free = up.reduce((sum, node) => sum + node.disk_free_bytes, 0);
-    const fullest = Math.max(0, ...up.map(node => 1 - node.disk_free_bytes / node.disk_total_bytes));
+    const used = node => node && 1 - node.disk_free_bytes / node.disk_total_bytes;
+    const fullest = up.filter(node => node.disk_total_bytes > 0).sort((a, b) => used(b) - used(a))[0];
     const busiest = up.filter(node => node.resources?.machine_cpu >= 0).sort((a, b) => b.resources.machine_cpu - a.resources.machine_cpu)[0];
     const counted = up.every(node => node.resources);
     const failed = all?.errors.at(-1) ?? 0;
@@ -105,6 +105,6 @@ export class Overview {
       tile('Failed requests', counted || failed > 0 ? `${rate(failed)}/s` : 'unknown', counted ? 'not served in time' : 'not reported by all nodes', failed > 0 ? 'bad' : ''),
       tile('Nodes', `${count(ready)} of ${count(nodes.length)}`, 'ready', ready < nodes.length ? 'bad' : ''),
       tile('Busiest machine', percent(busiest?.resources.machine_cpu), busiest ? `CPU of ${busiest.id}` : 'not reported', toneOf(busiest?.resources.machine_cpu)),
-      tile('Free disk space', bytes(free), `fullest disk at ${percent(fullest)}`, toneOf(fullest)));
+      tile('Fullest disk', percent(used(fullest)), fullest ? `${bytes(fullest.disk_free_bytes)} free on ${fullest.id}` : 'not reported', toneOf(used(fullest))));
   }
 }
