@@ -15,29 +15,18 @@ record Comparison(Summary subject, Summary reference) {
    * For each Capstan configuration, the labels of the stores that a user would weigh it against.
    */
   private static final Map<String, List<String>> PEERS =
-      Map.of(
-          "strong",
-          List.of("rheakv", "ignite", "etcd"),
-          "limited",
-          List.of("strong"),
-          "etcd-api",
-          List.of("etcd"),
-          "eventual-majority",
-          List.of("cassandra-majority", "valkey", "strong"),
-          "eventual-interval",
-          List.of("valkey-interval"),
-          "eventual-one",
-          List.of("cassandra-one", "valkey", "strong"),
-          "gc-serial",
-          List.of("gc-g1"),
-          "gc-z",
-          List.of("gc-g1"),
-          "web-tls",
-          List.of("web-strong"),
-          "ycsb-eventual",
-          List.of("ycsb-strong"),
-          "local",
-          List.of("echo", "valkey"));
+      Map.ofEntries(
+          Map.entry("strong", List.of("rheakv", "ignite", "etcd")),
+          Map.entry("limited", List.of("strong")),
+          Map.entry("etcd-api", List.of("etcd")),
+          Map.entry("eventual-majority", List.of("cassandra-majority", "valkey", "strong")),
+          Map.entry("eventual-interval", List.of("valkey-interval")),
+          Map.entry("eventual-one", List.of("cassandra-one", "valkey", "strong")),
+          Map.entry("gc-serial", List.of("gc-g1")),
+          Map.entry("gc-z", List.of("gc-g1")),
+          Map.entry("web-tls", List.of("web-strong")),
+          Map.entry("ycsb-eventual", List.of("ycsb-strong")),
+          Map.entry("local", List.of("echo", "valkey")));
 
   /** Returns every pair of summaries that can be compared. */
   static List<Comparison> among(List<Summary> summaries) {
