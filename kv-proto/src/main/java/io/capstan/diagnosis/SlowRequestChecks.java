@@ -19,6 +19,9 @@ final class SlowRequestChecks {
   private static final long RECENT_MILLIS = 2 * 60_000;
   private static final int STAGES_MAX = 3;
 
+  /** The age of the latest slow request from which its cause may have passed. */
+  private static final long PAST_MILLIS = 15_000;
+
   /** Fewer requests may be an accident, such as the first requests after a start. */
   private static final int REQUESTS_FOR_WARNING = 10;
 
@@ -72,7 +75,7 @@ final class SlowRequestChecks {
     exam.add(
         all.size() >= REQUESTS_FOR_WARNING ? WARNING : NOTICE,
         "slow requests",
-        "%s on %s (%s%s, up to %s) spent %s of the time %s."
+        "%s on %s (%s%s, up to %s) spent %s of the time %s.%s"
             .formatted(
                 Words.count(all.size(), "recent slow request"),
                 Examination.nodes(all.stream().map(Slow::node).distinct().toList()),
@@ -83,8 +86,28 @@ final class SlowRequestChecks {
                         .mapToLong(slow -> slow.request().getMicros())
                         .reduce(0, Math::max)),
                 Words.percent((double) inStage / Math.max(1, micros(all))),
-                cause.activity()),
-        cause.remedy() + " See: kv admin slow");
+                cause.activity(),
+                age(exam, all)),
+        (isCpuSaturated(exam) ? "Saturated CPUs lengthen every stage, so fix them first. " : "")
+            + cause.remedy()
+            + " See: kv admin slow");
+  }
+
+  private static String age(Examination exam, List<Slow> all) {
+    long millis =
+        all.stream()
+            .mapToLong(
+                slow ->
+                    exam.observed.nowMillis()
+                        + exam.status(slow.node()).getClockAheadMillis()
+                        - slow.request().getTimeMillis())
+            .min()
+            .orElseThrow();
+    return millis < PAST_MILLIS ? "" : " The latest ended %s ago.".formatted(Words.millis(millis));
+  }
+
+  private static boolean isCpuSaturated(Examination exam) {
+    return exam.problems.stream().anyMatch(problem -> problem.check().equals("cpu"));
   }
 
   private static Cause cause(Examination exam, List<Slow> all) {

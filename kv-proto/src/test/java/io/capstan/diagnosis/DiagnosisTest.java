@@ -362,6 +362,17 @@ class DiagnosisTest {
   }
 
   @Test
+  void slowRequestsSayIfTheyArePastOrIfTheCpusMayExplainThem() {
+    var patient = new Patient(3);
+    slow(patient, 1, Stage.STAGE_LOG_SYNC, "");
+    patient.node(1).getSlowRequestsBuilder(0).setTimeMillis(NOW - 40_000);
+    patient.samples(1, sample -> sample.setMachineCpu(0.99f));
+    Problem slow = patient.diagnose().problems().get(1);
+    assertTrue(slow.text().endsWith("the disk of n1. The latest ended 40 s ago."), slow.text());
+    assertTrue(slow.remedy().startsWith("Saturated CPUs"), slow.remedy());
+  }
+
+  @Test
   void theRemedyForALostMajorityNamesTheMissingNodes() {
     var patient = new Patient(3);
     patient.stop(2).stop(3).loseLeaders();
