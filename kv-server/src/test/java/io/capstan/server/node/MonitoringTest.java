@@ -34,8 +34,9 @@ class MonitoringTest {
   void theSurvivorsReportTheFailureOfALeader() throws IOException {
     try (ThreeNodes nodes = ThreeNodes.serving(directory)) {
       var put = Put.newBuilder().setKey(ByteString.copyFromUtf8("k"));
+      var header = TestNode.HEADER.toBuilder().clearNoForwarding(); // n1 may be a follower
       var unused =
-          nodes.data(1).put(PutRequest.newBuilder().setHeader(TestNode.HEADER).setPut(put).build());
+          nodes.node(1).data().put(PutRequest.newBuilder().setHeader(header).setPut(put).build());
       assertEquals(
           List.of("put"),
           LatencyRow.of(statuses(nodes)).stream().map(LatencyRow::operation).distinct().toList());
