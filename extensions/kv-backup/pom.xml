@@ -35,6 +35,12 @@
       <artifactId>jackson-core</artifactId>
     </dependency>
     <dependency>
+      <!-- Tests run kv load, for which this is an optional dependency of kv-client. -->
+      <groupId>com.fasterxml.jackson.core</groupId>
+      <artifactId>jackson-databind</artifactId>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
       <groupId>io.capstan</groupId>
       <artifactId>kv-proto</artifactId>
       <type>test-jar</type>
