@@ -19,6 +19,9 @@ public final class Timeline {
   /** The longest gap within a burst. Nodes notice a silent member up to a poll interval apart. */
   private static final long BURST_GAP_MILLIS = 10_000;
 
+  /** Shorter than a failover, so that its election is not listed before the failure. */
+  private static final long ELECTION_GAP_MILLIS = 1_000;
+
   private record Report(String node, ClusterEvent event) {}
 
   private Timeline() {}
@@ -77,8 +80,9 @@ public final class Timeline {
 
   /** A repeated subject starts a new burst, so that flapping stays visible. */
   private static boolean continues(List<ClusterEvent> burst, ClusterEvent event) {
+    long gapMillis = event.getKind().equals("election") ? ELECTION_GAP_MILLIS : BURST_GAP_MILLIS;
     return !event.getOpening().isEmpty()
-        && event.getTimeMillis() - burst.get(burst.size() - 1).getTimeMillis() <= BURST_GAP_MILLIS
+        && event.getTimeMillis() - burst.get(burst.size() - 1).getTimeMillis() <= gapMillis
         && burst.stream().noneMatch(each -> each.getSubject().equals(event.getSubject()));
   }
 

@@ -44,6 +44,18 @@ class TimelineTest {
   }
 
   @Test
+  void theElectionAfterAFailureDoesNotJoinAnEarlierOne() {
+    assertEquals(
+        List.of("9 n1 leads shard 0.", "6 n3 lost n1.", "2 n1 leads shard 1."),
+        timeline(
+            node(
+                "n1",
+                series("election", 2, "n1 leads", "shard 1"),
+                series("failure", 6, "n3 lost", "n1"),
+                series("election", 9, "n1 leads", "shard 0"))));
+  }
+
+  @Test
   void theObserversOfOneFailureAreCombinedButRepeatedFailuresAreNot() {
     assertEquals(
         List.of("90 n3 lost n2.", "8 n3 lost n1.", "1 n3 lost n1 and n2."),
