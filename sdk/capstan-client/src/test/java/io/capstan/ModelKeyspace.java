@@ -257,11 +257,13 @@ final class ModelKeyspace {
 
   /** Turns the feed on through another client, so that this one's description is outdated. */
   void startFeed(Admin operator) {
-    // The removal of an expired row could otherwise be an event or not.
+    // Two earlier changes could otherwise be events or not: the removal of an expired row, and the
+    // write of a committed transaction that its shard has yet to resolve. A put follows both.
     for (String key : ModelInputs.KEYS) {
-      if (model.get(key).isEmpty() && !model.changes(key).isEmpty()) {
-        real.put(key, 0L);
-        model.put(key, 0, Duration.ZERO);
+      if (!model.changes(key).isEmpty()) {
+        Row row = model.row(key).orElse(new Row(key, 0, 0));
+        real.put(key, row.value(), Duration.ofDays(row.ttlDays()));
+        model.put(key, row.value(), Duration.ofDays(row.ttlDays()));
       }
       changesBeforeFeed.put(key, model.changes(key).size());
     }
