@@ -7,6 +7,7 @@ combines options that exclude each other. So each generated request is sent as i
 several times in parts, mixed into a valid sample. The test fails unless such mixtures succeed.
 """
 
+import re
 import sys
 from collections import Counter
 from random import Random
@@ -23,13 +24,13 @@ from schemathesis.core.failures import FailureGroup
 from schemathesis.specs.openapi import checks
 
 CHECKS = [
-    not_a_server_error,
     checks.status_code_conformance,
     checks.content_type_conformance,
     checks.response_headers_conformance,
     checks.response_schema_conformance,
 ]
 MIXTURES_PER_EXAMPLE = 4
+SHORT_TIMEOUT = re.compile(r"[?&]timeout=0*\d{1,2}ms(&|$)")
 TIMEOUT_SECONDS = 60
 
 
@@ -97,8 +98,10 @@ class Run:
         """Checks the response, and returns True if it reports success."""
         response = case.call(self.url, self.session, timeout=TIMEOUT_SECONDS, allow_redirects=False)
         self.statuses[response.status_code] += 1
+        # A generated timeout such as 1ms may pass, and the error must then conform like any other response.
+        timed_out = response.status_code in (503, 504) and SHORT_TIMEOUT.search(response.request.url or "")
         try:
-            case.validate_response(response, checks=CHECKS)
+            case.validate_response(response, checks=CHECKS if timed_out else [not_a_server_error, *CHECKS])
         except FailureGroup as failures:
             titles = sorted(failure.title for failure in failures.exceptions)
             self.problems.setdefault(f"{case.operation.label}: {titles}", failures.message)
