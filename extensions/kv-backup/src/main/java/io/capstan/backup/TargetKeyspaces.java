@@ -180,8 +180,8 @@ final class TargetKeyspaces {
   }
 
   /**
-   * Gives a filled keyspace each limit of the live keyspace whose name it has or will take, or else
-   * that in the backup. An old backup thus cannot lift a limit that an operator has set since.
+   * Sets on a filled keyspace each limit of the live keyspace whose name it has or will take, or
+   * else that in the backup. An old backup thus cannot lift a limit that an operator has set since.
    */
   static void setLimits(
       CapstanClient client, Keyspace source, String name, String live, Terminal terminal) {

@@ -35,7 +35,7 @@ import java.util.function.Function;
 /** The requests behind {@code kv doctor}. They run in parallel, and need no leader. Single use. */
 public final class ClusterSurvey {
   /**
-   * What the survey has found.
+   * The results of the survey.
    *
    * @param notChecked one sentence for each part that could not be fetched
    */

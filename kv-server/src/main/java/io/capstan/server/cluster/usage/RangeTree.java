@@ -63,7 +63,7 @@ final class RangeTree {
     void lowerWeightPerByte();
   }
 
-  /** Where most of a range's weight is, and the size of its rows, or 0 if they are not large. */
+  /** The heaviest part of a range, and the size of its rows, or 0 if they are not large. */
   private record Hint(KeyRange span, long rowBytes) {}
 
   private record Halves(RangeTree light, RangeTree heavy) {

@@ -8,7 +8,7 @@ import java.util.Map;
 import java.util.function.Predicate;
 
 /**
- * What the nodes that respond can prove about a shard's leader. A leader that was just cut off
+ * A shard's leader, as far as the responding nodes can prove it. A leader that was just cut off
  * still calls itself the leader, and its followers still name it, so neither report is enough.
  *
  * @param leader the leader if the state is {@code LED}, the node that the followers name if it is

@@ -171,7 +171,7 @@ public final class Stages {
     return afterWaits ? Stage.STAGE_RESPONSE : Stage.STAGE_QUEUE;
   }
 
-  /** Of the peers awaited at a time, names the last that answered, or all if none did. */
+  /** Returns the awaited peer that answered last, or all awaited peers if none answered. */
   private static String slowestPeers(@Nullable Interval last, long at, long total) {
     Set<String> silent = new TreeSet<>();
     String slowest = null;

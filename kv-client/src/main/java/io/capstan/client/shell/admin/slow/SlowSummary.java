@@ -27,7 +27,7 @@ final class SlowSummary {
 
   private SlowSummary() {}
 
-  /** Says which stage took the most time, and where. There must be at least one request. */
+  /** Describes the longest stage and its node. There must be at least one request. */
   static String mostTime(List<Slow> requests) {
     Map<Stage, Long> totals = new EnumMap<>(Map.of(Stage.STAGE_UNSPECIFIED, 0L));
     for (Slow slow : requests) {
