@@ -1,9 +1,13 @@
 package io.capstan.server.frontend.console;
 
+import io.capstan.server.observability.metrics.FinerBuckets;
 import io.capstan.util.JsonWriter;
 import io.capstan.v1.GetNodeStatusResponse;
 import io.capstan.v1.RequestTotals;
 import java.util.List;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.stream.Stream;
 
 /** The JSON writer for each node's request counts, by keyspace and latency. */
 final class RequestsJson {
@@ -33,9 +37,30 @@ final class RequestsJson {
         .field("requests", totals.getRequests())
         .array(
             "within_micros",
-            totals.getWithinList().stream()
-                .map(within -> List.of(within.getMicros(), within.getRequests()))
+            histogram(totals).entrySet().stream()
+                .map(within -> List.of(within.getKey(), within.getValue()))
                 .toList())
         .fieldIf(totals.hasErrors(), "errors", totals.getErrors());
+  }
+
+  /**
+   * Returns the cumulative counts by bound. The page adds the nodes' histograms by position, so the
+   * bounds that an earlier release lacks are interpolated, up to its last one.
+   */
+  private static SortedMap<Long, Long> histogram(RequestTotals totals) {
+    TreeMap<Long, Long> reported = new TreeMap<>();
+    Stream.concat(totals.getWithinList().stream(), totals.getFinerList().stream())
+        .forEach(within -> reported.put(within.getMicros(), within.getRequests()));
+    TreeMap<Long, Long> all = new TreeMap<>(reported);
+    for (long bound : FinerBuckets.BOUNDS_MICROS) {
+      var lower = reported.lowerEntry(bound);
+      var upper = reported.higherEntry(bound);
+      if (lower != null && upper != null) {
+        double part = (double) (bound - lower.getKey()) / (upper.getKey() - lower.getKey());
+        all.putIfAbsent(
+            bound, lower.getValue() + (long) (part * (upper.getValue() - lower.getValue())));
+      }
+    }
+    return all;
   }
 }

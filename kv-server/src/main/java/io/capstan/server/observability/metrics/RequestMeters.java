@@ -121,6 +121,7 @@ final class RequestMeters {
     private final Counter refused;
     private final Counter unknown;
     private final LongAdder errors = new LongAdder();
+    private final FinerBuckets finer = new FinerBuckets();
 
     private OfRequest(MeterRegistry registry, Tags tags) {
       duration =
@@ -135,6 +136,7 @@ final class RequestMeters {
 
     private void done(long elapsedNanos) {
       duration.record(elapsedNanos, TimeUnit.NANOSECONDS);
+      finer.add(elapsedNanos);
     }
 
     void failed(Failure failure, ClientOutcome outcome, int count) {
@@ -148,6 +150,7 @@ final class RequestMeters {
       HistogramSnapshot counted = duration.takeSnapshot();
       totals.setRequests(totals.getRequests() + counted.count());
       totals.setErrors(totals.getErrors() + errors.sum());
+      finer.addTo(totals, counted.count());
       CountAtBucket[] buckets = counted.histogramCounts();
       for (int i = 0; i < buckets.length; i++) {
         if (totals.getWithinCount() == i) {

@@ -169,6 +169,21 @@ class ConsoleApiTest {
   }
 
   @Test
+  void finerBucketsAreMergedInAndInterpolatedForAnEarlierRelease() {
+    RequestTotals.Builder totals = RequestTotals.newBuilder().setKeyspace("orders").setRequests(90);
+    totals.addWithinBuilder().setMicros(2_000_000).setRequests(10);
+    totals.addWithinBuilder().setMicros(10_000_000).setRequests(90);
+    nodes.put("n2", ready().addRequests(RequestSample.newBuilder().addTotals(totals)));
+    for (long micros : List.of(3_000_000L, 4_500_000L, 6_700_000L, 15_000_000L)) {
+      totals.addFinerBuilder().setMicros(micros).setRequests(90);
+    }
+    nodes.put("n1", ready().addRequests(RequestSample.newBuilder().addTotals(totals)));
+    assertShows("[[2000000,10],[3000000,20],[4500000,35],[6700000,57],[10000000,90]]");
+    assertShows(
+        "[[2000000,10],[3000000,90],[4500000,90],[6700000,90],[10000000,90],[15000000,90]]");
+  }
+
+  @Test
   void requestTotalsAreReportedPerNode() {
     RequestTotals totals =
         RequestTotals.newBuilder()

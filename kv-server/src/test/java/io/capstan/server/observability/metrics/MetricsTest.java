@@ -134,6 +134,30 @@ class MetricsTest {
   }
 
   @Test
+  void theBucketOfASlowRequestSpansAFactorOfAtMostOneAndAHalf() {
+    for (long millis = 101; millis <= 30_000; millis += millis / 8) {
+      try (Metrics own = new Metrics()) {
+        for (KindCase kind : List.of(KindCase.GET, KindCase.PUT)) {
+          own.requestsDone(
+              kind, Level.LEVEL_STRONG, Quorum.QUORUM_UNSPECIFIED, "orders", millis * 1_000_000, 1);
+        }
+        RequestTotals totals = own.requests().get(0);
+        long lower = 0;
+        long upper = Long.MAX_VALUE;
+        for (var bounds : List.of(totals.getWithinList(), totals.getFinerList())) {
+          for (RequestsWithin within : bounds) {
+            boolean includes = within.getMicros() >= millis * 1_000;
+            assertEquals(includes ? 2 : 0, within.getRequests(), millis + " ms, " + within);
+            lower = includes ? lower : Math.max(lower, within.getMicros());
+            upper = includes ? Math.min(upper, within.getMicros()) : upper;
+          }
+        }
+        assertTrue(upper <= 1.5 * lower, millis + " ms is between " + lower + " and " + upper);
+      }
+    }
+  }
+
+  @Test
   void readStalenessIsAggregatedByKeyspace() {
     metrics.staleness().compared("orders", 0);
     metrics.staleness().compared("orders", 1);
