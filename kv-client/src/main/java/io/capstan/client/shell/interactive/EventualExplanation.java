@@ -40,7 +40,7 @@ record EventualExplanation(
     }
     List<String> replicas = cluster.getSliceReplicas(slice).getReplicasList();
     to.line("key", "'%s' is in slice %d of %d", request.key(), slice, Token.SLICES);
-    to.line("replicas", "%s: N = %d, no leader", String.join(", ", replicas), replicas.size());
+    to.line("replicas", "%s: N = %d, no leader", to.nodes(replicas), replicas.size());
     if (request.isStrongOnly()) {
       to.line(
           "refused",

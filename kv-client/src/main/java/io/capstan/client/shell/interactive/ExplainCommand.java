@@ -5,10 +5,16 @@ import io.capstan.client.Session;
 import io.capstan.client.routing.ClusterView;
 import io.capstan.client.shell.Exit;
 import io.capstan.client.shell.Terminal;
+import io.capstan.client.shell.admin.NodeAnswers;
+import io.capstan.error.CapstanException;
+import io.capstan.error.Failure;
 import io.capstan.session.SessionToken;
 import io.capstan.v1.Mode;
 import java.util.List;
+import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.Callable;
+import java.util.stream.Collectors;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.ParseResult;
@@ -21,9 +27,12 @@ import picocli.CommandLine.ParseResult;
       "%nExamples:",
       "  explain get greeting --level strong",
       "  explain put greeting hello -k eventual",
-      "%nFetches the cluster view from one node; nothing is sent to a replica."
+      "%nDoes not send the command. Marks the nodes that do not respond within 2 s."
     })
 final class ExplainCommand implements Callable<Integer> {
+  private static final Set<Failure> NO_RESPONSE =
+      Set.of(Failure.UNAVAILABLE, Failure.DEADLINE_EXCEEDED);
+
   @Parameters(
       arity = "1..*",
       paramLabel = "COMMAND",
@@ -54,8 +63,20 @@ final class ExplainCommand implements Callable<Integer> {
     Session seen = connection.use(CapstanClient::session);
     ClusterView view = connection.now();
     SessionToken session = floors(request, view, seen);
-    Explanation.of(request, view, session).forEach(terminal.out()::println);
+    Explanation.of(request, view, session, unresponsive()).forEach(terminal.out()::println);
     return Exit.OK.code();
+  }
+
+  /** Returns the nodes that do not answer a status request. A refusal counts as an answer. */
+  private Set<String> unresponsive() {
+    return connection
+        .use(client -> NodeAnswers.statuses(client).toCompletableFuture().join())
+        .unresponsive()
+        .entrySet()
+        .stream()
+        .filter(node -> NO_RESPONSE.contains(CapstanException.from(node.getValue()).failure()))
+        .map(Map.Entry::getKey)
+        .collect(Collectors.toSet());
   }
 
   /** Returns the session token that the request would be sent with. */

@@ -8,10 +8,11 @@ import io.capstan.session.SessionToken;
 import io.capstan.v1.Keyspace;
 import io.capstan.v1.Level;
 import io.capstan.v1.Mode;
-import io.capstan.v1.Node;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
+import java.util.Set;
+import java.util.stream.Collectors;
 
 /**
  * A description of how a request would be served according to the client's cluster view: the key's
@@ -19,14 +20,20 @@ import java.util.Locale;
  */
 final class Explanation {
   private final ClusterView view;
+  private final Set<String> unresponsive;
   private final List<String> lines = new ArrayList<>();
 
-  private Explanation(ClusterView view) {
+  private Explanation(ClusterView view, Set<String> unresponsive) {
     this.view = view;
+    this.unresponsive = unresponsive;
   }
 
-  /** Returns the lines of the explanation. The session sets the minimum freshness of reads. */
-  static List<String> of(RequestDescription request, ClusterView view, SessionToken session) {
+  /**
+   * Returns the lines of the explanation. The session sets the minimum freshness of reads.
+   *
+   * @param unresponsive the IDs of the nodes to mark as not responding
+   */
+  static List<String> of(RequestDescription request, ClusterView view, SessionToken session, Set<String> unresponsive) {
     Keyspace keyspace =
         view.keyspace(request.keyspace()).orElseThrow(() -> unknown(request.keyspace()));
     CapstanException misspelling = new Locality(request.region()).misspelling(view);
@@ -34,7 +41,7 @@ final class Explanation {
       throw misspelling;
     }
     boolean eventual = keyspace.getMode() == Mode.MODE_EVENTUAL;
-    Explanation explanation = new Explanation(view);
+    Explanation explanation = new Explanation(view, unresponsive);
     explanation.line(
         "request",
         "%s in keyspace %s, which is %s; nothing is sent",
@@ -65,7 +72,15 @@ final class Explanation {
 
   /** Formats a node's ID and address. */
   String node(String id) {
-    return id + view.node(id).map(Node::getAddress).map(at -> " (" + at + ")").orElse("");
+    String mark = unresponsive.contains(id) ? ", not responding" : "";
+    return id + view.node(id).map(node -> " (" + node.getAddress() + mark + ")").orElse("");
+  }
+
+  /** Joins the IDs as in {@code n1, n2 (not responding), n3}. */
+  String nodes(List<String> ids) {
+    return ids.stream()
+        .map(id -> unresponsive.contains(id) ? id + " (not responding)" : id)
+        .collect(Collectors.joining(", "));
   }
 
   /** Returns the nodes in a region, or none if its name is empty. */

@@ -33,7 +33,7 @@ record StrongExplanation(
         Token.SLICES,
         shard.getId(),
         layout.parts(keyspace).size());
-    to.line("replicas", "%s; %s", String.join(", ", shard.getReplicasList()), leads(shard));
+    to.line("replicas", "%s; %s", to.nodes(shard.getReplicasList()), leads(shard));
     if (request.isWrite()) {
       explainWrite(shard);
     } else {
@@ -41,8 +41,8 @@ record StrongExplanation(
     }
   }
 
-  private static String leads(Shard shard) {
-    return shard.getLeader().isEmpty() ? "no leader is known" : shard.getLeader() + " leads";
+  private String leads(Shard shard) {
+    return shard.getLeader().isEmpty() ? "no leader is known" : to.nodes(List.of(shard.getLeader())) + " leads";
   }
 
   private void explainWrite(Shard shard) {

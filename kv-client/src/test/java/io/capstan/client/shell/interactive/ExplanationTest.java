@@ -25,6 +25,7 @@ import io.capstan.version.Stamp;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import org.junit.jupiter.api.Test;
 
 final class ExplanationTest {
@@ -33,6 +34,7 @@ final class ExplanationTest {
   private static final SessionToken EMPTY = SessionToken.empty(1);
   private static final Stamp STAMP = new Stamp(HybridTime.ofMillis(1), 0, 0, 0);
 
+  private Set<String> unresponsive = Set.of();
   private final GetClusterResponse.Builder cluster =
       GetClusterResponse.newBuilder()
           .setAnsweredBy("n1")
@@ -62,6 +64,20 @@ final class ExplanationTest {
             "quorum    2 of 3 replicas have it on disk before the answer; 1 may be down",
             "cluster   as n1 describes it, epoch 5"),
         explain("put", "s", Level.KEYSPACE_DEFAULT, EMPTY));
+  }
+
+  @Test
+  void aNodeThatDoesNotRespondIsMarked() {
+    eventual(KeyspaceOptions.newBuilder());
+    unresponsive = Set.of("n3");
+    assertHasLine(
+        "replicas  n2, n3 (not responding), n1: N = 3, no leader",
+        explain("get", "e", Level.SESSION, EMPTY));
+    assertHasLine(
+        "asks      n3 (n3:1, not responding), because it leads",
+        explain("get", "s", Level.STRONG, EMPTY));
+    assertHasLine(
+        "leaders   shard 0: n3 (not responding) leads", explain("scan", "s", Level.STRONG, EMPTY));
   }
 
   @Test
@@ -273,7 +289,7 @@ final class ExplanationTest {
   }
 
   private List<String> explain(RequestDescription request, SessionToken session) {
-    return Explanation.of(request, new ClusterView(cluster.build()), session);
+    return Explanation.of(request, new ClusterView(cluster.build()), session, unresponsive);
   }
 
   private static RequestDescription request(

@@ -12,6 +12,7 @@ import io.capstan.v1.Outcome;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -212,6 +213,14 @@ final class ShellCommandTest {
     Result result = runs("explain put a 1", "explain get a --level strong", "explain scan");
     assertEquals(0, result.exit(), result.err());
     assertEquals(0, cluster.index());
+  }
+
+  @Test
+  void explainMarksAReplicaThatDoesNotRespond() {
+    cluster.node(3).reportsStatusAfter(Duration.ofHours(1));
+    Result result = runs("explain put a 1");
+    assertEquals(0, result.exit(), result.err());
+    assertTrue(result.out().contains("replicas  n1, n2, n3 (not responding);"), result.out());
   }
 
   @Test
