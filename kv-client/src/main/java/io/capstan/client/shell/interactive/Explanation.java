@@ -33,7 +33,11 @@ final class Explanation {
    *
    * @param unresponsive the IDs of the nodes to mark as not responding
    */
-  static List<String> of(RequestDescription request, ClusterView view, SessionToken session, Set<String> unresponsive) {
+  static List<String> of(
+      RequestDescription request,
+      ClusterView view,
+      SessionToken session,
+      Set<String> unresponsive) {
     Keyspace keyspace =
         view.keyspace(request.keyspace()).orElseThrow(() -> unknown(request.keyspace()));
     CapstanException misspelling = new Locality(request.region()).misspelling(view);

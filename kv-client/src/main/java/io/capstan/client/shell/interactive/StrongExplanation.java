@@ -42,7 +42,9 @@ record StrongExplanation(
   }
 
   private String leads(Shard shard) {
-    return shard.getLeader().isEmpty() ? "no leader is known" : to.nodes(List.of(shard.getLeader())) + " leads";
+    return shard.getLeader().isEmpty()
+        ? "no leader is known"
+        : to.nodes(List.of(shard.getLeader())) + " leads";
   }
 
   private void explainWrite(Shard shard) {
