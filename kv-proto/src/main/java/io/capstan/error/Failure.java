@@ -378,7 +378,28 @@ public enum Failure {
       NEVER_HAPPENS,
       FINAL,
       Exit.REFUSED,
-      "An increment in a transaction would violate its bounds, so nothing was written.");
+      "An increment in a transaction would violate its bounds, so nothing was written."),
+  INDEX_UNKNOWN(
+      ErrorCode.ERROR_CODE_INDEX_UNKNOWN,
+      Status.Code.NOT_FOUND,
+      NEVER_HAPPENS,
+      FINAL,
+      Exit.REFUSED,
+      "The keyspace has no index with this name."),
+  INDEX_EXISTS(
+      ErrorCode.ERROR_CODE_INDEX_EXISTS,
+      Status.Code.ALREADY_EXISTS,
+      NEVER_HAPPENS,
+      FINAL,
+      Exit.REFUSED,
+      "The keyspace already has an index with this name, but with other fields."),
+  INDEX_BUILDING(
+      ErrorCode.ERROR_CODE_INDEX_BUILDING,
+      Status.Code.FAILED_PRECONDITION,
+      NEVER_HAPPENS,
+      FINAL,
+      Exit.REFUSED,
+      "The index is still being built; kv index list shows its progress.");
 
   private final ErrorCode proto;
   private final Status.Code grpcCode;

@@ -46,6 +46,7 @@ class GrpcPageTest {
           new Source("crdt", "Siblings, sets, maps and counters."),
           new Source("history", "Revisions, leases and changes."),
           new Source("feed", "Change feeds."),
+          new Source("index", "Secondary indexes and their queries."),
           new Source("consumer", "The rows in which clients store named consumers."),
           new Source("admin", "Keyspaces, users, nodes, shards and their status."),
           new Source("diagnostics", "Slow requests, resources, events and settings."),

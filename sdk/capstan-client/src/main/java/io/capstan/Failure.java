@@ -54,7 +54,10 @@ public enum Failure {
   CLOCK_SKEW,
   STAMP_TOO_OLD,
   SNAPSHOT_EXPIRED,
-  OUT_OF_BOUNDS;
+  OUT_OF_BOUNDS,
+  INDEX_UNKNOWN,
+  INDEX_EXISTS,
+  INDEX_BUILDING;
 
   /** Returns a one-sentence, human-readable description. */
   public String meaning() {
