@@ -27,6 +27,7 @@ class ArchitectureTest extends ModuleRules {
     "io.capstan.watch",
     "io.capstan.consumer",
     "io.capstan.protocol",
+    "io.capstan.index",
     "io.capstan.session",
     "io.capstan.error",
     "io.capstan.limits"
