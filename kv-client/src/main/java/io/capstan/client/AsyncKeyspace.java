@@ -14,6 +14,7 @@ import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.ring.CrdtKey;
 import io.capstan.ring.KeySlices;
+import io.capstan.v1.IndexQuery;
 import io.capstan.v1.Operation;
 import io.capstan.v1.OperationHeader;
 import io.capstan.v1.Outcome;
@@ -390,6 +391,19 @@ public final class AsyncKeyspace {
   /** Like {@link #scan(ScanRange)}, but returns only the rows that match the filter, if any. */
   public Scanner scan(ScanRange range, @Nullable KeyFilter filter) {
     return new Scanner(reads(), range, filter, null);
+  }
+
+  /**
+   * Returns a paginated query of a secondary index. Nothing is sent until the first page is
+   * requested. A page fails with INDEX_UNKNOWN or INDEX_BUILDING unless the index is ready.
+   *
+   * @param query the query, whose {@code limit} is the number of rows per page, or 0 for 256
+   * @param limit the maximum total number of rows, or 0 for no limit
+   * @param from the {@link ScanPage#next} of the same query, or null to start at the beginning
+   * @throws io.capstan.error.CapstanException INVALID_ARGUMENT if the position is of another query
+   */
+  public Scanner query(IndexQuery query, long limit, @Nullable ScanPosition from) {
+    return Scanner.ofQuery(reads(), query, limit, from, null);
   }
 
   /**

@@ -1,6 +1,7 @@
 package io.capstan.client;
 
 import io.capstan.client.retry.UnknownWrite;
+import io.capstan.v1.IndexQuery;
 import java.time.Duration;
 import java.util.Iterator;
 import java.util.List;
@@ -180,6 +181,11 @@ public final class Keyspace {
   /** Returns an iterator over the rows of a range, in its order. Pages are fetched lazily. */
   public Iterator<Row> scan(ScanRange range) {
     return new Rows(async.scan(range));
+  }
+
+  /** Returns an iterator over all rows that an index finds. See {@link AsyncKeyspace#query}. */
+  public Iterator<Row> query(IndexQuery query) {
+    return new Rows(async.query(query, 0, null));
   }
 
   static final class Rows implements Iterator<Row> {

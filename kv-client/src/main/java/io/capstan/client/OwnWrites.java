@@ -36,7 +36,7 @@ record OwnWrites(Map<String, NearCache> caches) {
       case BATCH -> OperationTraits.keys(write).forEach(rows::invalidate);
       case RANGE -> rows.deleted(OperationTraits.range(write));
       // Steps name their own keyspaces, and a keyspace with history has no near cache.
-      case STEPS, IN_SHARD, NONE -> {}
+      case INDEXED, STEPS, IN_SHARD, NONE -> {}
     }
   }
 

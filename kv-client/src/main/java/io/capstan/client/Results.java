@@ -77,10 +77,13 @@ final class Results {
         result.getApplied(), result.getResultsList().stream().map(Results::oneOfBatch).toList());
   }
 
-  /** Returns the page of a scan in either direction, or of a transaction with one scan. */
+  /** Returns the page of a scan or query, which may be the only step of a transaction. */
   static ScanResult page(Outcome outcome) {
     if (outcome.hasTransact()) {
       return SnapshotRequests.page(outcome);
+    }
+    if (outcome.hasQuery()) {
+      return outcome.getQuery();
     }
     return outcome.hasReverseScan() ? outcome.getReverseScan() : outcome.getScan();
   }
@@ -109,6 +112,7 @@ final class Results {
           BATCH_GET,
           SCAN,
           REVERSE_SCAN,
+          QUERY,
           HISTORY_READ,
           READ_CHANGES,
           OPEN_SESSION,

@@ -10,8 +10,8 @@ import java.util.List;
 import java.util.zip.CRC32C;
 
 /**
- * The continuation token of a scan. Its opaque text form can be stored or passed to another
- * process.
+ * The continuation token of a scan or query. Its opaque text form can be stored or passed to
+ * another process.
  *
  * <p>It identifies a position in a range, not a snapshot: a resumed scan sees the rows as they are
  * when it resumes.
@@ -25,7 +25,8 @@ import java.util.zip.CRC32C;
  * </pre>
  *
  * @param range the fingerprint of the scanned range
- * @param key the key at which the scan resumes: inclusive, or exclusive for a reverse scan
+ * @param key the key at which the scan resumes: inclusive, or exclusive for a reverse scan; for a
+ *     query, the position in the index after which it resumes
  */
 public record ScanPosition(int range, ByteString key) {
   private static final byte FORMAT = 1;
@@ -39,6 +40,11 @@ public record ScanPosition(int range, ByteString key) {
     byte[] next = new byte[lastKey.length + 1];
     System.arraycopy(lastKey, 0, next, 0, lastKey.length);
     return new ScanPosition(fingerprint(range), ByteString.copyFrom(next));
+  }
+
+  /** Returns the position at which a request for the range has the given bound. */
+  static ScanPosition at(ScanRange range, ByteString bound) {
+    return new ScanPosition(fingerprint(range), bound);
   }
 
   /** Returns whether this position's scan had the same direction, prefix and final bound. */

@@ -4,6 +4,9 @@ import com.google.protobuf.ByteString;
 import io.capstan.client.retry.Completion;
 import io.capstan.client.routing.Target;
 import io.capstan.client.util.Stages;
+import io.capstan.error.CapstanException;
+import io.capstan.error.Failure;
+import io.capstan.v1.IndexQuery;
 import io.capstan.v1.Scan;
 import io.capstan.v1.ScanResult;
 import java.util.ArrayDeque;
@@ -18,7 +21,8 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A paginated scan that merges the rows of all shards in key order.
+ * A paginated scan or query, which merges the rows of all shards in the order of their keys or of
+ * an index.
  *
  * <p>At level STRONG in a STRONG keyspace without history, each page is one snapshot of all shards,
  * unless an upgrade from release 3 is unfinished. Otherwise, each shard is read separately. Pages
@@ -43,6 +47,9 @@ public final class Scanner {
 
   /** The key to whose slice the scan is confined, if any. */
   private @Nullable ByteString neighbor;
+
+  /** The query, if any. The range then only describes its pages, and the bound is a position. */
+  private @Nullable IndexQuery query;
 
   /** Whether the filter has dropped rows, so that small requests would make little progress. */
   private volatile boolean sparse;
@@ -75,6 +82,30 @@ public final class Scanner {
   static Scanner beside(ShardedReads reads, ScanRange range, ByteString key) {
     Scanner scanner = perShard(reads, range, null);
     scanner.neighbor = key;
+    return scanner;
+  }
+
+  static Scanner ofQuery(
+      ShardedReads reads,
+      IndexQuery query,
+      long limit,
+      @Nullable ScanPosition from,
+      @Nullable Snapshot snapshot) {
+    // The prefix ties positions to the query.
+    ByteString conditions =
+        query.toBuilder().clearLimit().clearKeysOnly().clearAfter().build().toByteString();
+    int pageRows = query.getLimit() == 0 ? ScanRange.PAGE_ROWS : query.getLimit();
+    ScanRange pages =
+        new ScanRange(
+            conditions, ByteString.EMPTY, ByteString.EMPTY, limit, query.getKeysOnly(), pageRows);
+    if (from != null && !from.isOf(pages)) {
+      throw CapstanException.of(
+          Failure.INVALID_ARGUMENT,
+          "the position comes from a scan or another query; use the same index, values, tag and order");
+    }
+    Scanner scanner = new Scanner(reads, pages, null, snapshot);
+    scanner.query = query;
+    scanner.bound = from == null ? query.getAfter() : from.key();
     return scanner;
   }
 
@@ -120,9 +151,14 @@ public final class Scanner {
     if (isFinished()) {
       return CompletableFuture.completedFuture(new ScanPage(List.of(), true, next(), List.of()));
     }
+    if (query != null) {
+      return new SnapshotPages(reads, range, null, query, rowsMin, rowsMax)
+          .read(bound, snapshot)
+          .thenApply(this::advance);
+    }
     if (readsSnapshots()) {
       started = false; // discards the buffered rows
-      return new SnapshotPages(reads, range, filter, rowsMin, rowsMax)
+      return new SnapshotPages(reads, range, filter, null, rowsMin, rowsMax)
           .read(bound, snapshot)
           .thenApply(this::advance)
           // A keyspace that was recreated as another kind has no snapshots.
@@ -151,7 +187,11 @@ public final class Scanner {
 
   private ScanPage advance(SnapshotPages.Page page) {
     emitted += page.rows().size();
-    movePast(page.rows());
+    if (query == null) {
+      movePast(page.rows());
+    } else {
+      position = Optional.of(ScanPosition.at(range, page.next()));
+    }
     bound = page.next();
     ended = bound.isEmpty();
     return new ScanPage(page.rows(), isFinished(), next(), page.receipts());

@@ -16,6 +16,7 @@ import io.capstan.protocol.SnapshotRequests;
 import io.capstan.protocol.TransactSteps;
 import io.capstan.ring.KeySlices;
 import io.capstan.v1.GetResult;
+import io.capstan.v1.IndexQuery;
 import io.capstan.v1.Level;
 import io.capstan.v1.Operation;
 import io.capstan.v1.OperationHeader;
@@ -298,6 +299,38 @@ final class ShardedReads {
       operation.setScan(scan);
     }
     return send(within(plan.incarnation(), target), operation.build(), deadlineNanos);
+  }
+
+  /** Reads one page of a query, which the receiving node merges from the shards. */
+  CompletionStage<Completion> query(IndexQuery query) {
+    return viewWhere(
+            view -> Feature.INDEXES.isIn(view.toProto()) && view.keyspace(keyspace()).isPresent())
+        .thenCompose(
+            view -> {
+              if (!Feature.INDEXES.isIn(view.toProto())) {
+                throw Feature.INDEXES.refusal();
+              }
+              // A snapshot of several shards needs a leader, to which a transaction goes directly.
+              return !query.hasTag() && wantsSnapshot(view) && view.targetsOf(keyspace()).size() > 1
+                  ? read(SnapshotRequests.query(query))
+                  : send(
+                      targetOf(query),
+                      Operation.newBuilder().setQuery(query).build(),
+                      deadlineNanos);
+            });
+  }
+
+  /** Routes to the tag's shard, or else to a random one, so that all nodes share the merging. */
+  private Function<ClusterView, Target> targetOf(IndexQuery query) {
+    if (query.hasTag()) {
+      return view -> view.targetOf(keyspace(), TransactSteps.routingKey(query));
+    }
+    long random = requests.randomId() >>> 1;
+    return view -> {
+      List<Target> targets = view.targetsOf(keyspace());
+      Target chosen = targets.get((int) (random % targets.size()));
+      return chosen.eventual() ? chosen : Target.shard(chosen.number());
+    };
   }
 
   List<Receipt> receipts(List<Completion> completions) {

@@ -12,7 +12,7 @@ import io.capstan.protocol.Feature;
 import io.capstan.protocol.SnapshotRequests;
 import io.capstan.runtime.Futures;
 import io.capstan.runtime.Threads;
-import io.capstan.v1.Scan;
+import io.capstan.v1.IndexQuery;
 import io.capstan.v1.Transact;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -112,12 +112,11 @@ public final class Snapshot implements AutoCloseable {
     return result;
   }
 
-  /** Holds only the shards of a range. */
-  static CompletionStage<Snapshot> holdRange(Duration lifetime, ShardedReads reads, Scan range) {
+  /** Holds only the shards that a transaction reads. */
+  static CompletionStage<Snapshot> holdShardsOf(
+      Duration lifetime, ShardedReads reads, Transact.Builder read) {
     Transact.Builder hold =
-        SnapshotRequests.scan(range.toBuilder().setLimit(1).setKeysOnly(true).build(), false)
-            .setHoldMillis(Math.toIntExact(lifetime.toMillis()))
-            .setHoldStepsOnly(true);
+        read.setHoldMillis(Math.toIntExact(lifetime.toMillis())).setHoldStepsOnly(true);
     return reads.hold(hold).thenApply(id -> new Snapshot(id, hold.getSteps(0), List.of(reads)));
   }
 
@@ -213,6 +212,15 @@ public final class Snapshot implements AutoCloseable {
   /** Returns a paginated scan of the rows in a range that match the filter, if any. */
   public Scanner scanner(AsyncKeyspace keyspace, ScanRange range, @Nullable KeyFilter filter) {
     return new Scanner(keyspace.reads(), range, filter, this);
+  }
+
+  /**
+   * Returns a paginated query, like {@link AsyncKeyspace#query}. Its pages fail with INDEX_BUILDING
+   * if the index was not ready when the snapshot was taken.
+   */
+  public Scanner scanner(
+      AsyncKeyspace keyspace, IndexQuery query, long limit, @Nullable ScanPosition from) {
+    return Scanner.ofQuery(keyspace.reads(), query, limit, from, this);
   }
 
   CompletionStage<Completion> read(ShardedReads reads, Transact.Builder steps) {

@@ -5,8 +5,10 @@ import io.capstan.client.retry.Completion;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.protocol.SnapshotRequests;
+import io.capstan.v1.IndexQuery;
 import io.capstan.v1.Scan;
 import io.capstan.v1.ScanResult;
+import io.capstan.v1.Transact;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -19,10 +21,19 @@ import org.jspecify.annotations.Nullable;
  * too few rows, the reader starts the page again in a snapshot that it holds until the page is
  * complete.
  *
+ * <p>A node merges the pages of a query at every level, so this class also reads those that are not
+ * snapshots. It completes them with further requests, and holds nothing.
+ *
+ * @param query the query to send instead of scans of the range, if any
  * @param rowsMin the number of rows that a page needs unless the range ends
  */
 record SnapshotPages(
-    ShardedReads reads, ScanRange range, @Nullable KeyFilter filter, long rowsMin, long rowsMax) {
+    ShardedReads reads,
+    ScanRange range,
+    @Nullable KeyFilter filter,
+    @Nullable IndexQuery query,
+    long rowsMin,
+    long rowsMax) {
   private static final Duration LIFETIME = Duration.ofMinutes(5);
 
   /** The rows up to the bound {@code next}, which is empty once the range has ended. */
@@ -38,11 +49,24 @@ record SnapshotPages(
     if (held != null) {
       return complete(empty, held, isSparse());
     }
-    return readLatest(request(empty, isSparse()))
-        .thenApply(response -> extend(empty, response))
+    return readLatest(empty, bound);
+  }
+
+  private CompletionStage<Page> readLatest(Page begun, ByteString bound) {
+    int rows = rows(begun, isSparse());
+    return (query == null
+            ? readLatest(range.request(begun.next(), rows).build())
+            : reads.query(request(query, begun.next(), rows)))
+        .thenApply(response -> extend(begun, response))
         .thenCompose(
-            page ->
-                isComplete(page) ? CompletableFuture.completedFuture(page) : readHolding(bound));
+            page -> {
+              if (isComplete(page)) {
+                return CompletableFuture.completedFuture(page);
+              }
+              return query == null || reads.scansSnapshots()
+                  ? readHolding(bound)
+                  : readLatest(page, bound);
+            });
   }
 
   private CompletionStage<Completion> readLatest(Scan scan) {
@@ -69,7 +93,12 @@ record SnapshotPages(
   }
 
   private CompletionStage<Page> readHolding(ByteString bound) {
-    return Snapshot.holdRange(LIFETIME, reads, request(Page.from(bound), filter != null))
+    Transact.Builder firstKey =
+        query == null
+            ? SnapshotRequests.scan(range.request(bound, 1).setKeysOnly(true).build(), false)
+            : SnapshotRequests.query(
+                request(query.toBuilder().setKeysOnly(true).build(), bound, 1));
+    return Snapshot.holdShardsOf(LIFETIME, reads, firstKey)
         .thenCompose(
             held -> {
               CompletionStage<Page> page = complete(Page.from(bound), held, filter != null);
@@ -91,7 +120,12 @@ record SnapshotPages(
   }
 
   private CompletionStage<Page> complete(Page begun, Snapshot held, boolean spareRows) {
-    return held.read(reads, SnapshotRequests.scan(request(begun, spareRows), range.reverse()))
+    int rows = rows(begun, spareRows);
+    Transact.Builder read =
+        query == null
+            ? SnapshotRequests.scan(range.request(begun.next(), rows).build(), range.reverse())
+            : SnapshotRequests.query(request(query, begun.next(), rows));
+    return held.read(reads, read)
         .thenApply(response -> extend(begun, response))
         .thenCompose(
             page ->
@@ -104,11 +138,13 @@ record SnapshotPages(
     return filter != null && filter.isSparse();
   }
 
-  private Scan request(Page begun, boolean spareRows) {
+  private int rows(Page begun, boolean spareRows) {
     int wanted = (int) Math.min(rowsMax - begun.rows().size(), range.pageRows());
-    return range
-        .request(begun.next(), spareRows ? Math.max(wanted, ScanRange.PAGE_ROWS) : wanted)
-        .build();
+    return spareRows ? Math.max(wanted, ScanRange.PAGE_ROWS) : wanted;
+  }
+
+  private static IndexQuery request(IndexQuery query, ByteString after, int rows) {
+    return query.toBuilder().setAfter(after).setLimit(rows).build();
   }
 
   /**

@@ -60,6 +60,8 @@ public record OperationTraits(Effect effect, Keyspaces keyspaces, Rows rows) {
     BATCH,
     /** The rows in {@link OperationTraits#range}. */
     RANGE,
+    /** The rows that an index finds, whose keys can be anywhere in the keyspace. */
+    INDEXED,
     /** The rows of {@link TransactSteps}, each in a keyspace with its own roles and limits. */
     STEPS,
     /** Rows, leases or changes of a shard that the operation names. See {@link HistorySteps}. */
@@ -80,6 +82,7 @@ public record OperationTraits(Effect effect, Keyspaces keyspaces, Rows rows) {
       case GET -> row(Effect.READS, Keyspaces.ANY, Rows.ONE);
       case BATCH_GET -> row(Effect.READS, Keyspaces.ANY, Rows.BATCH);
       case SCAN, REVERSE_SCAN -> row(Effect.READS, Keyspaces.ANY, Rows.RANGE);
+      case QUERY -> row(Effect.READS, Keyspaces.STRONG, Rows.INDEXED);
       case PUT, DELETE -> row(Effect.WRITES, Keyspaces.ANY, Rows.ONE);
       case COMPARE_AND_SET, GET_AND_SET -> row(Effect.WRITES, Keyspaces.STRONG, Rows.ONE);
       case INCREMENT, TOUCH -> row(Effect.WRITES, Keyspaces.STRONG, Rows.ONE);
@@ -147,7 +150,7 @@ public record OperationTraits(Effect effect, Keyspaces keyspaces, Rows rows) {
       case INCREMENT -> operation.getIncrement().getKey();
       case TOUCH -> operation.getTouch().getKey();
       case GET_AND_SET -> operation.getGetAndSet().getKey();
-      case BATCH_GET, BATCH_WRITE, TRANSACT, SCAN, REVERSE_SCAN, DELETE_RANGE -> null;
+      case BATCH_GET, BATCH_WRITE, TRANSACT, SCAN, REVERSE_SCAN, QUERY, DELETE_RANGE -> null;
       case HISTORY_READ, HISTORY_WRITE, READ_CHANGES -> null;
       case OPEN_SESSION, FIND_OUTCOME, KIND_NOT_SET -> null;
     };
@@ -164,7 +167,7 @@ public record OperationTraits(Effect effect, Keyspaces keyspaces, Rows rows) {
       case BATCH_GET -> operation.getBatchGet().getKeysList();
       case BATCH_WRITE -> BatchKeys.of(operation.getBatchWrite());
       case TRANSACT -> List.of(TransactSteps.key(operation.getTransact().getSteps(0)));
-      case SCAN, REVERSE_SCAN, DELETE_RANGE -> throw unsupported();
+      case SCAN, REVERSE_SCAN, QUERY, DELETE_RANGE -> throw unsupported();
       case HISTORY_READ, HISTORY_WRITE, READ_CHANGES -> throw unsupported();
       case OPEN_SESSION, FIND_OUTCOME, KIND_NOT_SET -> throw unsupported();
     };
@@ -177,7 +180,7 @@ public record OperationTraits(Effect effect, Keyspaces keyspaces, Rows rows) {
       case REVERSE_SCAN -> range(operation.getReverseScan());
       case DELETE_RANGE -> range(operation.getDeleteRange());
       case GET, PUT, DELETE, COMPARE_AND_SET, INCREMENT, TOUCH, GET_AND_SET -> throw unsupported();
-      case BATCH_GET, BATCH_WRITE, TRANSACT -> throw unsupported();
+      case BATCH_GET, BATCH_WRITE, TRANSACT, QUERY -> throw unsupported();
       case HISTORY_READ, HISTORY_WRITE, READ_CHANGES -> throw unsupported();
       case OPEN_SESSION, FIND_OUTCOME, KIND_NOT_SET -> throw unsupported();
     };
@@ -203,7 +206,7 @@ public record OperationTraits(Effect effect, Keyspaces keyspaces, Rows rows) {
           operation.getTransact().getStepsList().stream().anyMatch(TransactSteps::grows);
       case HISTORY_WRITE -> grows(operation.getHistoryWrite());
       case DELETE, DELETE_RANGE, TOUCH -> false;
-      case GET, BATCH_GET, SCAN, REVERSE_SCAN, HISTORY_READ, READ_CHANGES -> false;
+      case GET, BATCH_GET, SCAN, REVERSE_SCAN, QUERY, HISTORY_READ, READ_CHANGES -> false;
       case OPEN_SESSION, FIND_OUTCOME, KIND_NOT_SET -> false;
     };
   }
@@ -236,7 +239,7 @@ public record OperationTraits(Effect effect, Keyspaces keyspaces, Rows rows) {
       // Each step is checked as an operation of its own, against the limit of its keyspace.
       case TRANSACT -> 0;
       case DELETE, DELETE_RANGE, INCREMENT, TOUCH -> 0;
-      case GET, BATCH_GET, SCAN, REVERSE_SCAN, HISTORY_READ, READ_CHANGES -> 0;
+      case GET, BATCH_GET, SCAN, REVERSE_SCAN, QUERY, HISTORY_READ, READ_CHANGES -> 0;
       case OPEN_SESSION, FIND_OUTCOME, KIND_NOT_SET -> 0;
     };
   }
@@ -263,7 +266,7 @@ public record OperationTraits(Effect effect, Keyspaces keyspaces, Rows rows) {
       case TRANSACT ->
           operation.getTransact().getStepsList().stream().anyMatch(TransactSteps::keepsExpiry);
       case DELETE, DELETE_RANGE, INCREMENT, TOUCH, GET_AND_SET, HISTORY_WRITE -> false;
-      case GET, BATCH_GET, SCAN, REVERSE_SCAN, HISTORY_READ, READ_CHANGES -> false;
+      case GET, BATCH_GET, SCAN, REVERSE_SCAN, QUERY, HISTORY_READ, READ_CHANGES -> false;
       case OPEN_SESSION, FIND_OUTCOME, KIND_NOT_SET -> false;
     };
   }
@@ -283,7 +286,7 @@ public record OperationTraits(Effect effect, Keyspaces keyspaces, Rows rows) {
   public static boolean allowsFollowerRead(Operation operation) {
     return switch (operation.getKindCase()) {
       case GET -> !operation.getGet().getAwaitWriters();
-      case BATCH_GET, SCAN, REVERSE_SCAN -> true;
+      case BATCH_GET, SCAN, REVERSE_SCAN, QUERY -> true;
       // Reads of leases need the leader's clock.
       case HISTORY_READ ->
           operation.getHistoryRead().hasRange() || operation.getHistoryRead().hasTransaction();

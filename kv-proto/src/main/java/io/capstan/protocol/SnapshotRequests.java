@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.v1.Get;
+import io.capstan.v1.IndexQuery;
 import io.capstan.v1.Keyspace;
 import io.capstan.v1.Mode;
 import io.capstan.v1.Operation;
@@ -45,11 +46,16 @@ public final class SnapshotRequests {
     return Transact.newBuilder().addSteps(Transact.Step.newBuilder().setScan(read));
   }
 
-  /** Returns true if the operation is a transaction that only reads a page, like {@link #scan}. */
+  /** Returns a transaction that reads one page of an index of the header's keyspace. */
+  public static Transact.Builder query(IndexQuery query) {
+    return Transact.newBuilder().addSteps(Transact.Step.newBuilder().setQuery(query));
+  }
+
+  /** Returns true if the operation only reads a page, like {@link #scan} and {@link #query}. */
   public static boolean isScan(Operation operation) {
     Transact transact = operation.getTransact();
     return transact.getStepsCount() == 1
-        && transact.getSteps(0).hasScan()
+        && TransactSteps.readsPage(transact.getSteps(0))
         && !transact.getRelease()
         && !transact.getConfirm()
         && !transact.hasReserve();
@@ -60,12 +66,14 @@ public final class SnapshotRequests {
     if (!isScan(operation)) {
       return operation.getKindCase();
     }
-    return operation.getTransact().getSteps(0).getScan().getReverse()
-        ? Operation.KindCase.REVERSE_SCAN
-        : Operation.KindCase.SCAN;
+    Transact.Step step = operation.getTransact().getSteps(0);
+    if (step.hasQuery()) {
+      return Operation.KindCase.QUERY;
+    }
+    return step.getScan().getReverse() ? Operation.KindCase.REVERSE_SCAN : Operation.KindCase.SCAN;
   }
 
-  /** Returns the page that a {@link #scan} has read. */
+  /** Returns the page that a {@link #scan} or {@link #query} has read. */
   public static ScanResult page(Outcome outcome) {
     return outcome.getTransact().getResults(0).getPage();
   }

@@ -2,6 +2,7 @@ package io.capstan.ring;
 
 import io.capstan.log.v1.ClusterMetadata;
 import io.capstan.v1.GetClusterResponse;
+import io.capstan.v1.IndexQuery;
 import io.capstan.v1.KeyRange;
 import io.capstan.v1.Keyspace;
 import io.capstan.v1.Shard;
@@ -71,6 +72,15 @@ public final class ShardLayout {
       return SliceRanges.ALL;
     }
     int slice = KeySlices.of(keyspace, keys.getStart());
+    return SliceRanges.between(slice, slice + 1);
+  }
+
+  /** Returns the slices that a query reads: that of its hash tag, or else all. */
+  public static SliceRange slicesOf(IndexQuery query) {
+    if (!query.hasTag()) {
+      return SliceRanges.ALL;
+    }
+    int slice = Token.sliceOf(query.getTag().toByteArray());
     return SliceRanges.between(slice, slice + 1);
   }
 

@@ -240,14 +240,15 @@ final class Envelope {
 
   /**
    * Returns the session floor to send with a read. Sends all floors if the keyspace's mode is
-   * uncertain, because the view lacks the keyspace or learned of it after the target was chosen.
+   * uncertain, because the view lacks the keyspace or learned of it after the target was chosen,
+   * and with a query, which the node may pass on to any shard.
    */
   private ByteString floor(ClusterView view, Target target, Request request) {
     HeldToken token = token(request);
     String name = request.header().getKeyspace();
     Optional<Keyspace> keyspace = view.keyspace(name);
     boolean isNew = keyspace.isEmpty() && !name.isEmpty();
-    if (isNew || view.isEventual(name) != target.eventual()) {
+    if (isNew || request.operation().hasQuery() || view.isEventual(name) != target.eventual()) {
       return token.floorOfAll();
     }
     if (keyspace.isEmpty() || !target.eventual()) {
@@ -268,7 +269,7 @@ final class Envelope {
     return switch (OperationTraits.of(read).rows()) {
       case ONE -> token.floorOfKey(incarnation, requireNonNull(OperationTraits.onlyKey(read)));
       case BATCH -> token.floorOfKeys(incarnation, OperationTraits.keys(read));
-      case RANGE, STEPS, IN_SHARD, NONE -> token.floorOfKeyspace(incarnation);
+      case RANGE, INDEXED, STEPS, IN_SHARD, NONE -> token.floorOfKeyspace(incarnation);
     };
   }
 

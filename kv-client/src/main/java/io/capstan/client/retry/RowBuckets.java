@@ -23,7 +23,7 @@ final class RowBuckets {
     }
     return switch (OperationTraits.of(read).rows()) {
       case ONE, BATCH -> OperationTraits.keys(read).stream().map(key -> Bucket.of(keyspace, key));
-      case RANGE -> Stream.of(Bucket.anyOf(keyspace));
+      case RANGE, INDEXED -> Stream.of(Bucket.anyOf(keyspace));
       // A transaction is always served by leaders, and a history has no writes across shards.
       case STEPS, IN_SHARD, NONE -> Stream.empty();
     };

@@ -83,7 +83,7 @@ final class SeenRows {
       // A stamp-only read does not count as seeing the row.
       case ONE, BATCH ->
           operation.getGet().getStampOnly() ? List.of() : OperationTraits.keys(operation);
-      case RANGE, STEPS, IN_SHARD, NONE -> List.of();
+      case RANGE, INDEXED, STEPS, IN_SHARD, NONE -> List.of();
     };
   }
 

@@ -256,6 +256,10 @@ public final class Coordinator {
     if (OperationTraits.isOnSession(operation)) {
       return strong.execute(state, Keyspace.getDefaultInstance(), request);
     }
+    if (operation.hasQuery()
+        || operation.getTransact().getStepsList().stream().anyMatch(Transact.Step::hasQuery)) {
+      throw CapstanException.of(Failure.OPERATION_UNSUPPORTED, "this node does not serve queries");
+    }
     boolean isWrite = OperationTraits.mutates(operation);
     if (isWrite && IdempotencyKeys.isKeyed(request)) {
       // Precedes every redirect, because a node of release 2 would ignore the key.

@@ -173,6 +173,7 @@ public final class EventualOperations implements EventualPath {
           BATCH_WRITE,
           DELETE_RANGE,
           TRANSACT,
+          QUERY,
           HISTORY_READ,
           HISTORY_WRITE,
           READ_CHANGES,

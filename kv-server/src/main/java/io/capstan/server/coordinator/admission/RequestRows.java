@@ -23,7 +23,7 @@ final class RequestRows {
               : OperationTraits.keys(operation).get(0);
       case RANGE -> OperationTraits.range(operation).getStart();
       case IN_SHARD -> firstKeyInHistory(operation);
-      case NONE -> null;
+      case INDEXED, NONE -> null;
     };
   }
 
@@ -65,6 +65,7 @@ final class RequestRows {
           outcome.getScan().getRowsCount()
               + outcome.getReverseScan().getRowsCount()
               + (int) outcome.getDeleteRange().getDeleted();
+      case INDEXED -> outcome.getQuery().getRowsCount();
       case IN_SHARD -> count(outcome.getHistoryRead()) + count(outcome.getHistoryWrite());
       case NONE -> 0;
     };

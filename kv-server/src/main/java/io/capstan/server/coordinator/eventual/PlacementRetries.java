@@ -151,7 +151,7 @@ public final class PlacementRetries {
       case BATCH ->
           OperationTraits.keys(operation).stream().map(key -> KeySlices.of(keyspace, key)).toList();
       case RANGE -> Scans.of(operation).getSlicesList();
-      case STEPS, IN_SHARD, NONE -> throw new AssertionError(operation.getKindCase());
+      case INDEXED, STEPS, IN_SHARD, NONE -> throw new AssertionError(operation.getKindCase());
     };
   }
 }

@@ -25,7 +25,6 @@ import io.capstan.v1.Outcome;
 import io.capstan.v1.ReadChanges;
 import io.capstan.v1.RequestContext;
 import io.capstan.v1.Scan;
-import io.capstan.v1.ScanKeyspaceRequest;
 import io.capstan.v1.WatchPosition;
 import io.capstan.v1.WatchRequest;
 import java.time.Duration;
@@ -136,13 +135,15 @@ public final class Gateway {
         .thenApply(response -> Sessions.merged(state, session, response));
   }
 
-  /** Executes a pipelined request that was routed before a migration. */
+  /** Executes a pipelined request that was routed before a migration, or queries other shards. */
   public CompletionStage<OperationResponse> relay(Caller caller, OperationRequest request) {
-    relayed.increment();
+    if (!request.operation().hasQuery()) {
+      relayed.increment();
+    }
     return execute(caller, request);
   }
 
-  /** Returns the number of calls of {@link #relay}. */
+  /** Returns the number of requests that were relayed because of a migration. */
   public long relayed() {
     return relayed.sum();
   }
@@ -178,23 +179,32 @@ public final class Gateway {
         });
   }
 
-  /** Reads a page of a held snapshot. The outcome is that of {@link SnapshotScans#held}. */
+  /**
+   * Reads a page of a held snapshot. The outcome is that of the transaction.
+   *
+   * @param held returns the transaction of {@link SnapshotScans#held}
+   * @param snapshot the snapshot that the caller has named, or empty for a new one
+   */
   public CompletionStage<OperationResponse> scanHeld(
-      Caller caller, OperationRequest request, ScanKeyspaceRequest page) {
+      Caller caller,
+      OperationRequest request,
+      Function<ClusterState, Operation> held,
+      ByteString snapshot,
+      boolean releaseAtEnd) {
     return admit(
             caller,
             request,
-            state ->
-                inSession(
-                    state, caller, SnapshotScans.replace(request, SnapshotScans.held(state, page))))
+            state -> inSession(state, caller, SnapshotScans.replace(request, held.apply(state))))
         .thenApply(
             response -> {
               Outcome outcome = response.outcome();
-              if (page.getReleaseAtEnd()
+              if (releaseAtEnd
                   && !outcome.hasError()
                   && SnapshotRequests.page(outcome).getNext().isEmpty()) {
                 release(
-                    caller, request.header().getKeyspace(), SnapshotScans.snapshot(page, outcome));
+                    caller,
+                    request.header().getKeyspace(),
+                    SnapshotScans.snapshot(snapshot, outcome));
               }
               return response;
             });

@@ -15,8 +15,10 @@ import io.capstan.v1.Level;
 import io.capstan.v1.Operation;
 import io.capstan.v1.OperationHeader;
 import io.capstan.v1.Outcome;
+import io.capstan.v1.QueryRequest;
 import io.capstan.v1.Scan;
 import io.capstan.v1.ScanKeyspaceRequest;
+import io.capstan.v1.Transact;
 
 /**
  * The conversion of scans of a whole keyspace into transactions, which read one snapshot of all
@@ -37,25 +39,46 @@ public final class SnapshotScans {
    * Returns the transaction that reads a page of a held snapshot, or throws if there can be none.
    */
   public static Operation held(ClusterState state, ScanKeyspaceRequest request) {
-    OperationHeader header = request.getHeader();
-    SnapshotRequests.requireSupported(state.keyspace(header.getKeyspace(), 0));
+    SnapshotRequests.requireSupported(state.keyspace(request.getHeader().getKeyspace(), 0));
     state.require(Feature.SNAPSHOT_READS);
     KeyspaceScan.requireWhole(request.getScan());
+    return held(
+        request.getHeader(),
+        SnapshotRequests.scan(request.getScan(), request.getReverse())
+            .setSnapshot(request.getSnapshot())
+            .setProvisional(request.getProvisional()),
+        request.getHoldMillis());
+  }
+
+  /** Like {@link #held(ClusterState, ScanKeyspaceRequest)}, for a query. */
+  public static Operation held(ClusterState state, QueryRequest request) {
+    state.require(Feature.INDEXES);
+    return held(
+        request.getHeader(),
+        SnapshotRequests.query(request.getQuery())
+            .setSnapshot(request.getSnapshot())
+            .setProvisional(request.getProvisional()),
+        request.getHoldMillis());
+  }
+
+  private static Operation held(OperationHeader header, Transact.Builder read, int holdMillis) {
     if (header.getLevel() != Level.LEVEL_UNSPECIFIED && header.getLevel() != Level.LEVEL_STRONG) {
       throw CapstanException.of(
           Failure.INVALID_ARGUMENT, "a snapshot is always taken at level STRONG; omit the level");
     }
     return SnapshotRequests.operation(
-        SnapshotRequests.scan(request.getScan(), request.getReverse())
-            .setSnapshot(request.getSnapshot())
-            .setProvisional(request.getProvisional())
-            .setHoldMillis(request.getSnapshot().isEmpty() ? request.getHoldMillis() : 0));
+        read.setHoldMillis(read.getSnapshot().isEmpty() ? holdMillis : 0));
   }
 
   /** Returns the snapshot from which a {@link #held} page was read. */
   public static ByteString snapshot(ScanKeyspaceRequest request, Outcome outcome) {
+    return snapshot(request.getSnapshot(), outcome);
+  }
+
+  /** Returns the snapshot of a page whose request named {@code sent}, which may be empty. */
+  public static ByteString snapshot(ByteString sent, Outcome outcome) {
     ByteString returned = outcome.getTransact().getSnapshot();
-    return returned.isEmpty() ? request.getSnapshot() : returned;
+    return returned.isEmpty() ? sent : returned;
   }
 
   /** Returns the transaction that reads a scan's page from a new snapshot. */

@@ -104,7 +104,7 @@ public final class IdempotencyKeys {
       case ONE -> Optional.ofNullable(OperationTraits.onlyKey(write));
       case BATCH, STEPS -> OperationTraits.keys(write).stream().findFirst();
       case IN_SHARD -> HistorySteps.keys(write).stream().findFirst();
-      case RANGE, NONE -> Optional.empty();
+      case RANGE, INDEXED, NONE -> Optional.empty();
     };
   }
 

@@ -18,6 +18,11 @@ public final class Scans {
     return operation.hasScan() || operation.hasReverseScan();
   }
 
+  /** Returns true for a scan or a query, which read all rows of their slices that match. */
+  public static boolean readsPage(Operation operation) {
+    return isScan(operation) || operation.hasQuery();
+  }
+
   public static Scan of(Operation operation) {
     return operation.hasReverseScan() ? operation.getReverseScan() : operation.getScan();
   }
@@ -28,6 +33,14 @@ public final class Scans {
 
   public static ScanOrder order(Operation operation) {
     return operation.hasReverseScan() ? ScanOrder.REVERSE : ScanOrder.FORWARD;
+  }
+
+  /** Returns the page of a scan or query. */
+  public static ScanResult page(Outcome outcome) {
+    if (outcome.hasQuery()) {
+      return outcome.getQuery();
+    }
+    return outcome.hasReverseScan() ? outcome.getReverseScan() : outcome.getScan();
   }
 
   public static Outcome outcome(ScanResult page, ScanOrder order) {

@@ -83,7 +83,7 @@ record ServedSlices(ShardLayout layout, Keyspace keyspace, Part routed, RowReade
 
   private boolean serves(@Nullable OwnershipRecord state, Operation operation) {
     return servesAll(state)
-        || (!Scans.isScan(operation)
+        || (!Scans.readsPage(operation)
             && OperationTraits.keys(operation).stream()
                 .allMatch(SliceRanges.keyFilter(served(state), keyspace.getHashTags())));
   }

@@ -16,6 +16,7 @@ import io.capstan.server.coordinator.request.Scans;
 import io.capstan.server.metadata.ClusterState;
 import io.capstan.v1.DeleteRange;
 import io.capstan.v1.FeedRead;
+import io.capstan.v1.IndexQuery;
 import io.capstan.v1.KeyRange;
 import io.capstan.v1.Keyspace;
 import io.capstan.v1.Mode;
@@ -30,7 +31,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The shard that a request in a STRONG keyspace names, and the shards that now hold its rows
- * (sharding.md R21). The two differ if the request was routed before a migration.
+ * (sharding.md R21). The two differ if the request was routed before a migration, or is a query of
+ * several shards.
  *
  * @param named the shard whose session and floor the request carries
  * @param parts the current shards, each with the slices to send it in {@code header.slices}
@@ -48,6 +50,7 @@ public record ShardAddress(int named, List<Part> parts) {
       case SCAN, REVERSE_SCAN ->
           ofRange(state, keyspace, header, Scans.of(operation).getShard())
               .holding(keyspace, Scans.keys(Scans.of(operation)));
+      case QUERY -> ofQuery(state, keyspace, header, operation.getQuery());
       case DELETE_RANGE -> ofDeletion(state, keyspace, header, operation.getDeleteRange());
       case FIND_OUTCOME -> ofLookup(state, header, operation.getFindOutcome().getShard());
       case OPEN_SESSION -> ofShard(state, operation.getOpenSession().getShard());
@@ -67,7 +70,8 @@ public record ShardAddress(int named, List<Part> parts) {
 
   /** Returns the address of a request that its named shard cannot complete alone, or else null. */
   public static @Nullable ShardAddress ifStale(ClusterState state, OperationRequest request) {
-    if (!state.layout().hasChanged() || isCurrent(state.layout(), request.header())) {
+    if (!request.operation().hasQuery()
+        && (!state.layout().hasChanged() || isCurrent(state.layout(), request.header()))) {
       return null;
     }
     try {
@@ -145,6 +149,17 @@ public record ShardAddress(int named, List<Part> parts) {
     return slices.getCount() == 0
         ? ofShard(state, named)
         : new ShardAddress(named, state.layout().parts(keyspace, slices));
+  }
+
+  private static ShardAddress ofQuery(
+      ClusterState state, Keyspace keyspace, OperationHeader header, IndexQuery query) {
+    SliceRange slices =
+        query.hasTag() || header.getSlices().getCount() == 0
+            ? ShardLayout.slicesOf(query)
+            : header.getSlices();
+    List<Part> parts = state.layout().parts(keyspace, slices);
+    return new ShardAddress(
+        header.hasShard() ? header.getShard() : parts.get(0).shard().getId(), parts);
   }
 
   /** A retry must reach every part, because after a split any one of them may report its count. */

@@ -404,6 +404,7 @@ final class StrongLookup {
           FIND_OUTCOME,
           TRANSACT,
           READ_CHANGES,
+          QUERY,
           KIND_NOT_SET ->
           throw new AssertionError(request.operation().getKindCase());
     }

@@ -166,7 +166,7 @@ public final class StrongReads {
    */
   private static boolean isBulk(Operation read) {
     return switch (OperationTraits.of(read).rows()) {
-      case BATCH, RANGE -> true;
+      case BATCH, RANGE, INDEXED -> true;
       case IN_SHARD -> read.getHistoryRead().hasRange() && !isSingleRow(read);
       case ONE, STEPS, NONE -> false;
     };
@@ -239,7 +239,7 @@ public final class StrongReads {
       return 0;
     }
     boolean floorMatchesShard =
-        header.hasShard() || Scans.isScan(request.operation()) || !keyspace.getHashTags();
+        header.hasShard() || Scans.readsPage(request.operation()) || !keyspace.getHashTags();
     return floorMatchesShard
         ? state.session(header.getSession()).strongFloor(replica.shard().getLineage())
         : SessionToken.READ_STRONG; // the client does not support hash tags

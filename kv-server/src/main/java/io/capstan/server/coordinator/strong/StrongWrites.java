@@ -111,7 +111,7 @@ public final class StrongWrites {
           command.setOpenSession(io.capstan.log.v1.OpenSession.getDefaultInstance());
       case FIND_OUTCOME ->
           command.setFindOutcome(io.capstan.log.v1.FindOutcome.getDefaultInstance());
-      case GET, BATCH_GET, SCAN, REVERSE_SCAN, HISTORY_READ, READ_CHANGES, KIND_NOT_SET ->
+      case GET, BATCH_GET, SCAN, REVERSE_SCAN, QUERY, HISTORY_READ, READ_CHANGES, KIND_NOT_SET ->
           throw new AssertionError(operation.getKindCase());
     };
   }
@@ -241,7 +241,7 @@ public final class StrongWrites {
       case HISTORY_WRITE ->
           outcome.setHistoryWrite(
               HistoryWrites.result(operation.getHistoryWrite(), done.getHistory()));
-      case GET, SCAN, REVERSE_SCAN, HISTORY_READ, READ_CHANGES, FIND_OUTCOME, KIND_NOT_SET ->
+      case GET, SCAN, REVERSE_SCAN, QUERY, HISTORY_READ, READ_CHANGES, FIND_OUTCOME, KIND_NOT_SET ->
           throw new AssertionError(operation.getKindCase());
     };
   }

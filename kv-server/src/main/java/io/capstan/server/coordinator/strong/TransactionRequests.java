@@ -61,6 +61,7 @@ public final class TransactionRequests {
       case GET -> single.setGet(step.getGet());
       case BOUNDED_INCREMENT -> single.setIncrement(step.getBoundedIncrement().getIncrement());
       case SCAN -> single.setScan(step.getScan().getScan());
+      case QUERY -> single.setQuery(step.getQuery());
       case CHECK_RANGE ->
           single
               .getScanBuilder()

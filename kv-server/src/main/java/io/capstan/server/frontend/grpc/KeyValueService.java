@@ -10,6 +10,8 @@ import io.capstan.server.coordinator.gateway.Gateway;
 import io.capstan.server.coordinator.gateway.SnapshotScans;
 import io.capstan.server.coordinator.request.OperationRequest;
 import io.capstan.server.coordinator.request.OperationResponse;
+import io.capstan.server.coordinator.request.Scans;
+import io.capstan.server.metadata.ClusterState;
 import io.capstan.server.observability.metrics.CallOutcomes;
 import io.capstan.server.observability.metrics.ClientMeters;
 import io.capstan.server.observability.metrics.ClientRequest;
@@ -35,9 +37,9 @@ import io.capstan.v1.IncrementResponse;
 import io.capstan.v1.KeyValueGrpc;
 import io.capstan.v1.Operation;
 import io.capstan.v1.OperationHeader;
-import io.capstan.v1.Outcome;
 import io.capstan.v1.PutRequest;
 import io.capstan.v1.PutResponse;
+import io.capstan.v1.QueryRequest;
 import io.capstan.v1.RequestContext;
 import io.capstan.v1.RequestFrame;
 import io.capstan.v1.ResponseFrame;
@@ -312,31 +314,62 @@ public final class KeyValueService extends KeyValueGrpc.KeyValueImplBase {
       respond(
           whole, gateway.scan(caller, whole, request.getReverse()), answer, KeyValueService::page);
     } else {
-      respond(
+      serveHeld(
           whole,
-          releasedIfCanceled(
-              request.getSnapshot().isEmpty(),
-              caller,
-              whole,
-              gateway.scanHeld(caller, whole, request)),
-          answer,
-          done -> heldPage(request, done));
+          state -> SnapshotScans.held(state, request),
+          request.getSnapshot(),
+          request.getReleaseAtEnd(),
+          answer);
     }
   }
 
-  private static ScanResponse heldPage(ScanKeyspaceRequest request, OperationResponse done) {
+  @Override
+  public void query(QueryRequest request, StreamObserver<ScanResponse> answer) {
+    Operation query = Operation.newBuilder().setQuery(request.getQuery()).build();
+    if (request.getHoldMillis() == 0 && request.getSnapshot().isEmpty()) {
+      serve(request.getContext(), request.getHeader(), query, answer, KeyValueService::page);
+    } else {
+      serveHeld(
+          new OperationRequest(
+              request.getContext(),
+              request.getHeader(),
+              query,
+              Caller.current().name(),
+              deadline()),
+          state -> SnapshotScans.held(state, request),
+          request.getSnapshot(),
+          request.getReleaseAtEnd(),
+          answer);
+    }
+  }
+
+  private void serveHeld(
+      OperationRequest request,
+      Function<ClusterState, Operation> held,
+      ByteString snapshot,
+      boolean releaseAtEnd,
+      StreamObserver<ScanResponse> answer) {
+    Caller caller = Caller.current();
+    var page = gateway.scanHeld(caller, request, held, snapshot, releaseAtEnd);
+    respond(
+        request,
+        releasedIfCanceled(snapshot.isEmpty(), caller, request, page),
+        answer,
+        done -> heldPage(snapshot, done));
+  }
+
+  private static ScanResponse heldPage(ByteString snapshot, OperationResponse done) {
     return ScanResponse.newBuilder()
         .setHeader(done.header())
         .setResult(SnapshotRequests.page(done.outcome()))
-        .setSnapshot(SnapshotScans.snapshot(request, done.outcome()))
+        .setSnapshot(SnapshotScans.snapshot(snapshot, done.outcome()))
         .build();
   }
 
   private static ScanResponse page(OperationResponse done) {
-    Outcome outcome = done.outcome();
     return ScanResponse.newBuilder()
         .setHeader(done.header())
-        .setResult(outcome.hasScan() ? outcome.getScan() : outcome.getReverseScan())
+        .setResult(Scans.page(done.outcome()))
         .build();
   }
 

@@ -17,6 +17,7 @@ import io.capstan.v1.CompareAndSet;
 import io.capstan.v1.DeleteRange;
 import io.capstan.v1.FindOutcome;
 import io.capstan.v1.GetAndSet;
+import io.capstan.v1.IndexQuery;
 import io.capstan.v1.KeyRange;
 import io.capstan.v1.Level;
 import io.capstan.v1.Operation;
@@ -86,6 +87,7 @@ final class Validation {
       case DELETE_RANGE -> deleteRange(operation.getDeleteRange());
       case SCAN -> scan(operation.getScan());
       case REVERSE_SCAN -> scan(operation.getReverseScan());
+      case QUERY -> query(operation.getQuery());
       case HISTORY_WRITE -> HistoryValidation.check(operation.getHistoryWrite());
       case HISTORY_READ -> HistoryValidation.check(operation.getHistoryRead());
       case READ_CHANGES -> HistoryValidation.check(operation.getReadChanges());
@@ -213,6 +215,12 @@ final class Validation {
             "a transaction may name each key once; to check and write a key, use a compare-and-set");
       }
     }
+    if (steps.stream().anyMatch(Transact.Step::hasQuery)
+        && (request.hasReserve() || TransactSteps.anyWrites(request))) {
+      throw CapstanException.of(
+          Failure.OPERATION_UNSUPPORTED,
+          "a transaction that writes or has a reservation cannot query an index, because its locks cannot keep other rows out of the result; query first, then get the rows in the transaction");
+    }
     if (steps.stream().anyMatch(step -> step.hasGet() || step.hasScan())
         && steps.stream().anyMatch(TransactSteps::writes)) {
       throw invalid(
@@ -283,6 +291,18 @@ final class Validation {
   private static void scan(Scan scan) {
     Limits.checkScanRows(scan.getLimit());
     range(scan.getPrefix(), scan.getStart(), scan.getEnd());
+  }
+
+  /** Validates the parts of a query that do not depend on its index. */
+  private static void query(IndexQuery query) {
+    checkName("index name", query.getIndex());
+    Limits.checkScanRows(query.getLimit());
+    if (query.hasTag()) {
+      if (query.getTag().isEmpty() || query.getTag().toStringUtf8().contains("}")) {
+        throw invalid("a query's hash tag must not be empty, and is given without its braces");
+      }
+      key(query.getTag());
+    }
   }
 
   private static void findOutcome(RequestId id, FindOutcome lookup) {

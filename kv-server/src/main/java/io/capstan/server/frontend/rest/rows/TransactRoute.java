@@ -85,7 +85,7 @@ public record TransactRoute(Call call, BulkWork work, Advance advance) {
       case GET -> json -> Json.row(json, call.keyForm, step.getGet().getKey(), result.getRow());
       case SCAN -> RangeSteps.result(call.keyForm, step, result.getPage());
       case CHECK_RANGE, BOUNDED_INCREMENT -> json -> {};
-      case KIND_NOT_SET -> throw new IllegalStateException("a step has no kind");
+      case QUERY, KIND_NOT_SET -> throw new AssertionError(step.getKindCase());
     };
   }
 }
