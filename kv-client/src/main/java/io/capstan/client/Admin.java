@@ -2,6 +2,7 @@ package io.capstan.client;
 
 import io.capstan.client.admin.AdminRetries;
 import io.capstan.client.admin.DigestRun;
+import io.capstan.client.admin.IndexRun;
 import io.capstan.client.admin.KeyspaceAlterations;
 import io.capstan.client.admin.KeyspaceRequests;
 import io.capstan.client.admin.KeyspaceRun;
@@ -35,6 +36,8 @@ import io.capstan.v1.GetNodeStatusRequest;
 import io.capstan.v1.GetNodeStatusResponse;
 import io.capstan.v1.HeldSnapshots;
 import io.capstan.v1.HotKey;
+import io.capstan.v1.IndexDefinition;
+import io.capstan.v1.IndexStatus;
 import io.capstan.v1.Keyspace;
 import io.capstan.v1.KeyspaceOptions;
 import io.capstan.v1.KeyspaceSpace;
@@ -285,7 +288,8 @@ public final class Admin {
 
   /**
    * Atomically drops a keyspace, if it exists, and gives its name to another one. Grants on the
-   * name stay. Fails with VERSION_UNSUPPORTED until an upgrade from release 2 is finished.
+   * name stay, and the replacement begins to build the indexes that it lacks. Fails with
+   * VERSION_UNSUPPORTED until an upgrade from release 2 is finished.
    */
   public CompletionStage<Keyspace> replaceKeyspace(String name, Keyspace replacement) {
     ReplaceKeyspaceRequest request =
@@ -312,6 +316,51 @@ public final class Admin {
             all.addReplacementsBuilder().setName(name).setReplacement(keyspace.getIncarnation()));
     ReplaceKeyspacesRequest request = all.build();
     return retries.idempotent((address, limit) -> calls.replaceKeyspaces(address, request, limit));
+  }
+
+  /**
+   * Creates a secondary index, and returns its state without waiting for the build. Safe to repeat.
+   * Fails with INDEX_EXISTS if an index of this name has other fields, and with VERSION_UNSUPPORTED
+   * until an upgrade from release 4 is finished. Needs the admin role in the keyspace.
+   *
+   * @param fields JSON pointers, such as {@code /customer/name}
+   */
+  public CompletionStage<IndexStatus> createIndex(
+      String keyspace, String name, List<String> fields, Duration limit) {
+    return new IndexRun(survey, RequestOptions.requirePositive(limit))
+        .create(keyspace, name, List.copyOf(fields));
+  }
+
+  /**
+   * Creates the indexes that a keyspace lacks, and waits until they are ready or the limit has
+   * passed. Drops none, and creates none if one exists with other fields (INDEX_EXISTS). Safe to
+   * repeat, and to call from many clients at once. Only a creation needs the admin role.
+   *
+   * @param required the names and fields; ids are ignored
+   * @return the indexes in the same order, which are not ready if their builds take longer
+   */
+  public CompletionStage<List<IndexStatus>> provideIndexes(
+      String keyspace, List<IndexDefinition> required, Duration limit) {
+    return new IndexRun(survey, RequestOptions.requirePositive(limit))
+        .provide(keyspace, List.copyOf(required));
+  }
+
+  /**
+   * Returns the indexes of a keyspace with their states. Needs the read role. Releases 1 to 4 fail
+   * with VERSION_UNSUPPORTED.
+   *
+   * @param keyspace a keyspace's name, or empty for all that the caller may read
+   */
+  public CompletionStage<List<IndexStatus>> listIndexes(String keyspace, Duration limit) {
+    return new IndexRun(survey, RequestOptions.requirePositive(limit)).list(keyspace);
+  }
+
+  /**
+   * Drops an index, but never one that is created after this call has read the metadata. Fails with
+   * INDEX_UNKNOWN if there is none. Needs the admin role in the keyspace.
+   */
+  public CompletionStage<Void> dropIndex(String keyspace, String name, Duration limit) {
+    return new IndexRun(survey, RequestOptions.requirePositive(limit)).drop(keyspace, name);
   }
 
   /**

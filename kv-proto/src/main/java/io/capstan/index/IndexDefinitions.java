@@ -83,6 +83,22 @@ public final class IndexDefinitions {
     return Optional.empty();
   }
 
+  /** Returns whether the keyspace has an index, and throws INDEX_EXISTS if its fields differ. */
+  public static boolean has(Keyspace keyspace, String name, List<String> fields) {
+    Optional<List<String>> existing = find(keyspace, name).map(IndexDefinition::getFieldsList);
+    if (existing.isPresent() && !existing.get().equals(fields)) {
+      throw CapstanException.of(
+          Failure.INDEX_EXISTS,
+          "the index %s of keyspace %s has the fields %s, not %s; an index cannot be changed"
+              .formatted(name, keyspace.getName(), quoted(existing.get()), quoted(fields)));
+    }
+    return existing.isPresent();
+  }
+
+  private static List<String> quoted(List<String> fields) {
+    return fields.stream().map(IndexDefinitions::quoted).toList();
+  }
+
   /** Returns the index, or throws INDEX_UNKNOWN with the names of the keyspace's indexes. */
   public static IndexDefinition require(Keyspace keyspace, String name) {
     return find(keyspace, name).orElseThrow(() -> unknown(keyspace, name));

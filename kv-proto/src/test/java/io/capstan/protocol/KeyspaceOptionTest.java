@@ -36,7 +36,8 @@ class KeyspaceOptionTest {
         "load",
         "feed",
         "replacing_epoch",
-        "over_limit");
+        "over_limit",
+        "indexes");
     assertOtherFields(KeyspaceOptions.getDescriptor());
     assertOtherFields(FeedSettings.getDescriptor(), "id", "version");
     assertOtherFields(CREATE, "name", "options");

@@ -132,40 +132,44 @@ public final class KeyspaceAlterations {
             })
         .exceptionally(
             thrown -> {
-              throw finalFailure(name, GrpcErrors.fromStatus(thrown), unknown.get());
+              throw finalFailure(
+                  "keyspace '%s' may or may not have been altered".formatted(name),
+                  GrpcErrors.fromStatus(thrown),
+                  unknown.get());
             })
         .thenCompose(changed -> survey.spread(attempts.left()).thenApply(done -> changed));
   }
 
   private CompletableFuture<Keyspace> send(
       String address, AlterKeyspaceRequest request, Duration left, AtomicBoolean unknown) {
-    return survey
-        .calls()
-        .alterKeyspace(address, request, Collections.min(List.of(REQUEST_MAX, left)))
-        .exceptionally(
-            thrown -> {
-              CapstanException cause = GrpcErrors.fromStatus(thrown);
-              if (cause.failure().definite() && cause.failure() != Failure.DEADLINE_EXCEEDED) {
-                throw cause;
-              }
-              unknown.set(true);
-              throw CapstanException.of(Failure.UNAVAILABLE, cause.error().getMessage());
-            })
+    Duration limit = Collections.min(List.of(REQUEST_MAX, left));
+    return repeatable(survey.calls().alterKeyspace(address, request, limit), unknown)
         .thenApply(changed -> EarlierReleases.requireApplied(request, changed));
   }
 
-  private static CapstanException missing(String name) {
+  /** Notes an unknown outcome, and reports it as UNAVAILABLE so that the change is repeated. */
+  static <T> CompletableFuture<T> repeatable(CompletableFuture<T> change, AtomicBoolean unknown) {
+    return change.exceptionally(
+        thrown -> {
+          CapstanException cause = GrpcErrors.fromStatus(thrown);
+          if (cause.failure().definite() && cause.failure() != Failure.DEADLINE_EXCEEDED) {
+            throw cause;
+          }
+          unknown.set(true);
+          throw CapstanException.of(Failure.UNAVAILABLE, cause.error().getMessage());
+        });
+  }
+
+  static CapstanException missing(String name) {
     return CapstanException.of(
         Failure.KEYSPACE_UNKNOWN, "there is no keyspace '%s'; create it first".formatted(name));
   }
 
-  private static CapstanException finalFailure(
-      String name, CapstanException last, boolean unknown) {
+  static CapstanException finalFailure(String doubt, CapstanException last, boolean unknown) {
     return unknown && last.failure().retryable()
         ? CapstanException.of(
             Failure.OUTCOME_UNKNOWN,
-            "keyspace '%s' may or may not have been altered, and the call can be repeated: %s"
-                .formatted(name, last.error().getMessage()))
+            doubt + ", and the call can be repeated: " + last.error().getMessage())
         : last;
   }
 }

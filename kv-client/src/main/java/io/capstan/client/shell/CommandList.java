@@ -20,7 +20,7 @@ final class CommandList implements IHelpSectionRenderer {
           new Group("Transactions", "begin commit rollback"),
           new Group("CRDTs", "set map"),
           new Group("Files", "load export"),
-          new Group("Keyspaces", "keyspace consumer"),
+          new Group("Keyspaces", "keyspace index consumer"),
           new Group("Inspection", "doctor conflicts staleness explain"),
           new Group("Membership, shards, maintenance and repair", "admin backup"),
           new Group("Security", "user cert"),

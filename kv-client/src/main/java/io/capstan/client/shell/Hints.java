@@ -28,6 +28,9 @@ final class Hints {
     return switch (failure) {
       case KEYSPACE_UNKNOWN, KEYSPACE_GONE -> "see: kv keyspace list";
       case KEYSPACE_EXISTS -> "choose another name, or see: kv keyspace describe NAME";
+      case INDEX_UNKNOWN -> "see: kv index list";
+      case INDEX_EXISTS -> "choose another name, or first run: kv index drop KEYSPACE INDEX";
+      case INDEX_BUILDING -> "try again once the index is ready; see: kv index list";
       case CROSS_SHARD ->
           "with history, give the keys the same {tag} in a keyspace with hash tags; otherwise run: kv admin upgrade --finish";
       case TRANSACTION_CONFLICT ->

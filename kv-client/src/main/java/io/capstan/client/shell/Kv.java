@@ -3,6 +3,7 @@ package io.capstan.client.shell;
 import io.capstan.client.shell.admin.AdminCommand;
 import io.capstan.client.shell.admin.UserCommand;
 import io.capstan.client.shell.admin.consumer.ConsumerCommand;
+import io.capstan.client.shell.admin.index.IndexCommand;
 import io.capstan.client.shell.admin.keyspace.ConflictsCommand;
 import io.capstan.client.shell.admin.keyspace.KeyspaceCommand;
 import io.capstan.client.shell.admin.keyspace.StalenessCommand;
@@ -210,6 +211,7 @@ public final class Kv implements Callable<Integer> {
     commands.put("load", LoadCommand::new);
     commands.put("export", ExportCommand::new);
     commands.put("keyspace", KeyspaceCommand::create);
+    commands.put("index", IndexCommand::create);
     commands.put("consumer", ConsumerCommand::create);
     commands.put("conflicts", ConflictsCommand::create);
     commands.put("staleness", StalenessCommand::new);

@@ -16,9 +16,12 @@ import io.capstan.v1.ChangeShardsRequest;
 import io.capstan.v1.ChangeShardsResponse;
 import io.capstan.v1.CompactRequest;
 import io.capstan.v1.Compaction;
+import io.capstan.v1.CreateIndexRequest;
+import io.capstan.v1.CreateIndexResponse;
 import io.capstan.v1.CreateKeyspaceRequest;
 import io.capstan.v1.CreateKeyspaceResponse;
 import io.capstan.v1.DigestRequest;
+import io.capstan.v1.DropIndexRequest;
 import io.capstan.v1.DropKeyspaceRequest;
 import io.capstan.v1.FinishUpgradeRequest;
 import io.capstan.v1.GetClusterRequest;
@@ -26,9 +29,12 @@ import io.capstan.v1.GetClusterResponse;
 import io.capstan.v1.GetNodeStatusRequest;
 import io.capstan.v1.GetNodeStatusResponse;
 import io.capstan.v1.HeldSnapshots;
+import io.capstan.v1.IndexStatus;
 import io.capstan.v1.Keyspace;
 import io.capstan.v1.ListConflictsRequest;
 import io.capstan.v1.ListConflictsResponse;
+import io.capstan.v1.ListIndexesRequest;
+import io.capstan.v1.ListIndexesResponse;
 import io.capstan.v1.ListSnapshotsRequest;
 import io.capstan.v1.ListUsersRequest;
 import io.capstan.v1.ListUsersResponse;
@@ -135,6 +141,23 @@ public final class AdminCalls {
   public CompletableFuture<MeasureUsageResponse> measureUsage(
       String address, MeasureUsageRequest request, Duration limit) {
     return call(stub(address, limit), AdminStub::measureUsage, request);
+  }
+
+  public CompletableFuture<IndexStatus> createIndex(
+      String address, CreateIndexRequest request, Duration limit) {
+    return call(stub(address, limit), AdminStub::createIndex, request)
+        .thenApply(CreateIndexResponse::getIndex);
+  }
+
+  public CompletableFuture<Void> dropIndex(
+      String address, DropIndexRequest request, Duration limit) {
+    return call(stub(address, limit), AdminStub::dropIndex, request).thenAccept(dropped -> {});
+  }
+
+  public CompletableFuture<List<IndexStatus>> listIndexes(
+      String address, ListIndexesRequest request, Duration limit) {
+    return call(stub(address, limit), AdminStub::listIndexes, request)
+        .thenApply(ListIndexesResponse::getIndexesList);
   }
 
   public CompletableFuture<Compaction> compact(String address, String keyspace, Duration limit) {

@@ -59,6 +59,7 @@ final class PackingRules {
           Keyspace.HISTORY_FIELD_NUMBER,
           Keyspace.PINNED_FIELD_NUMBER,
           Keyspace.FEED_FIELD_NUMBER,
+          Keyspace.INDEXES_FIELD_NUMBER,
           Keyspace.OVER_LIMIT_FIELD_NUMBER);
 
   /** Omits {@code over_limit}, because only the single path refuses writes for it. */
@@ -72,7 +73,8 @@ final class PackingRules {
           Keyspace.HASH_TAGS_FIELD_NUMBER);
 
   private static final AllowedFields KEYSPACE_FOR_STRONG_PUTS =
-      KEYSPACE_FOR_PUTS.and(Keyspace.PINNED_FIELD_NUMBER, Keyspace.FEED_FIELD_NUMBER);
+      KEYSPACE_FOR_PUTS.and(
+          Keyspace.PINNED_FIELD_NUMBER, Keyspace.FEED_FIELD_NUMBER, Keyspace.INDEXES_FIELD_NUMBER);
 
   private static final AllowedFields OPTIONS =
       new AllowedFields(

@@ -41,6 +41,9 @@ final class MetadataFormats {
     if (command.hasSetOverLimit()) {
       return Feature.KEYSPACE_LIMITS;
     }
+    if (command.hasCreateIndex() || command.hasDropIndex()) {
+      return Feature.INDEXES;
+    }
     if (command.hasChangeShards()) {
       return Feature.RESHARDING;
     }
@@ -78,6 +81,7 @@ final class MetadataFormats {
       case PLAN_RECOVERY, FINISH_RECOVERY -> Feature.SHARD_RECOVERY;
       case SET_LEADER_REGIONS -> Feature.REGIONS;
       case SET_OVER_LIMIT -> Feature.KEYSPACE_LIMITS;
+      case CREATE_INDEX, DROP_INDEX -> Feature.INDEXES;
       case CHANGE_LOAD -> Feature.LOADS;
       case CHANGE_SHARDS -> Feature.RESHARDING;
       case BOOTSTRAP -> command.getBootstrap().getFormat() == 0 ? null : Feature.CLUSTER_FORMAT;

@@ -87,6 +87,8 @@ public final class MetadataTransition {
       case SET_LEADER_REGIONS ->
           LeaderRegionsTransition.apply(state, command.getSetLeaderRegions().getRegionsList());
       case SET_OVER_LIMIT -> SizeLimitTransition.apply(state, command.getSetOverLimit());
+      case CREATE_INDEX -> IndexTransition.create(state, command.getCreateIndex());
+      case DROP_INDEX -> IndexTransition.drop(state, command.getDropIndex());
       case KIND_NOT_SET ->
           refused(
               state,

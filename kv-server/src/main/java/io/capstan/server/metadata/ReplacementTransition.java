@@ -99,10 +99,11 @@ final class ReplacementTransition {
   private static ClusterMetadata.Builder swap(
       ClusterMetadata.Builder state, Keyspace replacement, String name) {
     int replaced = MetadataTransition.indexOf(state, name);
-    state
-        .getKeyspacesBuilder(MetadataTransition.indexOf(state, replacement.getName()))
-        .setName(name);
+    Keyspace.Builder renamed =
+        state.getKeyspacesBuilder(MetadataTransition.indexOf(state, replacement.getName()));
+    renamed.setName(name);
     if (replaced >= 0) {
+      IndexTransition.inherit(renamed, state.getKeyspaces(replaced));
       MetadataTransition.remove(state, replaced);
     }
     UserTransition.revoke(state, replacement.getName());

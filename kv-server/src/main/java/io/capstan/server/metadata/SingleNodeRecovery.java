@@ -67,8 +67,9 @@ public final class SingleNodeRecovery {
     Set<String> alive = Set.of(self.getId());
     RecoveredRegions.label(after, alive);
     return FeedTransition.afterMetadataLoss(
-        RegionCounts.settle(
-            RecoveredRegions.recount(new ClusterState(after.build()), alive, alive)));
+        IndexTransition.afterMetadataLoss(
+            RegionCounts.settle(
+                RecoveredRegions.recount(new ClusterState(after.build()), alive, alive))));
   }
 
   /** Returns the group with one replica and no move. */

@@ -104,6 +104,7 @@ record AdminListener(AdminHttp http) implements AutoCloseable {
                 components.view,
                 components.cluster.metadata(),
                 components.rollout,
+                components.indexSurvey,
                 components.access,
                 users,
                 components.backups.drops(),

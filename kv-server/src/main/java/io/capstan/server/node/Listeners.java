@@ -146,6 +146,7 @@ final class Listeners {
             components.view,
             components.cluster.metadata(),
             components.rollout,
+            components.indexSurvey,
             components.cluster.changes(),
             components.resharding.changes(),
             components.resharding.earlierClients(),

@@ -18,6 +18,7 @@ import io.capstan.server.eventual.slice.MetadataDecisions;
 import io.capstan.server.eventual.slice.SliceExports;
 import io.capstan.server.frontend.console.LivenessCheck;
 import io.capstan.server.metadata.ClusterState;
+import io.capstan.server.metadata.IndexSurvey;
 import io.capstan.server.metadata.KeyspaceRollout;
 import io.capstan.server.metadata.MembershipView;
 import io.capstan.server.observability.logging.Audit;
@@ -62,6 +63,7 @@ final class NodeComponents {
   final StrongShards strong;
   final Transactions transactions;
   final KeyspaceRollout rollout;
+  final IndexSurvey indexSurvey;
   final Resharding resharding;
   final SizeLimitTask sizeLimits;
   final EventualShards eventual;
@@ -124,6 +126,7 @@ final class NodeComponents {
     rollout =
         new KeyspaceRollout(
             cluster.metadata(), transactions.leaders()::call, view.roundTrips(), seams.timers());
+    indexSurvey = new IndexSurvey(view, cluster.peers()::nodeStatus, seams.timers());
     resharding =
         Resharding.of(
             config,

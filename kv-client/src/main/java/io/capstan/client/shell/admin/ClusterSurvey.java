@@ -17,6 +17,7 @@ import io.capstan.v1.GetNodeStatusRequest;
 import io.capstan.v1.GetNodeStatusResponse;
 import io.capstan.v1.HeldSnapshot;
 import io.capstan.v1.HeldSnapshots;
+import io.capstan.v1.IndexStatus;
 import io.capstan.v1.Node;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -39,7 +40,8 @@ public final class ClusterSurvey {
    *
    * @param notChecked one sentence for each part that could not be fetched
    */
-  public record Result(Observations observations, List<String> notChecked) {}
+  public record Result(
+      Observations observations, List<IndexStatus> indexes, List<String> notChecked) {}
 
   private final CapstanClient client;
   private final Duration timeout;
@@ -60,6 +62,7 @@ public final class ClusterSurvey {
     var pendingStatuses = askAll(cluster, this::status);
     var pendingSnapshots = askAll(cluster, client.admin()::heldSnapshots);
     var pendingConsumers = bounded(consumers(cluster));
+    var pendingIndexes = bounded(indexes(cluster));
     List<GetNodeStatusResponse> statuses = new ArrayList<>();
     List<HeldSnapshot> snapshots = new ArrayList<>();
     pendingStatuses.forEach(
@@ -73,8 +76,10 @@ public final class ClusterSurvey {
           }
         });
     var consumers = await("Consumers", pendingConsumers).orElse(List.of());
+    var indexes = await("Indexes", pendingIndexes).orElse(List.of());
     return new Result(
         new Observations(cluster, statuses, Clocks.system().millis(), snapshots, consumers),
+        indexes,
         List.copyOf(notChecked));
   }
 
@@ -119,6 +124,13 @@ public final class ClusterSurvey {
                 .map(ConsumerStatus::observed)
                 .toList(),
         task -> Threads.daemon("kv-doctor-consumers", task).start());
+  }
+
+  private CompletionStage<List<IndexStatus>> indexes(GetClusterResponse cluster) {
+    return cluster.getKeyspacesList().stream()
+            .anyMatch(keyspace -> keyspace.getIndexes().getIndexesCount() > 0)
+        ? client.admin().listIndexes("", timeout)
+        : CompletableFuture.completedFuture(List.of());
   }
 
   private <T> Optional<T> await(String subject, CompletableFuture<T> pending) {

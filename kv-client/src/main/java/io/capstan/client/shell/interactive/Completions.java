@@ -1,6 +1,7 @@
 package io.capstan.client.shell.interactive;
 
 import io.capstan.client.routing.ClusterView;
+import io.capstan.v1.IndexDefinition;
 import io.capstan.v1.Keyspace;
 import io.capstan.v1.Node;
 import java.util.ArrayList;
@@ -77,7 +78,7 @@ record Completions(CommandLine root, Supplier<Optional<ClusterView>> view) {
     if (!before.isEmpty()) {
       OptionSpec option = command.findOption(before.get(before.size() - 1));
       if (option != null && option.arity().max() > 0) {
-        return values(command, option);
+        return values(command, option, before);
       }
     }
     if (prefix.startsWith("-")) {
@@ -86,7 +87,7 @@ record Completions(CommandLine root, Supplier<Optional<ClusterView>> view) {
     int position = positionals(command, before);
     return command.positionalParameters().stream()
         .filter(parameter -> parameter.index().contains(position))
-        .flatMap(parameter -> values(command, parameter).stream())
+        .flatMap(parameter -> values(command, parameter, before).stream())
         .toList();
   }
 
@@ -116,7 +117,7 @@ record Completions(CommandLine root, Supplier<Optional<ClusterView>> view) {
     return count;
   }
 
-  private List<Candidate> values(CommandSpec command, ArgSpec argument) {
+  private List<Candidate> values(CommandSpec command, ArgSpec argument, List<String> before) {
     if (argument.completionCandidates() != null) {
       return StreamSupport.stream(argument.completionCandidates().spliterator(), false)
           .map(Candidate::of)
@@ -125,6 +126,9 @@ record Completions(CommandLine root, Supplier<Optional<ClusterView>> view) {
     if (isKeyspace(command, argument)) {
       return names(cluster -> cluster.keyspaces().stream().map(Keyspace::getName).toList());
     }
+    if (argument.paramLabel().equals("INDEX")) {
+      return names(cluster -> indexNames(cluster, before));
+    }
     if (argument.paramLabel().equals("REGION")) {
       return names(ClusterView::regions);
     }
@@ -132,6 +136,15 @@ record Completions(CommandLine root, Supplier<Optional<ClusterView>> view) {
       return names(cluster -> cluster.nodes().stream().map(Node::getId).toList());
     }
     return List.of();
+  }
+
+  /** Returns the indexes of the keyspace that the preceding words name. */
+  private static List<String> indexNames(ClusterView cluster, List<String> before) {
+    return before.stream()
+        .flatMap(word -> cluster.keyspace(word).stream())
+        .flatMap(keyspace -> keyspace.getIndexes().getIndexesList().stream())
+        .map(IndexDefinition::getName)
+        .toList();
   }
 
   private static boolean isKeyspace(CommandSpec command, ArgSpec argument) {

@@ -1,11 +1,13 @@
 package io.capstan.client.shell.local;
 
 import io.capstan.client.shell.admin.ClusterSurvey;
+import io.capstan.client.shell.admin.index.IndexText;
 import io.capstan.client.shell.local.Finding.Grade;
 import io.capstan.diagnosis.Diagnosis;
 import io.capstan.diagnosis.Observations;
 import io.capstan.diagnosis.Problem;
 import io.capstan.v1.GetNodeStatusResponse;
+import io.capstan.v1.IndexStatus;
 import io.capstan.v1.Node;
 import java.util.ArrayList;
 import java.util.List;
@@ -34,10 +36,26 @@ final class ClusterFindings {
       Finding process = isSilent ? processes.get(problem.check()) : null;
       findings.add(process == null ? found : withSilence(process, survey.observations()));
     }
+    survey.indexes().forEach(index -> addIndex(findings, index));
     Stream.concat(diagnosis.notChecked().stream(), survey.notChecked().stream())
         .forEach(text -> findings.add(new Finding("not checked", Grade.SKIPPED, text, "")));
     findings.add(summary(survey.observations()));
     return findings;
+  }
+
+  /** Adds an unfinished build, or omitted rows. Other checks explain a shard without a leader. */
+  private static void addIndex(List<Finding> findings, IndexStatus index) {
+    String check = "keyspace " + index.getKeyspace();
+    if (index.getReadyShards() + index.getSilentShardsCount() < index.getShards()) {
+      findings.add(
+          new Finding(
+              check,
+              Grade.NOTE,
+              "index %s refuses queries: %s"
+                  .formatted(index.getDefinition().getName(), IndexText.state(index)),
+              "its rows should grow in kv index list; if they do not, see the logs of the shards' leaders"));
+    }
+    IndexText.warnings(index).forEach(text -> findings.add(Finding.warn(check, text, "")));
   }
 
   private static Finding withSilence(Finding process, Observations observed) {

@@ -14,6 +14,7 @@ import io.capstan.server.cluster.resharding.ShardChanges;
 import io.capstan.server.config.Settings;
 import io.capstan.server.coordinator.snapshot.ReadViewTable;
 import io.capstan.server.metadata.ClusterState;
+import io.capstan.server.metadata.IndexSurvey;
 import io.capstan.server.metadata.KeyspaceRollout;
 import io.capstan.server.metadata.MemberChanges;
 import io.capstan.server.metadata.MetadataGroup;
@@ -34,10 +35,14 @@ import io.capstan.v1.ChangeShardsRequest;
 import io.capstan.v1.ChangeShardsResponse;
 import io.capstan.v1.CompactRequest;
 import io.capstan.v1.Compaction;
+import io.capstan.v1.CreateIndexRequest;
+import io.capstan.v1.CreateIndexResponse;
 import io.capstan.v1.CreateKeyspaceRequest;
 import io.capstan.v1.CreateKeyspaceResponse;
 import io.capstan.v1.DigestRequest;
 import io.capstan.v1.DigestResponse;
+import io.capstan.v1.DropIndexRequest;
+import io.capstan.v1.DropIndexResponse;
 import io.capstan.v1.DropKeyspaceRequest;
 import io.capstan.v1.DropKeyspaceResponse;
 import io.capstan.v1.FinishUpgradeRequest;
@@ -52,6 +57,8 @@ import io.capstan.v1.HeldSnapshots;
 import io.capstan.v1.Keyspace;
 import io.capstan.v1.ListConflictsRequest;
 import io.capstan.v1.ListConflictsResponse;
+import io.capstan.v1.ListIndexesRequest;
+import io.capstan.v1.ListIndexesResponse;
 import io.capstan.v1.ListSnapshotsRequest;
 import io.capstan.v1.ListUsersRequest;
 import io.capstan.v1.ListUsersResponse;
@@ -118,6 +125,7 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
       Supplier<ClusterState> cluster,
       MetadataGroup metadata,
       KeyspaceRollout rollout,
+      IndexSurvey indexes,
       MemberChanges members,
       ShardChanges shardChanges,
       EarlierClientDetector earlierClients,
@@ -133,7 +141,8 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
     this.digests = new DigestStreams(admin, access, workers);
     this.cluster = cluster;
     this.metadata = metadata;
-    this.keyspaces = new KeyspaceChanges(cluster, metadata, rollout, access, users, drops, workers);
+    this.keyspaces =
+        new KeyspaceChanges(cluster, metadata, rollout, indexes, access, users, drops, workers);
     this.members = members;
     this.shardChanges = shardChanges;
     this.recovery = recovery;
@@ -168,7 +177,9 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
         unlessNode(
             request.getHotKeys()
                 ? Need.admin("list hot keys")
-                : request.getSettings() ? Need.of(Role.ROLE_ADMIN, "") : Need.KNOWN),
+                : request.getSettings() || request.hasIndexesOf()
+                    ? Need.of(Role.ROLE_ADMIN, "")
+                    : Need.KNOWN),
         () ->
             request.getAwaitReady()
                 ? local.awaitReady().thenComposeAsync(done -> status(request, caller), workers)
@@ -243,6 +254,36 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
                 .replaceAll(Caller.current(), request)
                 .thenApply(
                     all -> ReplaceKeyspacesResponse.newBuilder().addAllKeyspaces(all).build()),
+        answer);
+  }
+
+  @Override
+  public void createIndex(CreateIndexRequest request, StreamObserver<CreateIndexResponse> answer) {
+    Responses.send(
+        () ->
+            keyspaces
+                .createIndex(Caller.current(), request)
+                .thenApply(index -> CreateIndexResponse.newBuilder().setIndex(index).build()),
+        answer);
+  }
+
+  @Override
+  public void dropIndex(DropIndexRequest request, StreamObserver<DropIndexResponse> answer) {
+    Responses.send(
+        () ->
+            keyspaces
+                .dropIndex(Caller.current(), request)
+                .thenApply(done -> DropIndexResponse.getDefaultInstance()),
+        answer);
+  }
+
+  @Override
+  public void listIndexes(ListIndexesRequest request, StreamObserver<ListIndexesResponse> answer) {
+    Responses.send(
+        () ->
+            keyspaces
+                .listIndexes(Caller.current(), request)
+                .thenApply(all -> ListIndexesResponse.newBuilder().addAllIndexes(all).build()),
         answer);
   }
 

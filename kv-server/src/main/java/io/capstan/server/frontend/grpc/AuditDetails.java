@@ -125,7 +125,7 @@ final class AuditDetails {
     return grant.getRole().name().replace("ROLE_", "").toLowerCase(Locale.ROOT);
   }
 
-  private static String value(Object value) {
+  static String value(Object value) {
     if (value instanceof Message message) {
       return "{" + fields(message) + "}";
     }

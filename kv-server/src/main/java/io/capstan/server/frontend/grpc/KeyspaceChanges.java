@@ -4,6 +4,7 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
+import io.capstan.index.IndexDefinitions;
 import io.capstan.limits.Limits;
 import io.capstan.log.v1.MetadataCommand;
 import io.capstan.log.v1.MetadataResult;
@@ -12,6 +13,7 @@ import io.capstan.protocol.FeedOptions;
 import io.capstan.protocol.KeyspaceOption;
 import io.capstan.protocol.OptionValues;
 import io.capstan.server.metadata.ClusterState;
+import io.capstan.server.metadata.IndexSurvey;
 import io.capstan.server.metadata.KeyspaceRollout;
 import io.capstan.server.metadata.MetadataGroup;
 import io.capstan.server.security.Access;
@@ -20,10 +22,14 @@ import io.capstan.server.security.KeyspaceAdministration;
 import io.capstan.server.security.Need;
 import io.capstan.server.security.UserAccounts;
 import io.capstan.v1.AlterKeyspaceRequest;
+import io.capstan.v1.CreateIndexRequest;
 import io.capstan.v1.CreateKeyspaceRequest;
+import io.capstan.v1.DropIndexRequest;
 import io.capstan.v1.DropKeyspaceRequest;
+import io.capstan.v1.IndexStatus;
 import io.capstan.v1.Keyspace;
 import io.capstan.v1.Level;
+import io.capstan.v1.ListIndexesRequest;
 import io.capstan.v1.Mode;
 import io.capstan.v1.ReplaceKeyspaceRequest;
 import io.capstan.v1.ReplaceKeyspacesRequest;
@@ -38,6 +44,7 @@ public record KeyspaceChanges(
     Supplier<ClusterState> cluster,
     MetadataGroup metadata,
     KeyspaceRollout rollout,
+    IndexSurvey survey,
     Access access,
     UserAccounts users,
     DropWaits drops,
@@ -73,6 +80,47 @@ public record KeyspaceChanges(
         caller,
         need.withDetails(revoked),
         () -> afterFollowers(List.of(request.getName()), () -> users.dropKeyspace(request)));
+  }
+
+  @Override
+  public CompletionStage<IndexStatus> createIndex(Caller caller, CreateIndexRequest request) {
+    return perform(
+        caller,
+        indexChange("create", request.getName(), request.getKeyspace())
+            .withDetails(
+                "fields="
+                    + request.getFieldsList().stream()
+                        .limit(IndexDefinitions.FIELDS_MAX)
+                        .map(AuditDetails::value)
+                        .toList()),
+        () -> indexes().create(request));
+  }
+
+  @Override
+  public CompletionStage<Void> dropIndex(Caller caller, DropIndexRequest request) {
+    return perform(
+        caller,
+        indexChange("drop", request.getName(), request.getKeyspace()),
+        () -> indexes().drop(request));
+  }
+
+  @Override
+  public CompletionStage<List<IndexStatus>> listIndexes(Caller caller, ListIndexesRequest request) {
+    String name = request.getKeyspace();
+    return perform(
+        caller,
+        name.isEmpty() ? Need.KNOWN : Need.of(Role.ROLE_READ, name),
+        () ->
+            indexes().list(request, each -> access.permits(caller, Need.of(Role.ROLE_READ, each))));
+  }
+
+  private IndexChanges indexes() {
+    return new IndexChanges(metadata, rollout, survey, workers);
+  }
+
+  private static Need indexChange(String verb, String index, String keyspace) {
+    return new Need(
+        Role.ROLE_ADMIN, keyspace, "%s index %s of keyspace %s".formatted(verb, index, keyspace));
   }
 
   CompletionStage<Keyspace> replace(Caller caller, ReplaceKeyspaceRequest request) {

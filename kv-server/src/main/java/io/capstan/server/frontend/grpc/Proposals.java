@@ -2,6 +2,7 @@ package io.capstan.server.frontend.grpc;
 
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
+import io.capstan.index.IndexDefinitions;
 import io.capstan.limits.Limits;
 import io.capstan.log.v1.MetadataCommand;
 import io.capstan.protocol.Feature;
@@ -11,7 +12,9 @@ import io.capstan.ring.Member;
 import io.capstan.server.config.HostPort;
 import io.capstan.server.security.UserAccounts;
 import io.capstan.v1.ChangeNodesRequest;
+import io.capstan.v1.CreateIndexRequest;
 import io.capstan.v1.CreateKeyspaceRequest;
+import io.capstan.v1.DropIndexRequest;
 import io.capstan.v1.Node;
 import java.util.regex.Pattern;
 
@@ -40,6 +43,12 @@ final class Proposals {
       case ADD_NODE -> checkNode(command.getAddNode());
       case MOVE_NODE -> checkNode(command.getMoveNode());
       case CREATE_KEYSPACE -> checkCreate(command.getCreateKeyspace());
+      case CREATE_INDEX -> {
+        CreateIndexRequest request = command.getCreateIndex();
+        Limits.checkKeyspaceName(request.getKeyspace());
+        IndexDefinitions.check(request.getName(), request.getFieldsList());
+      }
+      case DROP_INDEX -> checkDrop(command.getDropIndex());
       case CHANGE_USER -> UserAccounts.checkName(command.getChangeUser().getName());
       case REJOIN_NODE -> checkNode(command.getRejoinNode().getNode());
       case REPLACE_KEYSPACE -> Limits.checkKeyspaceName(command.getReplaceKeyspace().getName());
@@ -98,6 +107,14 @@ final class Proposals {
                     request.getName(),
                     OptionValues.arguments(option, request.getOptions())));
       }
+    }
+  }
+
+  private static void checkDrop(DropIndexRequest request) {
+    Limits.checkKeyspaceName(request.getKeyspace());
+    size("request", request.getSerializedSize());
+    if (request.getId() != 0 && request.getKeyspaceIncarnation() == 0) {
+      throw invalid("an index's id is unique only within a keyspace; set keyspace_incarnation too");
     }
   }
 

@@ -20,6 +20,7 @@ import io.capstan.server.cluster.resharding.EarlierClientDetector;
 import io.capstan.server.cluster.resharding.ShardChanges;
 import io.capstan.server.coordinator.snapshot.ReadViewTable;
 import io.capstan.server.metadata.FakePeers;
+import io.capstan.server.metadata.IndexSurvey;
 import io.capstan.server.metadata.KeyspaceRollout;
 import io.capstan.server.metadata.MemberChanges;
 import io.capstan.server.metadata.MembershipView;
@@ -113,6 +114,7 @@ class AdminServiceTest {
             (shard, command) -> new CompletableFuture<>(),
             new RoundTrips(),
             Timers.system()),
+        new IndexSurvey(view, peers::nodeStatus, Timers.system()),
         members,
         new ShardChanges(view, metadata, peers, Runnable::run),
         new EarlierClientDetector(view, metadata::propose, InstantSource.system()),

@@ -18,6 +18,7 @@ import static io.capstan.protocol.KeyspaceOption.WRITE_QUORUM;
 
 import io.capstan.client.routing.ClusterView;
 import io.capstan.client.shell.Terminal;
+import io.capstan.client.shell.admin.index.IndexText;
 import io.capstan.client.shell.output.ClosedKeyspaces;
 import io.capstan.client.shell.output.Table;
 import io.capstan.error.CapstanException;
@@ -115,6 +116,10 @@ final class KeyspaceText {
         }
       }
     }
+    int indexes = keyspace.getIndexes().getIndexesCount();
+    if (indexes > 0) {
+      notes.append(", ").append(indexes).append(indexes == 1 ? " index" : " indexes");
+    }
     return notes + (keyspace.getOverLimit() ? ", over limit" : "");
   }
 
@@ -141,6 +146,9 @@ final class KeyspaceText {
           writeOptions(json, keyspace);
           if (keyspace.hasLoad()) {
             json.field("restoring_from", keyspace.getLoad().getSource());
+          }
+          if (keyspace.getIndexes().getIndexesCount() > 0) {
+            IndexText.writeDefinitions(json, keyspace.getIndexes().getIndexesList());
           }
           json.fieldIf(keyspace.getOverLimit(), "over_limit", true);
           json.field("incarnation", keyspace.getIncarnation());

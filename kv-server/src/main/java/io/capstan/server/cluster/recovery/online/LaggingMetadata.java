@@ -8,6 +8,7 @@ import io.capstan.ring.ShardLayout;
 import io.capstan.server.cluster.recovery.MigrationRecovery;
 import io.capstan.server.metadata.ClusterState;
 import io.capstan.server.metadata.FeedTransition;
+import io.capstan.server.metadata.IndexTransition;
 import io.capstan.server.metadata.MetadataTransition;
 import io.capstan.server.metadata.SingleNodeRecovery;
 import io.capstan.v1.DropKeyspaceRequest;
@@ -50,7 +51,8 @@ final class LaggingMetadata {
             survey.host(lineage),
             survey.restartPosition(lineage, state));
     return new ClusterState(
-        FeedTransition.afterMetadataLoss(after.setMetadataGroup(group).build()));
+        FeedTransition.afterMetadataLoss(
+            IndexTransition.afterMetadataLoss(after.setMetadataGroup(group).build())));
   }
 
   /** Returns the incarnations of the STRONG keyspaces that have rows, but no definition. */
