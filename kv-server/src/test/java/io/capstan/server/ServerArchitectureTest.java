@@ -148,6 +148,7 @@ class ServerArchitectureTest extends ModuleRules {
         resideInAnyPackage(
                 ROOT + ".core..",
                 "io.capstan.error",
+                "io.capstan.index",
                 "io.capstan.limits",
                 "io.capstan.ring",
                 "io.capstan.session",

@@ -31,7 +31,7 @@ public final class EntryCodec {
    */
   private static final int FORMAT_3 = 3;
 
-  /** The format that adds shared locks on rows with a TTL. It stops release 4. */
+  /** The format that adds shared locks on rows with a TTL, and indexes. It stops release 4. */
   public static final int FORMAT_MAX = 4;
 
   /** The tag and value of the last field of an entry that has files. */
@@ -59,7 +59,15 @@ public final class EntryCodec {
 
   /** Returns true if release 4 cannot apply the entry. */
   static boolean isFormat4(ShardEntry entry) {
-    return entry.getSharesExpiringChecks();
+    if (entry.getSharesExpiringChecks()) {
+      return true;
+    }
+    for (int i = 0; i < entry.getCommandsCount(); i++) {
+      if (entry.getCommands(i).hasConfigureIndexes() || entry.getCommands(i).hasBuildIndex()) {
+        return true;
+      }
+    }
+    return false;
   }
 
   private static int formatOf(ShardEntry entry) {
@@ -86,7 +94,7 @@ public final class EntryCodec {
           command.getIdempotency().getCopyKeyspacesCount() > 0
               || command.hasSummary()
               || needsFormat3(command.getTransaction());
-      case LOAD, CONFIGURE_FEED, PUTS -> true;
+      case LOAD, CONFIGURE_FEED, PUTS, CONFIGURE_INDEXES, BUILD_INDEX -> true;
       case DELETE_RANGE, OPEN_SESSION, ADOPT_SESSION, FIND_OUTCOME, DROP_KEYSPACE -> false;
       case MARK, RESET_TIME, RAISE_VERSIONS, KIND_NOT_SET -> false;
     };

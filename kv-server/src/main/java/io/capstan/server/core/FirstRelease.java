@@ -24,6 +24,8 @@ public final class FirstRelease {
           LOAD,
           CONFIGURE_FEED,
           PUTS,
+          CONFIGURE_INDEXES,
+          BUILD_INDEX,
           KIND_NOT_SET ->
           false;
     };

@@ -2,6 +2,7 @@ package io.capstan.server.core;
 
 import com.google.protobuf.ByteString;
 import io.capstan.log.v1.DeleteRange;
+import io.capstan.log.v1.IndexConfig;
 import io.capstan.server.core.history.Records;
 import io.capstan.v1.KeyRange;
 import java.util.function.BiConsumer;
@@ -69,6 +70,21 @@ public interface MutableRows {
 
   /** Returns the records of a keyspace's change feed, also updated with the rows. */
   Records.Writable feed(int keyspaceIncarnation);
+
+  /** Returns the secondary indexes, whose entries follow every change to a row. */
+  Indexes indexes();
+
+  /** The secondary indexes of a shard's keyspaces (protocols/indexes.md R35). */
+  interface Indexes {
+    /** Adopts newer definitions, and returns the number of the keyspace's building indexes. */
+    int configure(int keyspaceIncarnation, IndexConfig config);
+
+    /** Indexes the next rows for the keyspace's building indexes, and returns their number. */
+    int build(int keyspaceIncarnation, int rowsMax);
+
+    /** Returns true if the log entry has no room for more index entries of this keyspace. */
+    boolean refusesWrites(int keyspaceIncarnation);
+  }
 
   /** Removes all rows and records of a keyspace incarnation. */
   void drop(int keyspaceIncarnation);

@@ -17,6 +17,10 @@ final class Outcomes {
   static final WriteOutcome MIGRATING =
       refused(Failure.UNAVAILABLE, "the rows are migrating to another shard; try again");
 
+  /** The outcome of a write whose log entry has no room for more index entries. */
+  static final WriteOutcome INDEXES_BUSY =
+      refused(Failure.OVERLOADED, "too many index entries are being changed at once; try again");
+
   private Outcomes() {}
 
   /**

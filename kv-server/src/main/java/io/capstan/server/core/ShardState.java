@@ -260,7 +260,7 @@ public final class ShardState {
     return switch (command.getKindCase()) {
       case WRITE, BATCH, DELETE_RANGE, HISTORY -> deduplicatedWrite(command, at, rows);
       case PUTS ->
-          admitsAll(command, at)
+          admitsAll(command, at, rows)
               ? putAll(command, at, rows)
               : applySingly(command, at, entry, rows);
       case OPEN_SESSION -> openSession(command.getUser(), at);
@@ -274,6 +274,7 @@ public final class ShardState {
       case RAISE_VERSIONS -> raiseVersions(command.getRaiseVersions(), at, rows);
       case LOAD -> load(command, at);
       case CONFIGURE_FEED -> configureFeed(command, rows);
+      case CONFIGURE_INDEXES, BUILD_INDEX -> index(command, rows.indexes());
       case MARK -> Outcomes.DONE;
       case FIND_OUTCOME -> sessions.once(command, time.millis(), () -> Outcomes.FENCED);
       case TRANSACTION ->
@@ -290,9 +291,10 @@ public final class ShardState {
   }
 
   /** Returns true, and records the outcomes, if every put of a pack must be written. */
-  private boolean admitsAll(Command pack, LogVersion first) {
+  private boolean admitsAll(Command pack, LogVersion first, MutableRows rows) {
     return !droppedKeyspaces.contains(pack.getKeyspaceIncarnation())
         && !transactions.blocks(pack)
+        && !rows.indexes().refusesWrites(pack.getKeyspaceIncarnation())
         && (pack.getSession() == 0 || sessions.rememberIfAllNew(pack, first, time.millis()));
   }
 
@@ -325,6 +327,18 @@ public final class ShardState {
       feeds.reconfigure(keyspace, time, rows, feed -> feed.configure(command.getConfigureFeed()));
     }
     return Outcomes.DONE;
+  }
+
+  private WriteOutcome index(Command command, MutableRows.Indexes indexes) {
+    int keyspace = command.getKeyspaceIncarnation();
+    if (droppedKeyspaces.contains(keyspace)) {
+      return Outcomes.DONE;
+    }
+    int number =
+        command.hasBuildIndex()
+            ? indexes.build(keyspace, command.getBuildIndex().getRowsMax())
+            : indexes.configure(keyspace, command.getConfigureIndexes());
+    return Outcomes.DONE.toBuilder().setNumber(number).build();
   }
 
   private ChangeCapture capture(MutableRows rows) {
@@ -455,6 +469,9 @@ public final class ShardState {
     }
     if (command.hasTransaction()) {
       return transactions.decide(command, context(at, rows));
+    }
+    if (rows.indexes().refusesWrites(keyspace)) {
+      return Outcomes.INDEXES_BUSY;
     }
     if (command.hasHistory()) {
       return histories.apply(command.getHistory(), keyspace, at, rangeRowsMax, rows);

@@ -333,6 +333,11 @@ public final class TransactionTable {
       if (at.dropped.contains(step.getKeyspaceIncarnation())) {
         return Evaluation.failed(step, Outcomes.dropped(step.getKeyspaceIncarnation()));
       }
+      if (message.hasDecide()
+          && Steps.writes(step)
+          && at.rows.indexes().refusesWrites(step.getKeyspaceIncarnation())) {
+        return Evaluation.failed(step, Outcomes.INDEXES_BUSY);
+      }
       hasRanges |= step.hasRange();
     }
     var context = new Evaluation.Context(at.time, at.version, escrow, at.format3, at.format4);

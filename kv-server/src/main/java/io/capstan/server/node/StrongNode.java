@@ -132,7 +132,9 @@ public final class StrongNode {
             seams.ticker(),
             runtime.timers());
     transactions = Transactions.of(seams, id, view, shards, peers, disk, runtime);
-    housekeeping = new ShardHousekeeping(shards, runtime);
+    housekeeping =
+        new ShardHousekeeping(
+            shards, runtime, disk::admitsWrite, new LongOperations(seams.ticker()));
     migrations = migrations(machine, peers);
     data =
         RequestPath.of(

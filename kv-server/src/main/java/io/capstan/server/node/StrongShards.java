@@ -48,7 +48,7 @@ import java.io.IOException;
  * @param states the groups' state machines
  * @param local the shards by ID
  * @param commands writes administrative commands to the shards
- * @param housekeeping writes keyspace drops and ticks to the shards
+ * @param housekeeping writes keyspace changes, index builds and ticks to the shards
  * @param restore restores a lagging replica from another node's snapshot
  * @param snapshots serves snapshots to nodes of earlier releases
  * @param purges truncates the Raft logs
@@ -166,7 +166,7 @@ record StrongShards(
         states,
         local,
         commands,
-        new ShardHousekeeping(local, runtime),
+        new ShardHousekeeping(local, runtime, storage.disk()::admitsWrite, bulk.operations()),
         restore,
         snapshots,
         new RaftLogTruncation(

@@ -80,6 +80,8 @@ public record RowKey(Kind kind, int keyspaceIncarnation, int shard, ByteString r
     STAMP_INDEX(16),
     /** A record of a STRONG keyspace's change feed. The suffix is defined by {@code FeedKeys}. */
     FEED(17),
+    /** A record of a STRONG keyspace's secondary indexes, defined by {@code IndexKeys}. */
+    INDEX(18),
     /** An EVENTUAL write that awaits its slice. The suffix is defined by {@code DeferredRows}. */
     DEFERRED(20),
     /**
@@ -125,6 +127,7 @@ public record RowKey(Kind kind, int keyspaceIncarnation, int shard, ByteString r
           || this == HISTORY
           || this == IDEMPOTENCY
           || this == FEED
+          || this == INDEX
           || (number >= INDEX_COVERAGE.number && number <= STAMP_INDEX.number)
           || this == DEFERRED
           || this == VERSION;

@@ -62,6 +62,16 @@ public final class ShardKeys {
     return new RowKey(Kind.FEED, keyspaceIncarnation, shard, ByteString.EMPTY);
   }
 
+  /** Returns the prefix of the records of the keyspace's secondary indexes. */
+  public RowKey indexes(int keyspaceIncarnation) {
+    return index(keyspaceIncarnation, ByteString.EMPTY);
+  }
+
+  /** Returns the key of a record of the keyspace's secondary indexes. */
+  public RowKey index(int keyspaceIncarnation, ByteString key) {
+    return new RowKey(Kind.INDEX, keyspaceIncarnation, shard, key);
+  }
+
   /** Returns the key of a session's deduplication state. */
   public RowKey session(long session) {
     byte[] id = ByteBuffer.allocate(Long.BYTES).putLong(session).array();

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import com.google.protobuf.ByteString;
 import io.capstan.log.v1.Command;
 import io.capstan.log.v1.DeleteRange;
+import io.capstan.log.v1.IndexConfig;
 import io.capstan.log.v1.OpenSession;
 import io.capstan.log.v1.ShardEntry;
 import io.capstan.log.v1.Write;
@@ -51,7 +52,27 @@ class NoDedupeTest {
     return sum == null ? 0 : Long.parseLong(sum.payload().toStringUtf8());
   }
 
-  private static final class MapRows implements MutableRows {
+  private static final class MapRows implements MutableRows, MutableRows.Indexes {
+    @Override
+    public Indexes indexes() {
+      return this;
+    }
+
+    @Override
+    public int configure(int keyspaceIncarnation, IndexConfig config) {
+      throw new AssertionError("no keyspace of this test has an index");
+    }
+
+    @Override
+    public int build(int keyspaceIncarnation, int rowsMax) {
+      throw new AssertionError("no keyspace of this test has an index");
+    }
+
+    @Override
+    public boolean refusesWrites(int keyspaceIncarnation) {
+      return false;
+    }
+
     @Override
     public Records.Writable history(int keyspaceIncarnation) {
       throw new AssertionError("no command of this test has history");

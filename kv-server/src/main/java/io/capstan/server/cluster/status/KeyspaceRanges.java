@@ -17,7 +17,13 @@ final class KeyspaceRanges {
   static List<KeyRange> of(int incarnation) {
     return Stream.concat(
             Stream.of(
-                Kind.ROW, Kind.EXPIRY, Kind.HISTORY, Kind.IDEMPOTENCY, Kind.VERSION, Kind.FEED),
+                Kind.ROW,
+                Kind.EXPIRY,
+                Kind.HISTORY,
+                Kind.IDEMPOTENCY,
+                Kind.VERSION,
+                Kind.FEED,
+                Kind.INDEX),
             RowIndexes.KINDS.stream())
         .map(kind -> of(kind, incarnation))
         .toList();

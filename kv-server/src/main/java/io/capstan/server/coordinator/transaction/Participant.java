@@ -173,6 +173,7 @@ public final class Participant implements ShardCalls {
         || message.hasCleanUp()
         || command.hasAdoptSession()
         || command.hasConfigureFeed()
+        || command.hasConfigureIndexes()
         || command.getLoad().hasBegin()
         || command.getLoad().hasEnd()
         || command.getMigration().getKindCase() != MigrationStep.KindCase.KIND_NOT_SET) {

@@ -144,7 +144,8 @@ public record Claim(Map<Key, Mode> keys, List<Range> ranges) {
       case BATCH -> command.getBatch().getWritesList().stream().map(Write::getKey).toList();
       case DELETE_RANGE, HISTORY, TRANSACTION, MIGRATION, LOAD -> List.of();
       case OPEN_SESSION, ADOPT_SESSION, FIND_OUTCOME, DROP_KEYSPACE, CONFIGURE_FEED -> List.of();
-      case MARK, RESET_TIME, RAISE_VERSIONS, KIND_NOT_SET -> List.of();
+      case MARK, RESET_TIME, RAISE_VERSIONS, CONFIGURE_INDEXES, BUILD_INDEX, KIND_NOT_SET ->
+          List.of();
     };
   }
 

@@ -32,7 +32,8 @@ import org.jspecify.annotations.Nullable;
  * A shard's rows while an entry is being applied: the stored rows overlaid with the entry's changes
  * so far. The changes reach the store only through {@link #addTo}.
  *
- * <p>The {@link ExpiryIndex} is updated together with the rows. Confined to the apply thread.
+ * <p>The {@link ExpiryIndex} and the {@link PendingIndexes} are updated together with the rows.
+ * Confined to the apply thread.
  */
 final class PendingRows implements MutableRows {
   /**
@@ -46,6 +47,7 @@ final class PendingRows implements MutableRows {
   private final RowStore store;
   private final ShardKeys keys;
   private final ExpiryIndex index;
+  private final PendingIndexes indexes;
   private final boolean repeatsExpiry;
   // Never contains Effect.None.
   private final Map<RowKey, Effect> effects = new LinkedHashMap<>();
@@ -54,7 +56,7 @@ final class PendingRows implements MutableRows {
   // The rows read so far.
   private final Map<RowKey, StoredRow> storedRows = new HashMap<>();
   private final List<RowKey> droppedPrefixes = new ArrayList<>();
-  // Histories, idempotency keys and feeds, by key prefix.
+  // Histories, idempotency keys, feeds and secondary indexes, by key prefix.
   private final Map<RowKey, PendingRecords> records = new HashMap<>();
 
   /** The expiry of a stored row, or 0 if it has none, and its encoded size. */
@@ -62,10 +64,17 @@ final class PendingRows implements MutableRows {
     static final StoredRow ABSENT = new StoredRow(0, 0);
   }
 
-  PendingRows(RowStore store, ShardKeys keys, ExpiryIndex index, boolean repeatsExpiry) {
+  PendingRows(
+      RowStore store,
+      ShardKeys keys,
+      ExpiryIndex index,
+      ShardIndexes indexes,
+      boolean repeatsExpiry) {
     this.store = store;
     this.keys = keys;
     this.index = index;
+    this.indexes =
+        new PendingIndexes(indexes, keyspace -> records(keys.indexes(keyspace)), this::scanInBulk);
     this.repeatsExpiry = repeatsExpiry;
   }
 
@@ -106,6 +115,7 @@ final class PendingRows implements MutableRows {
       if (sorted != null) {
         sorted.put(rowKey.toBytes(), effect);
       }
+      indexes.change(keyspaceIncarnation, key, rowOf(effect));
     }
   }
 
@@ -119,6 +129,17 @@ final class PendingRows implements MutableRows {
       try (RowStore.View view = store.snapshot()) {
         merge(view.entries(from, to, SCAN_PAGE), sorted().subMap(from, true, to, false), visitor);
       }
+    }
+  }
+
+  private void scanInBulk(int keyspace, ByteString start, int rows, Visitor visitor) {
+    byte[] from = keys.row(keyspace, start).toBytes();
+    byte[] to = keys.row(keyspace, ByteString.EMPTY).toPrefixEndBytes();
+    try (RowStore.View view = store.uncachedSnapshot()) {
+      merge(
+          view.entries(from, to, new PageLimit(rows, SCAN_PAGE.bytes())),
+          sorted().subMap(from, true, to, false),
+          visitor);
     }
   }
 
@@ -166,6 +187,10 @@ final class PendingRows implements MutableRows {
     for (RowKey indexKey : index.takeDue(store, shardTimeMillis, rowsMax, postponed)) {
       RowKey rowKey = keys.row(indexKey.keyspaceIncarnation(), ShardKeys.userKeyOf(indexKey));
       long expiryMillis = ShardKeys.expiryMillisOf(indexKey);
+      if (indexes.postpones(rowKey.keyspaceIncarnation())) {
+        index.add(rowKey.keyspaceIncarnation(), expiryMillis); // It stays due.
+        continue;
+      }
       if (storedExpiry(rowKey) != expiryMillis) {
         throw new IllegalStateException(
             "the expiry index says that "
@@ -175,6 +200,7 @@ final class PendingRows implements MutableRows {
                 + ", but the row does not match");
       }
       effects.put(rowKey, Effect.REMOVE);
+      indexes.change(rowKey.keyspaceIncarnation(), rowKey.rest(), null);
       observer.removed(rowKey.keyspaceIncarnation(), rowKey.rest(), expiryMillis);
     }
   }
@@ -199,6 +225,7 @@ final class PendingRows implements MutableRows {
         if (effect.getValue() instanceof Effect.Store stored) {
           live += stored.row().isLiveAt(shardTimeMillis) ? 1 : 0;
           removed.accept(effect.getKey().rest(), stored.row());
+          indexes.change(keyspaceIncarnation, effect.getKey().rest(), null);
         }
         effect.setValue(Effect.REMOVE);
       }
@@ -208,7 +235,7 @@ final class PendingRows implements MutableRows {
 
   /**
    * Loads the first stored rows of a range into the overlay, except those that the entry has
-   * already changed.
+   * already changed. Removes their index entries at once, because that work also limits the range.
    *
    * @return the first key that was not loaded
    */
@@ -218,14 +245,16 @@ final class PendingRows implements MutableRows {
       int rows = 0;
       long bytes = 0;
       for (Entry entry : view.entries(from, to, new PageLimit(rowsMax + 1, bytesMax))) {
-        if (rows == rowsMax || bytes >= bytesMax) {
+        RowKey rowKey = RowKey.parse(entry.key());
+        int keyspace = rowKey.keyspaceIncarnation();
+        if (rows == rowsMax || bytes >= bytesMax || (rows > 0 && indexes.postpones(keyspace))) {
           return entry.key();
         }
-        RowKey rowKey = RowKey.parse(entry.key());
         if (filter.test(rowKey.rest())) {
           Row row = RowCodec.decode(entry.key(), entry.value());
           storedRows.put(rowKey, new StoredRow(row.expiryMillis(), entry.value().length));
           effects.putIfAbsent(rowKey, new Effect.Store(row));
+          indexes.change(keyspace, rowKey.rest(), null);
         }
         rows++;
         bytes += entry.value().length;
@@ -253,6 +282,11 @@ final class PendingRows implements MutableRows {
     return records(keys.feed(keyspaceIncarnation));
   }
 
+  @Override
+  public PendingIndexes indexes() {
+    return indexes;
+  }
+
   private PendingRecords records(RowKey prefix) {
     return records.computeIfAbsent(
         prefix, unused -> new PendingRecords(new StoredRecords(new LiveView(store), prefix)));
@@ -266,6 +300,8 @@ final class PendingRows implements MutableRows {
     dropRecords(keys.history(keyspaceIncarnation, ByteString.EMPTY));
     dropRecords(keys.idempotency(keyspaceIncarnation));
     dropRecords(keys.feed(keyspaceIncarnation));
+    dropRecords(keys.indexes(keyspaceIncarnation));
+    indexes.drop(keyspaceIncarnation);
     if (index.has(keyspaceIncarnation)) {
       droppedPrefixes.add(keys.expiries(keyspaceIncarnation));
       index.drop(keyspaceIncarnation);
@@ -301,6 +337,7 @@ final class PendingRows implements MutableRows {
   }
 
   void addTo(RowStore.Batch batch) {
+    indexes.finish();
     for (RowKey prefix : droppedPrefixes) {
       batch.deleteRange(prefix.toBytes(), prefix.toPrefixEndBytes());
     }

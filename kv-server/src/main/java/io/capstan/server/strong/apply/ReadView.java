@@ -78,6 +78,11 @@ public final class ReadView implements AutoCloseable {
     return rows.scan(view, range, limit, new ShardTime(applied().getShardTimeMillis(), 0, 0));
   }
 
+  /** Returns a page of a query in the same way. It fails like {@link RowReader#query}. */
+  public RowReader.IndexPage query(RowReader.IndexScan scan, RowReader.ScanLimit limit) {
+    return rows.query(view, scan, limit, new ShardTime(applied().getShardTimeMillis(), 0, 0));
+  }
+
   /** Returns true if the replica has been replaced or removed, which ends its views. */
   public boolean isLost() {
     return rows.isClosed();

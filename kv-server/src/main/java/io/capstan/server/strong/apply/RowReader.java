@@ -1,10 +1,12 @@
 package io.capstan.server.strong.apply;
 
 import com.google.protobuf.ByteString;
+import io.capstan.index.IndexRange;
 import io.capstan.log.v1.OwnershipRecord;
 import io.capstan.server.core.Row;
 import io.capstan.server.log.LogPosition;
 import io.capstan.server.storage.ScanOrder;
+import io.capstan.v1.KeyRange;
 import io.capstan.version.LogVersion;
 import java.util.List;
 import java.util.Optional;
@@ -76,6 +78,42 @@ public interface RowReader {
   }
 
   /**
+   * The part of a query that one shard reads.
+   *
+   * @param sortKeys the range's remaining sort keys, or a part of them
+   * @param tag restricts the query to the rows with this hash tag
+   * @param filter selects the row keys of the served slices
+   */
+  record IndexScan(
+      int keyspaceIncarnation,
+      IndexRange range,
+      KeyRange sortKeys,
+      @Nullable ByteString tag,
+      Predicate<ByteString> filter) {
+    public IndexScan(
+        int keyspaceIncarnation,
+        IndexRange range,
+        @Nullable ByteString tag,
+        Predicate<ByteString> filter) {
+      this(keyspaceIncarnation, range, range.remaining(), tag, filter);
+    }
+  }
+
+  /**
+   * One page of a query. A page can be short or empty if it skipped many entries.
+   *
+   * @param last the sort key after which the next page starts, or null if this is the last page
+   */
+  record IndexPage(List<IndexedRow> rows, @Nullable ByteString last) {
+    public IndexPage {
+      rows = List.copyOf(rows);
+    }
+  }
+
+  /** A row, its user key, and the sort key of the entry at which a query returns it. */
+  record IndexedRow(ByteString sortKey, ByteString key, Row row) {}
+
+  /**
    * The limits of a page. With {@code keysOnly}, payloads are omitted and do not count toward the
    * byte limit.
    */
@@ -110,6 +148,14 @@ public interface RowReader {
 
   /** Returns one page of a range from one snapshot, in the range's order. */
   At<Page> scan(ScanRange range, ScanLimit limit);
+
+  /**
+   * Returns one page of a query from one snapshot, in the query's order.
+   *
+   * @throws io.capstan.error.CapstanException INDEX_UNKNOWN if the replica has dropped the index,
+   *     and otherwise INDEX_BUILDING unless the index is ready in that snapshot
+   */
+  At<IndexPage> query(IndexScan scan, ScanLimit limit);
 
   /**
    * Opens a view of the replica's state, which the caller must close. May complete on the apply

@@ -3,6 +3,7 @@ package io.capstan.server.strong.apply;
 import io.capstan.log.v1.AppliedRecord;
 import io.capstan.log.v1.Command;
 import io.capstan.log.v1.FeedHead;
+import io.capstan.log.v1.IndexHead;
 import io.capstan.log.v1.LoadStep;
 import io.capstan.log.v1.OwnershipRecord;
 import io.capstan.log.v1.SessionRecord;
@@ -66,6 +67,7 @@ public final class ShardApplier implements LogApplier {
   private final byte[] appliedKey;
   private final DigestMarks marks;
   private final SideloadedFiles files;
+  private final ShardIndexes indexes;
   private final ChangeWaiters waiters = new ChangeWaiters();
   private final PendingTransactions transactions = new PendingTransactions();
   private final Map<Integer, FeedHead> feeds = new ConcurrentSkipListMap<>();
@@ -108,6 +110,7 @@ public final class ShardApplier implements LogApplier {
     this.keys = keys;
     this.appliedKey = keys.applied().toBytes();
     this.marks = marks;
+    this.indexes = new ShardIndexes(keys);
     this.expiries = ExpiryIndex.empty(keys);
   }
 
@@ -127,6 +130,7 @@ public final class ShardApplier implements LogApplier {
       restoreKeyspaces(view);
       TransactionRecords.read(view, keys, state.transactions()::add, state.transactions()::add);
       expiries = ExpiryIndex.of(view, keys);
+      indexes.restore(view);
       recorded = row.map(AppliedRecords::position).orElse(LogPosition.NOTHING);
       complete = row.map(AppliedRecord::getComplete).orElse(false);
     }
@@ -160,13 +164,14 @@ public final class ShardApplier implements LogApplier {
     if (commands.getHasFiles()) {
       ingestFiles(commands);
     }
-    PendingRows rows = new PendingRows(store, keys, expiries, commands.getRepeatsExpiry());
+    PendingRows rows = new PendingRows(store, keys, expiries, indexes, commands.getRepeatsExpiry());
     List<WriteOutcome> outcomes = state.apply(commands, at.index(), rows);
     if (state.droppedCount() != dropped.size()) {
       // publish first, so that readers see the drop rather than missing rows
       dropped = state.droppedKeyspaces();
     }
     RowStore.Batch written = write(rows, at);
+    rows.indexes().publish();
     // Published after the write, because a target may serve only complete rows. A source deletes
     // rows only in later entries.
     ownership = state.ownership();
@@ -197,6 +202,7 @@ public final class ShardApplier implements LogApplier {
       LoadStep step = command.getLoad();
       if (step.hasIngest() && state.acceptFile(command)) {
         long millis = state.time().millis();
+        indexes.rewind(store, command.getKeyspaceIncarnation(), step.getIngest().getFirstKey());
         transactions
             .readViews()
             .write(
@@ -357,6 +363,11 @@ public final class ShardApplier implements LogApplier {
   /** Returns the current heads of the change feeds, by keyspace. Thread-safe. */
   public Map<Integer, FeedHead> feeds() {
     return Collections.unmodifiableMap(feeds);
+  }
+
+  /** Returns the current heads of the secondary indexes, by keyspace. Thread-safe. */
+  public Map<Integer, IndexHead> indexes() {
+    return indexes.heads();
   }
 
   private void publishFeed(int keyspace, History.Added added) {

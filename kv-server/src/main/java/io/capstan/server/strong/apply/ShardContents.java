@@ -15,7 +15,8 @@ public final class ShardContents {
 
   /**
    * Returns the prefixes of all of a shard's keys, in key order: rows, client sessions, the applied
-   * record, the expiry index, histories, idempotency keys, transactions and feeds.
+   * record, the expiry index, histories, idempotency keys, transactions, feeds and secondary
+   * indexes.
    */
   public static List<RowKey> prefixes(RowStore.View view, ShardKeys keys) {
     return prefixes(kind -> StoredKeyspaces.of(view, kind), keys);
@@ -40,6 +41,9 @@ public final class ShardContents {
     prefixes.add(keys.transaction(ByteString.EMPTY));
     for (int keyspace : keyspaces.apply(Kind.FEED)) {
       prefixes.add(keys.feed(keyspace));
+    }
+    for (int keyspace : keyspaces.apply(Kind.INDEX)) {
+      prefixes.add(keys.indexes(keyspace));
     }
     return prefixes;
   }

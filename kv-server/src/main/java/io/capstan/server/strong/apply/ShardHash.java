@@ -14,9 +14,9 @@ import java.util.function.LongConsumer;
 
 /**
  * A SHA-256 hash of one shard's contents in a store snapshot. It covers the rows, the expiry index,
- * histories, idempotency keys, transactions, the deduplication table and the applied record, each
- * in key order. Every key and value is prefixed with its length (4 bytes, big-endian). Confined to
- * one thread.
+ * histories, idempotency keys, feeds, secondary indexes, transactions, the deduplication table and
+ * the applied record, each in key order. Every key and value is prefixed with its length (4 bytes,
+ * big-endian). Confined to one thread.
  */
 final class ShardHash {
   private static final PageLimit PAGE = new PageLimit(1000, 1 << 20);
@@ -40,6 +40,7 @@ final class ShardHash {
     addAllKeyspaces(RowKey.Kind.HISTORY);
     addAllKeyspaces(RowKey.Kind.IDEMPOTENCY);
     addAllKeyspaces(RowKey.Kind.FEED);
+    addAllKeyspaces(RowKey.Kind.INDEX);
     addAllUnder(keys.transaction(ByteString.EMPTY));
     addAllUnder(keys.sessions());
     addAllUnder(keys.applied());

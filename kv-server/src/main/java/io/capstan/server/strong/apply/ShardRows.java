@@ -179,6 +179,22 @@ public final class ShardRows implements RowReader, HistoryReader {
     return page;
   }
 
+  @Override
+  public At<IndexPage> query(IndexScan scan, ScanLimit limit) {
+    try (RowStore.View view = store.snapshot()) {
+      AppliedRecord applied = applied(view::get);
+      return new At<>(query(view, scan, limit, ShardTime.of(applied)), position(applied));
+    }
+  }
+
+  IndexPage query(RowStore.View view, IndexScan scan, ScanLimit limit, ShardTime time) {
+    try {
+      return new IndexPages(view, keys, scan, time).read(limit);
+    } finally {
+      requireReadable(scan.keyspaceIncarnation()); // also explains why an index is missing
+    }
+  }
+
   @Nullable Row stored(RowStore.View view, int keyspaceIncarnation, ByteString key) {
     byte[] diskKey = keys.row(keyspaceIncarnation, key).toBytes();
     byte[] value = view.get(diskKey);
@@ -322,10 +338,7 @@ public final class ShardRows implements RowReader, HistoryReader {
     int skipped = 0;
     for (Entry entry :
         view.entries(firstKey(keys, range), endKey(keys, range), range.order(), stepLimit(limit))) {
-      if (rows.size() == limit.rows()
-          || bytes >= limit.bytes()
-          || readBytes >= SCAN_READ_BYTES_MAX
-          || skipped == SCAN_SKIPPED_MAX) {
+      if (isFull(limit, rows.size(), bytes, readBytes, skipped)) {
         return new Page(rows, userKey(entry));
       }
       readBytes += entry.value().length;
@@ -340,8 +353,16 @@ public final class ShardRows implements RowReader, HistoryReader {
     return new Page(rows, null);
   }
 
+  /** Returns true if a page must end, after it has returned, read and skipped this much. */
+  static boolean isFull(ScanLimit limit, int rows, long bytes, long readBytes, int skipped) {
+    return rows == limit.rows()
+        || bytes >= limit.bytes()
+        || readBytes >= SCAN_READ_BYTES_MAX
+        || skipped == SCAN_SKIPPED_MAX;
+  }
+
   /** Returns a store page limit of one extra row, so that most pages need a single step. */
-  private static PageLimit stepLimit(ScanLimit limit) {
+  static PageLimit stepLimit(ScanLimit limit) {
     return new PageLimit(Math.min(limit.rows(), SCAN_STEP_ROWS_MAX) + 1, limit.bytes());
   }
 
@@ -364,9 +385,11 @@ public final class ShardRows implements RowReader, HistoryReader {
 
   private static KeyedRow row(Entry entry, boolean keyOnly) {
     Row row = RowCodec.decode(entry.key(), entry.value());
-    Row wanted =
-        keyOnly ? new Row(row.flags(), row.expiryMillis(), row.version(), ByteString.EMPTY) : row;
-    return new KeyedRow(userKey(entry), wanted);
+    return new KeyedRow(userKey(entry), keyOnly ? withoutPayload(row) : row);
+  }
+
+  static Row withoutPayload(Row row) {
+    return new Row(row.flags(), row.expiryMillis(), row.version(), ByteString.EMPTY);
   }
 
   private static ByteString userKey(Entry entry) {

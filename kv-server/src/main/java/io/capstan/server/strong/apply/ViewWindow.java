@@ -1,5 +1,6 @@
 package io.capstan.server.strong.apply;
 
+import com.google.protobuf.ByteString;
 import io.capstan.log.v1.AttemptId;
 import io.capstan.log.v1.CommitRecord;
 import io.capstan.log.v1.Intent;
@@ -19,11 +20,13 @@ import java.util.function.Predicate;
  * queries may be used, by any thread, once the window has {@linkplain #end ended}.
  */
 public final class ViewWindow {
-  /** Beyond this many keys, all rows count as changed. */
+  /** Beyond this many keys and index entries, all rows count as changed. */
   private static final int KEYS_MAX = 50_000;
 
   private final ReadViews readViews;
   private final List<Set<Claim.Key>> keys = new ArrayList<>();
+  private final List<Set<Claim.Key>> intents = new ArrayList<>();
+  private final List<List<Entry>> entries = new ArrayList<>();
   private final List<AttemptId> decided = new ArrayList<>();
   private int keyCount;
   private boolean hasEntries;
@@ -33,33 +36,58 @@ public final class ViewWindow {
   private volatile long pauseNanos;
 
   /**
-   * The effects of one entry.
+   * An entry of a secondary index.
    *
-   * @param keys the rows that it changed, or gave an intent that readers depend on
+   * @param index the id of the index
+   * @param key the key of the row, with which the sort key ends
+   */
+  public record Entry(int keyspace, int index, ByteString sortKey, ByteString key) {}
+
+  /**
+   * The effects of one log entry.
+   *
+   * @param keys the rows that it changed
+   * @param intents the rows that it gave an intent that readers depend on
+   * @param entries the old and the new index entries of the changed rows
    * @param decided the attempts that it committed
-   * @param allRows whether any row may have changed, because it moved slices or ingested a file
+   * @param allRows whether any row may have changed, because it moved slices, ingested a file or
+   *     changed the set of indexes
    * @param timeMillis the shard time
    */
-  record Changes(Set<Claim.Key> keys, List<AttemptId> decided, boolean allRows, long timeMillis) {
+  record Changes(
+      Set<Claim.Key> keys,
+      Set<Claim.Key> intents,
+      List<Entry> entries,
+      List<AttemptId> decided,
+      boolean allRows,
+      long timeMillis) {
     static Changes ofAllRows(long timeMillis) {
-      return new Changes(Set.of(), List.of(), true, timeMillis);
+      return new Changes(Set.of(), Set.of(), List.of(), List.of(), true, timeMillis);
     }
 
     static Changes of(
         PendingRows rows, TransactionTable.Changes records, boolean allRows, long timeMillis) {
       Set<Claim.Key> keys = new HashSet<>();
       rows.forEachChanged(key -> keys.add(new Claim.Key(key.keyspaceIncarnation(), key.rest())));
+      Set<Claim.Key> intents = new HashSet<>();
       records.intents().values().stream()
           .flatMap(Optional::stream)
           .flatMap(intent -> intent.getLocksList().stream())
           .filter(lock -> lock.getEffectCase() != Intent.Lock.EffectCase.EFFECT_NOT_SET)
-          .forEach(lock -> keys.add(new Claim.Key(lock.getKeyspaceIncarnation(), lock.getKey())));
+          .forEach(
+              lock -> intents.add(new Claim.Key(lock.getKeyspaceIncarnation(), lock.getKey())));
       List<AttemptId> decided =
           records.commits().values().stream()
               .flatMap(Optional::stream)
               .map(CommitRecord::getAttempt)
               .toList();
-      return new Changes(keys, decided, allRows, timeMillis);
+      return new Changes(
+          keys,
+          intents,
+          rows.indexes().changedEntries(),
+          decided,
+          allRows || rows.indexes().isReconfigured(),
+          timeMillis);
     }
   }
 
@@ -71,10 +99,12 @@ public final class ViewWindow {
     hasEntries = true;
     timeMillis = entry.timeMillis;
     decided.addAll(entry.decided);
-    keyCount += entry.keys.size();
+    keyCount += entry.keys.size() + entry.intents.size() + entry.entries.size();
     allChanged = allChanged || entry.allRows || keyCount > KEYS_MAX;
     if (!allChanged) {
       keys.add(entry.keys);
+      intents.add(entry.intents);
+      entries.add(entry.entries);
     }
   }
 
@@ -107,7 +137,17 @@ public final class ViewWindow {
   }
 
   public boolean changedAny(Predicate<Claim.Key> rows) {
-    return allChanged || keys.stream().flatMap(Set::stream).anyMatch(rows);
+    return hasNewIntent(rows) || keys.stream().flatMap(Set::stream).anyMatch(rows);
+  }
+
+  /** Returns true if one of the rows may have received an intent that writes it. */
+  public boolean hasNewIntent(Predicate<Claim.Key> rows) {
+    return allChanged || intents.stream().flatMap(Set::stream).anyMatch(rows);
+  }
+
+  /** Returns true if a row may have changed that had or has one of these index entries. */
+  public boolean changedAnyEntry(Predicate<Entry> wanted) {
+    return allChanged || entries.stream().flatMap(List::stream).anyMatch(wanted);
   }
 
   public List<AttemptId> decided() {

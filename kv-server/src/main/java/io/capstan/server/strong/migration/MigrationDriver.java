@@ -51,6 +51,9 @@ final class MigrationDriver {
     /** Writes a step. A step for the source has been applied to the local replica on return. */
     WriteOutcome write(int shard, MigrationStep step);
 
+    /** Writes a keyspace's index definitions, and returns true if all its indexes are ready. */
+    boolean configureIndexes(int shard, Keyspace keyspace);
+
     /** Starts writing a chunk, and returns a function that blocks for its outcome. */
     Supplier<WriteOutcome> start(int shard, MigrationStep chunk);
 
@@ -136,10 +139,13 @@ final class MigrationDriver {
         return;
       }
       bookmarked = hasBookmarks(known) ? export : null;
+      var unused = prepareIndexes(known); // saves a new target the builds
       copy(export);
+      ClusterState latest;
       do {
+        latest = environment.latest(); // do not freeze unless the routing can be switched
         catchUp(export);
-      } while (!tryFreeze());
+      } while (!prepareIndexes(latest) || !tryFreeze());
       AppliedRecord frozen = export.exportRest();
       flush();
       window.drain();
@@ -158,6 +164,21 @@ final class MigrationDriver {
     export.exportFeeds(environment::pace);
   }
 
+  /**
+   * Gives the target the definitions of indexes, and returns true if it will serve their queries
+   * after the switch (protocols/indexes.md R35).
+   */
+  private boolean prepareIndexes(ClusterState known) {
+    boolean ready = true;
+    for (Keyspace keyspace : migratingKeyspaces(known).toList()) {
+      if (keyspace.getIndexes().getIndexesCount() > 0) {
+        environment.checkRunning();
+        ready &= environment.configureIndexes(migration.getTarget(), keyspace);
+      }
+    }
+    return ready;
+  }
+
   /** Freezes the slices, or returns to copying if the source still has intents. */
   private boolean tryFreeze() {
     MigrationRun copying = run;
@@ -169,7 +190,6 @@ final class MigrationDriver {
   }
 
   private void catchUp(SliceExport export) {
-    var unused = environment.latest(); // do not freeze unless the routing can be switched
     long previous = Long.MAX_VALUE;
     int growing = 0;
     for (int round = 0; round < CATCH_UP_ROUNDS_MAX; round++) {
@@ -224,7 +244,7 @@ final class MigrationDriver {
   private void sweep() {
     state = environment.latest(); // the rows are fenced, so this lists every keyspace among them
     MigrationStep.Builder step = run.step(migration);
-    migratingKeyspaces()
+    migratingKeyspaces(state)
         .sorted(Comparator.comparing(Keyspace::getIncarnation, Integer::compareUnsigned))
         .forEach(
             each ->
@@ -252,10 +272,12 @@ final class MigrationDriver {
     return keyspaces.computeIfAbsent(
         incarnation,
         unused ->
-            migratingKeyspaces().filter(each -> each.getIncarnation() == incarnation).findAny());
+            migratingKeyspaces(state)
+                .filter(each -> each.getIncarnation() == incarnation)
+                .findAny());
   }
 
-  private Stream<Keyspace> migratingKeyspaces() {
+  private static Stream<Keyspace> migratingKeyspaces(ClusterState state) {
     return state.metadata().getKeyspacesList().stream()
         .filter(each -> each.getMode() == Mode.MODE_STRONG && !ShardLayout.isPinned(each));
   }

@@ -11,6 +11,7 @@ import io.capstan.ring.SliceRanges;
 import io.capstan.runtime.Blocking;
 import io.capstan.runtime.Ticker;
 import io.capstan.runtime.Timers;
+import io.capstan.server.core.index.IndexCommands;
 import io.capstan.server.core.migration.MigrationRun;
 import io.capstan.server.metadata.ClusterState;
 import io.capstan.server.metadata.MembershipView;
@@ -23,6 +24,7 @@ import io.capstan.server.strong.request.LockWaits;
 import io.capstan.server.strong.shard.LeaderCalls;
 import io.capstan.server.strong.shard.LocalShard;
 import io.capstan.server.strong.shard.LocalShards;
+import io.capstan.v1.Keyspace;
 import io.capstan.v1.Migration;
 import io.capstan.v1.MigrationProgress;
 import java.time.Duration;
@@ -48,6 +50,7 @@ import org.slf4j.LoggerFactory;
 public final class Migrations {
   private static final Logger LOG = LoggerFactory.getLogger(Migrations.class);
   private static final Duration PAUSE_MAX = Duration.ofMillis(50);
+  private static final Duration BUILD_POLL = Duration.ofMillis(250);
 
   private final MembershipView cluster;
   private final MigrationMetadata metadata;
@@ -245,6 +248,13 @@ public final class Migrations {
         return await(timers.delay(PAUSE_MAX).thenApply(elapsed -> outcome));
       }
       return outcome;
+    }
+
+    @Override
+    public boolean configureIndexes(int shard, Keyspace keyspace) {
+      boolean ready =
+          await(leaders.write(shard, IndexCommands.configure(keyspace))).getNumber() == 0;
+      return ready || await(timers.delay(BUILD_POLL).thenApply(elapsed -> false));
     }
 
     @Override

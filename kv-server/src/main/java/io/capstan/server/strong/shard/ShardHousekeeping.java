@@ -5,19 +5,25 @@ import io.capstan.log.v1.Command;
 import io.capstan.log.v1.DropKeyspace;
 import io.capstan.runtime.Futures;
 import io.capstan.server.core.feed.FeedCommands;
+import io.capstan.server.core.index.IndexCommands;
 import io.capstan.server.metadata.ClusterState;
+import io.capstan.server.observability.progress.LongOperations;
 import io.capstan.server.strong.apply.ShardApplier;
 import io.capstan.server.strong.log.ReplicaRuntime;
 import io.capstan.server.strong.scheduling.QueueLimit;
+import io.capstan.v1.Keyspace;
 import java.time.Duration;
 import java.util.Map;
+import java.util.Optional;
+import java.util.function.BooleanSupplier;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
  * The log entries that a shard's leader writes without a client request: keyspace drops, the
- * settings of change feeds, and ticks. Called by one thread at a time.
+ * settings of change feeds, the definitions and builds of indexes, and ticks. Called by one thread
+ * at a time.
  */
 public final class ShardHousekeeping {
   private static final Logger LOG = LoggerFactory.getLogger(ShardHousekeeping.class);
@@ -28,15 +34,23 @@ public final class ShardHousekeeping {
 
   private final Map<Integer, LocalShard> shards;
   private final ReplicaRuntime runtime;
+  private final IndexBuilds builds;
 
-  public ShardHousekeeping(LocalShards shards, ReplicaRuntime runtime) {
+  /** Creates the task. {@code hasSpace} is false while the disk is too full for new data. */
+  public ShardHousekeeping(
+      LocalShards shards,
+      ReplicaRuntime runtime,
+      BooleanSupplier hasSpace,
+      LongOperations operations) {
     this.shards = shards.byId();
     this.runtime = runtime;
+    this.builds = new IndexBuilds(this.shards, runtime, hasSpace, operations);
   }
 
   /**
-   * Writes any missing keyspace drops (state-machine.md R8) and feed settings to the log of every
-   * shard that this node leads. Called periodically, so skipped or failed commands are retried.
+   * Writes any missing keyspace drops (state-machine.md R8), feed settings and index definitions to
+   * the log of every shard that this node leads, and continues its index builds. Called
+   * periodically, so skipped or failed commands are retried.
    */
   public void replicateKeyspaces(ClusterState state) {
     shards.forEach(
@@ -48,6 +62,7 @@ public final class ShardHousekeeping {
                 .forEach(command -> write(id, local, command));
           }
         });
+    builds.resume();
   }
 
   private static Stream<Command> missing(ShardApplier applier, ClusterMetadata metadata) {
@@ -61,11 +76,18 @@ public final class ShardHousekeeping {
                         .setDropKeyspace(DropKeyspace.getDefaultInstance())
                         .build()),
         metadata.getKeyspacesList().stream()
-            .filter(
-                each ->
-                    FeedCommands.isOutdated(applier.feeds().get(each.getIncarnation()), each)
-                        && !applier.hasDropped(each.getIncarnation()))
-            .map(FeedCommands::configure));
+            .filter(each -> !applier.hasDropped(each.getIncarnation()))
+            .flatMap(each -> missingSettings(applier, each).stream()));
+  }
+
+  /** Returns one command at most, because a keyspace has only one in flight. */
+  private static Optional<Command> missingSettings(ShardApplier applier, Keyspace keyspace) {
+    if (FeedCommands.isOutdated(applier.feeds().get(keyspace.getIncarnation()), keyspace)) {
+      return Optional.of(FeedCommands.configure(keyspace));
+    }
+    return IndexCommands.isOutdated(applier.indexes().get(keyspace.getIncarnation()), keyspace)
+        ? Optional.of(IndexCommands.configure(keyspace))
+        : Optional.empty();
   }
 
   private void write(int shard, LocalShard local, Command command) {

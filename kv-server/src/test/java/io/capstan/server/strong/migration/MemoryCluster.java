@@ -16,6 +16,7 @@ import io.capstan.server.core.Commands;
 import io.capstan.server.core.EntryCodec;
 import io.capstan.server.core.Row;
 import io.capstan.server.core.feed.FeedView;
+import io.capstan.server.core.index.IndexCommands;
 import io.capstan.server.log.LogPosition;
 import io.capstan.server.metadata.ClusterState;
 import io.capstan.server.metadata.MetadataTransition;
@@ -25,6 +26,7 @@ import io.capstan.server.storage.ShardKeys;
 import io.capstan.server.strong.apply.DigestMarks;
 import io.capstan.server.strong.apply.ShardApplier;
 import io.capstan.server.strong.apply.ShardRows;
+import io.capstan.v1.Keyspace;
 import io.capstan.v1.Migration;
 import io.capstan.v1.Node;
 import io.capstan.v1.SliceRange;
@@ -167,6 +169,17 @@ final class MemoryCluster implements MigrationDriver.Environment {
     WriteOutcome outcome = apply(shard, Command.newBuilder().setMigration(step).build());
     betweenSteps.run();
     return outcome;
+  }
+
+  /** Builds the indexes by one row if they are not ready, like the target's leader. */
+  @Override
+  public boolean configureIndexes(int shard, Keyspace keyspace) {
+    if (apply(shard, IndexCommands.configure(keyspace)).getNumber() == 0) {
+      return true;
+    }
+    var unused = apply(shard, IndexCommands.build(keyspace.getIncarnation(), 1));
+    betweenSteps.run();
+    return false;
   }
 
   @Override

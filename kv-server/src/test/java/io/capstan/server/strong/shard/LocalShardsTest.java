@@ -23,6 +23,7 @@ import io.capstan.server.metadata.ClusterState;
 import io.capstan.server.metadata.MembershipView;
 import io.capstan.server.metadata.MetadataTransition;
 import io.capstan.server.metadata.StagedMetadataSnapshot;
+import io.capstan.server.observability.progress.LongOperations;
 import io.capstan.server.scheduling.BackgroundScans;
 import io.capstan.server.storage.MemoryRowStore;
 import io.capstan.server.storage.RowStore;
@@ -168,7 +169,8 @@ class LocalShardsTest {
             ShardSettings.defaults(),
             runtime,
             UnaryOperator.identity());
-    housekeeping = new ShardHousekeeping(shards, runtime);
+    housekeeping =
+        new ShardHousekeeping(shards, runtime, () -> true, new LongOperations(runtime.ticker()));
     shardCommands = new ShardCommands(shards, runtime);
     shards.open(new ClusterState(formed));
     Await.until(
