@@ -337,7 +337,8 @@ public final class Admin {
    * repeat, and to call from many clients at once. Only a creation needs the admin role.
    *
    * @param required the names and fields; ids are ignored
-   * @return the indexes in the same order, which are not ready if their builds take longer
+   * @return the indexes in the same order, which are not ready if their builds take longer. A call
+   *     that creates nothing does not wait for shards that fail to report
    */
   public CompletionStage<List<IndexStatus>> provideIndexes(
       String keyspace, List<IndexDefinition> required, Duration limit) {

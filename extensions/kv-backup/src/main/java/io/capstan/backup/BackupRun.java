@@ -177,6 +177,9 @@ final class BackupRun {
         // Formats 1 and 2 have no field for a feed that was turned off, or for a swap in progress.
         // The cluster measures a restored keyspace again, and so needs no flag of its size.
         var recorded = keyspace.toBuilder().clearReplacingEpoch().clearOverLimit();
+        if (keyspace.getIndexes().getIndexesCount() == 0) {
+          recorded.clearIndexes();
+        }
         complete.addKeyspaces(FeedOptions.isOn(keyspace) ? recorded : recorded.clearFeed());
       }
     }

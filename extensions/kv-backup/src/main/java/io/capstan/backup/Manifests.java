@@ -11,6 +11,7 @@ import io.capstan.protocol.EventualTags;
 import io.capstan.protocol.FeedOptions;
 import io.capstan.ring.KeyspaceIncarnations;
 import io.capstan.util.Sha256;
+import io.capstan.v1.Keyspace;
 import java.io.IOException;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -27,23 +28,31 @@ final class Manifests {
    * Format 2 with EVENTUAL hash tags, change feeds or regions. Earlier releases can neither restore
    * such a backup nor expire it.
    */
-  private static final int LATEST_FORMAT = 3;
+  private static final int FORMAT_WITH_FEEDS = 3;
+
+  /** Format 3 with secondary indexes, which release 4 would silently leave out of a restore. */
+  private static final int LATEST_FORMAT = 4;
 
   private static final String HASH = "# sha256 ";
   private static final Pattern PLAIN_NAME = Pattern.compile("\\w[\\w.-]*");
   private static final Pattern NUMBERED_POLICY = Pattern.compile("\n  16: \\{([^}]*)");
   private static final Pattern NUMBERED_REGION = Pattern.compile("\n  17: \\{\n    1: (\"[^}]*)");
+  private static final Pattern NUMBERED_INDEXES =
+      Pattern.compile("\n    48: \\{\n      1: \\d+\n      2: ");
 
   private Manifests() {}
 
   static int formatOf(ClusterView cluster) {
+    if (cluster.keyspaces().stream().anyMatch(each -> each.getIndexes().getIndexesCount() > 0)) {
+      return LATEST_FORMAT;
+    }
     if (!cluster.regions().isEmpty()
         || cluster.keyspaces().stream()
             .anyMatch(
                 each ->
                     KeyspaceIncarnations.hasEventualTags(each.getIncarnation())
                         || FeedOptions.isOn(each))) {
-      return LATEST_FORMAT;
+      return FORMAT_WITH_FEEDS;
     }
     return cluster.layout().hasChanged() ? FORMAT_WITH_SPLITS : FORMAT;
   }
@@ -82,7 +91,7 @@ final class Manifests {
     TextFormat.Parser.newBuilder()
         .setAllowUnknownFields(true)
         .build()
-        .merge(withRegionFields(withFieldNames(text)), manifest);
+        .merge(withIndexMarks(withRegionFields(withFieldNames(text))), manifest);
     if (manifest.getFormat() < FORMAT || manifest.getFormat() > LATEST_FORMAT) {
       throw new IOException(
           "it has format %d, but this kv supports formats up to %d: use a later release"
@@ -129,6 +138,19 @@ final class Manifests {
                     + Matcher.quoteReplacement(region.group(1))
                         .replace(" 2: ", " replicas: ")
                         .replace(" 3: ", " filling: "));
+  }
+
+  /**
+   * Marks the keyspaces whose indexes an earlier release wrote as field numbers. That text cannot be
+   * read back, because it shows some names as nested messages, in another order.
+   */
+  private static String withIndexMarks(String text) {
+    return NUMBERED_INDEXES.matcher(text).replaceAll("\n    indexes {}$0");
+  }
+
+  /** Returns true if a backup's keyspace had indexes, but an earlier release did not record them. */
+  static boolean lostIndexes(Keyspace recorded) {
+    return recorded.hasIndexes() && recorded.getIndexes().getIndexesCount() == 0;
   }
 
   /** Rejects file names that could escape the backup directory, whose content is untrusted. */

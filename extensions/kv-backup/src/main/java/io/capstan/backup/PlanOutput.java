@@ -2,6 +2,7 @@ package io.capstan.backup;
 
 import io.capstan.backup.consumer.ConsumerRestore;
 import io.capstan.client.routing.ClusterView;
+import io.capstan.client.shell.admin.index.IndexText;
 import io.capstan.client.shell.output.ByteSizes;
 import io.capstan.client.shell.output.Table;
 import io.capstan.runtime.Clocks;
@@ -48,6 +49,7 @@ record PlanOutput(
           action(source) + " " + plan.target(source));
     }
     table.print(out);
+    plan.sources().forEach(source -> printIndexes(source, out));
     if (!users.created().isEmpty()) {
       out.println("users to create: " + String.join(", ", users.createdNames()));
     }
@@ -67,6 +69,17 @@ record PlanOutput(
     }
     consumers.printText(out);
     out.flush();
+  }
+
+  private void printIndexes(RestoreSource source, PrintStream out) {
+    IndexPlan indexes = indexes(source);
+    String name = plan.target(source);
+    indexes.indexes().forEach(each -> out.println("index of " + name + ": " + IndexText.definition(each)));
+    indexes.leftOut().forEach(text -> out.println("left out of " + name + ": " + text));
+  }
+
+  private IndexPlan indexes(RestoreSource source) {
+    return IndexPlan.of(source.keyspace(), plan.target(source), live.toProto());
   }
 
   void printJson(PrintStream out) {
@@ -103,6 +116,11 @@ record PlanOutput(
         .field("rows", size.rows())
         .field("bytes", size.bytes())
         .field("exact", size.exact());
+    IndexPlan indexes = indexes(source);
+    if (!indexes.indexes().isEmpty() || !indexes.leftOut().isEmpty()) {
+      IndexText.writeDefinitions(json, indexes.indexes());
+      json.array("indexes_left_out", indexes.leftOut());
+    }
   }
 
   private String action(RestoreSource source) {

@@ -214,12 +214,23 @@ final class RestoreCommand implements Callable<Integer> {
       }
       userPlan.apply(client, retries, terminal);
       retries.run(() -> restoreGrants(client, plan));
-      return Exit.OK.code();
+      return (replace ? Exit.OK : awaitIndexes(client, plan, retries)).code();
     } catch (StoreException e) {
       throw CommandFailed.usage(
           "the backup cannot be opened in %s: %s".formatted(location.temporary(), e.getMessage()),
           "free up space there, or choose another directory: --temp-dir DIR");
     }
+  }
+
+  /** Waits last, because applications that do not query can already work. */
+  private Exit awaitIndexes(CapstanClient client, RestorePlan plan, Retries retries) {
+    var indexes = new IndexRestore(client, retries);
+    if (plan.targets().values().stream().allMatch(name -> indexes.awaitBuilds(name, name))) {
+      return Exit.OK;
+    }
+    terminal.say("kv: interrupted: all rows are restored, and the builds of indexes continue");
+    terminal.say("    see: kv index list");
+    return Exit.UNAVAILABLE;
   }
 
   private void checkFlags() {

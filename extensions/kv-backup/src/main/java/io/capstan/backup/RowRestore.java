@@ -36,6 +36,7 @@ final class RowRestore {
   private final FileRestore files;
   private final ConsumerRestore consumers;
   private final VersionRestore versions;
+  private final IndexRestore indexes;
   private final Terminal terminal;
   private final Retries retries;
   private final boolean json;
@@ -63,6 +64,7 @@ final class RowRestore {
     this.retries = retries;
     this.json = json;
     this.versions = new VersionRestore(client, open, terminal);
+    this.indexes = new IndexRestore(client, retries);
   }
 
   /** Writes the rows directly into the target keyspaces. Returns false if interrupted. */
@@ -239,6 +241,12 @@ final class RowRestore {
       replacements.add(filled.get());
     }
     files.finish();
+    // Running applications must find the indexes ready from the moment of the swap.
+    if (!replacements.stream()
+        .allMatch(each -> indexes.awaitBuilds(each.staging().getName(), each.name()))) {
+      terminal.say("kv: interrupted: no keyspace was replaced");
+      return false;
+    }
     Map<String, String> filled = new HashMap<>();
     replacements.forEach(each -> filled.put(each.name(), each.staging().getName()));
     consumers.apply(name -> Objects.requireNonNull(filled.get(name)), this::requireCurrent);
@@ -337,6 +345,7 @@ final class RowRestore {
     retries.run(() -> TargetKeyspaces.requireUnchanged(client, target(name)));
     retries.run(() -> TargetKeyspaces.alter(client, name, source.getOptions()));
     retries.run(() -> TargetKeyspaces.startFeed(client, source, name, finalName, terminal));
+    indexes.create(source, name, finalName);
   }
 
   /** Sets the limits last, because they could refuse the rows of a repeated restore. */

@@ -105,11 +105,11 @@ class ManifestsTest {
 
   @Test
   void aNewerFormatIsRefusedWithItsNumber() {
-    BackupManifest later = MANIFEST.toBuilder().setFormat(4).build();
+    BackupManifest later = MANIFEST.toBuilder().setFormat(5).build();
 
     String refusal = refusal(new String(Manifests.toBytes(later), UTF_8));
 
-    assertTrue(refusal.contains("format 4, but this kv supports formats up to 3"), refusal);
+    assertTrue(refusal.contains("format 5, but this kv supports formats up to 4"), refusal);
   }
 
   @Test

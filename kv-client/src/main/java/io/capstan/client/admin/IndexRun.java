@@ -18,6 +18,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BiFunction;
+import java.util.function.Predicate;
 
 /**
  * One call that creates, awaits or drops indexes. It resolves names once, and then repeats requests
@@ -79,19 +80,26 @@ public final class IndexRun {
     if (required.isEmpty()) {
       return CompletableFuture.completedFuture(List.of());
     }
-    return resolve(keyspace)
-        .thenCompose(
-            found ->
-                createMissing(found, required)
-                    .thenCompose(done -> await(found, required, POLL_MIN)));
+    return resolve(keyspace).thenCompose(found -> provide(found, required));
   }
 
-  private CompletableFuture<?> createMissing(Keyspace keyspace, List<IndexDefinition> required) {
+  private CompletableFuture<List<IndexStatus>> provide(
+      Keyspace keyspace, List<IndexDefinition> required) {
     required.forEach(each -> IndexDefinitions.check(each.getName(), each.getFieldsList()));
     List<IndexDefinition> missing =
         required.stream()
             .filter(each -> !IndexDefinitions.has(keyspace, each.getName(), each.getFieldsList()))
             .toList();
+    // A shard that is down must not delay every start of an application whose indexes exist.
+    Predicate<IndexStatus> isSettled =
+        missing.isEmpty()
+            ? index -> index.getReadyShards() + index.getSilentShardsCount() >= index.getShards()
+            : IndexStatus::getReady;
+    return createAll(keyspace, missing)
+        .thenCompose(done -> await(keyspace, required, isSettled, POLL_MIN));
+  }
+
+  private CompletableFuture<?> createAll(Keyspace keyspace, List<IndexDefinition> missing) {
     CompletableFuture<?> created = CompletableFuture.allOf();
     for (IndexDefinition each : missing) {
       created =
@@ -115,19 +123,17 @@ public final class IndexRun {
   }
 
   private CompletableFuture<List<IndexStatus>> await(
-      Keyspace keyspace, List<IndexDefinition> required, Duration pause) {
+      Keyspace keyspace, List<IndexDefinition> required, Predicate<IndexStatus> isSettled, Duration pause) {
     return list(keyspace, required)
         .thenCompose(
             states ->
-                // Shards without a leader are waited for too, because their builds may be
-                // unfinished.
-                states.stream().allMatch(IndexStatus::getReady)
+                states.stream().allMatch(isSettled)
                         || run.left().compareTo(POLL_MAX.multipliedBy(2)) <= 0
                     ? CompletableFuture.completedFuture(states)
                     : survey
                         .timers()
                         .delay(pause)
-                        .thenCompose(due -> await(keyspace, required, longer(pause)))
+                        .thenCompose(due -> await(keyspace, required, isSettled, longer(pause)))
                         .exceptionally(thrown -> lastKnown(states, GrpcErrors.fromStatus(thrown))));
   }
 

@@ -10,14 +10,23 @@ import io.capstan.v1.CreateIndexRequest;
 import io.capstan.v1.DropIndexRequest;
 import io.capstan.v1.IndexDefinition;
 import io.capstan.v1.IndexSettings;
+import io.capstan.v1.IndexSettingsOrBuilder;
 import io.capstan.v1.Keyspace;
 import io.capstan.v1.KeyspaceOrBuilder;
 import io.capstan.v1.Mode;
 import java.util.List;
 import java.util.function.Function;
 
-/** The metadata transitions that create and drop secondary indexes (indexes.md R35). Pure. */
+/**
+ * The metadata transitions that create and drop secondary indexes (indexes.md R35). Pure.
+ *
+ * <p>Versions, and therefore ids, follow the epoch. A recovery raises that above any lost one, so
+ * an id keeps one meaning even if a shard has received definitions that the metadata has lost.
+ */
 public final class IndexTransition {
+  /** Beyond this epoch, versions only count, so that they cannot overflow. */
+  private static final long EPOCH_MAX = 2_000_000_000;
+
   private IndexTransition() {}
 
   /** Adds a definition, unless the keyspace has it. Idempotent. */
@@ -26,7 +35,7 @@ public final class IndexTransition {
         state,
         request.getKeyspace(),
         request.getKeyspaceIncarnation(),
-        keyspace -> with(keyspace, request));
+        keyspace -> with(keyspace, request, state.getEpoch() + 1));
   }
 
   /** Removes a definition. A request with an id is safe to repeat or delay. */
@@ -35,12 +44,12 @@ public final class IndexTransition {
         state,
         request.getKeyspace(),
         request.getKeyspaceIncarnation(),
-        keyspace -> without(keyspace, request));
+        keyspace -> without(keyspace, request, state.getEpoch() + 1));
   }
 
   /**
-   * Raises the versions above those that shards can have received from lost metadata. The shards
-   * then adopt these definitions, and no id gets a second meaning.
+   * Raises the versions to the recovered state's epoch, so that shards give up the definitions that
+   * only lost metadata had.
    */
   public static ClusterMetadata afterMetadataLoss(ClusterMetadata state) {
     if (!Feature.INDEXES.isIn(state.getFormat())) {
@@ -50,7 +59,7 @@ public final class IndexTransition {
     after.getKeyspacesBuilderList().stream()
         .filter(IndexTransition::isIndexable)
         .map(Keyspace.Builder::getIndexesBuilder)
-        .forEach(indexes -> indexes.setVersion(indexes.getVersion() + SingleNodeRecovery.GAP));
+        .forEach(indexes -> indexes.setVersion(nextVersion(indexes, state.getEpoch())));
     return after.build();
   }
 
@@ -58,22 +67,26 @@ public final class IndexTransition {
    * Gives a replacement the missing indexes of the keyspace whose name it takes, as far as it has
    * room. A restore builds them beforehand, unless its release lacks indexes or they are brand new.
    */
-  static void inherit(Keyspace.Builder replacement, Keyspace replaced) {
+  static void inherit(Keyspace.Builder replacement, Keyspace replaced, long epoch) {
     for (IndexDefinition index : replaced.getIndexes().getIndexesList()) {
       IndexSettings own = replacement.getIndexes();
       if (isIndexable(replacement)
           && own.getIndexesCount() < IndexDefinitions.INDEXES_MAX
           && own.getIndexesList().stream().noneMatch(it -> it.getName().equals(index.getName()))) {
-        replacement.setIndexes(added(own, index.getName(), index.getFieldsList()));
+        replacement.setIndexes(added(own, index.getName(), index.getFieldsList(), epoch));
       }
     }
+  }
+
+  private static int nextVersion(IndexSettingsOrBuilder before, long epoch) {
+    return (int) Math.max(before.getVersion() + 1L, Math.min(epoch, EPOCH_MAX));
   }
 
   private static boolean isIndexable(KeyspaceOrBuilder keyspace) {
     return keyspace.getMode() == Mode.MODE_STRONG && !keyspace.hasHistory();
   }
 
-  private static IndexSettings with(Keyspace keyspace, CreateIndexRequest request) {
+  private static IndexSettings with(Keyspace keyspace, CreateIndexRequest request, long epoch) {
     IndexDefinitions.requireSupported(keyspace);
     IndexSettings before = keyspace.getIndexes();
     if (IndexDefinitions.has(keyspace, request.getName(), request.getFieldsList())) {
@@ -85,18 +98,18 @@ public final class IndexTransition {
           "keyspace '%s' already has %d indexes, which is the limit; drop one first"
               .formatted(keyspace.getName(), before.getIndexesCount()));
     }
-    return added(before, request.getName(), request.getFieldsList());
+    return added(before, request.getName(), request.getFieldsList(), epoch);
   }
 
-  private static IndexSettings added(IndexSettings before, String name, List<String> fields) {
-    int version = before.getVersion() + 1;
+  private static IndexSettings added(IndexSettings before, String name, List<String> fields, long epoch) {
+    int version = nextVersion(before, epoch);
     return before.toBuilder()
         .setVersion(version)
         .addIndexes(IndexDefinition.newBuilder().setName(name).setId(version).addAllFields(fields))
         .build();
   }
 
-  private static IndexSettings without(Keyspace keyspace, DropIndexRequest request) {
+  private static IndexSettings without(Keyspace keyspace, DropIndexRequest request, long epoch) {
     IndexSettings before = keyspace.getIndexes();
     int id = request.getId();
     boolean wasDropped =
@@ -118,7 +131,7 @@ public final class IndexTransition {
                   Integer.toUnsignedString(id)));
     }
     return before.toBuilder()
-        .setVersion(before.getVersion() + 1)
+        .setVersion(nextVersion(before, epoch))
         .removeIndexes(before.getIndexesList().indexOf(index))
         .build();
   }

@@ -103,7 +103,7 @@ final class ReplacementTransition {
         state.getKeyspacesBuilder(MetadataTransition.indexOf(state, replacement.getName()));
     renamed.setName(name);
     if (replaced >= 0) {
-      IndexTransition.inherit(renamed, state.getKeyspaces(replaced));
+      IndexTransition.inherit(renamed, state.getKeyspaces(replaced), state.getEpoch());
       MetadataTransition.remove(state, replaced);
     }
     UserTransition.revoke(state, replacement.getName());

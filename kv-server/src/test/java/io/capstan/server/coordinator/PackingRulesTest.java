@@ -73,6 +73,7 @@ class PackingRulesTest {
             "pinned",
             "load",
             "feed",
+            "indexes",
             "replacing_epoch",
             "over_limit"),
         deferredFields(

@@ -45,14 +45,14 @@ final class ClusterFindings {
 
   /** Adds an unfinished build, or omitted rows. Other checks explain a shard without a leader. */
   private static void addIndex(List<Finding> findings, IndexStatus index) {
-    String check = "keyspace " + index.getKeyspace();
+    String check = "indexes";
     if (index.getReadyShards() + index.getSilentShardsCount() < index.getShards()) {
       findings.add(
           new Finding(
               check,
               Grade.NOTE,
-              "index %s refuses queries: %s"
-                  .formatted(index.getDefinition().getName(), IndexText.state(index)),
+              "index %s of %s refuses queries: %s"
+                  .formatted(index.getDefinition().getName(), index.getKeyspace(), IndexText.state(index)),
               "its rows should grow in kv index list; if they do not, see the logs of the shards' leaders"));
     }
     IndexText.warnings(index).forEach(text -> findings.add(Finding.warn(check, text, "")));

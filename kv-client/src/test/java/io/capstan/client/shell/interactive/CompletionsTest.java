@@ -10,6 +10,8 @@ import io.capstan.client.shell.Terminal;
 import io.capstan.client.shell.data.ConnectionFlags;
 import io.capstan.runtime.Ticker;
 import io.capstan.v1.GetClusterResponse;
+import io.capstan.v1.IndexDefinition;
+import io.capstan.v1.IndexSettings;
 import io.capstan.v1.Keyspace;
 import io.capstan.v1.Node;
 import java.util.List;
@@ -20,7 +22,7 @@ final class CompletionsTest {
   private static final ClusterView VIEW =
       new ClusterView(
           GetClusterResponse.newBuilder()
-              .addKeyspaces(Keyspace.newBuilder().setName("orders"))
+              .addKeyspaces(Keyspace.newBuilder().setName("orders").setIndexes(IndexSettings.newBuilder().addIndexes(IndexDefinition.newBuilder().setName("by-status"))))
               .addKeyspaces(Keyspace.newBuilder().setName("users"))
               .addNodes(Node.newBuilder().setId("n1"))
               .addNodes(Node.newBuilder().setId("n2"))
@@ -79,6 +81,13 @@ final class CompletionsTest {
     }
     assertEquals(List.of(), after("keyspace create "));
     assertEquals(List.of(), after("get "), "keys are not known");
+  }
+
+  @Test
+  void theIndexesOfTheNamedKeyspaceAreCompleted() {
+    assertEquals(List.of("orders", "users"), after("index drop "));
+    assertEquals(List.of("by-status"), after("index drop orders "));
+    assertEquals(List.of(), after("index drop users "));
   }
 
   @Test

@@ -11,6 +11,7 @@ import io.capstan.diagnosis.Observations;
 import io.capstan.v1.GetClusterResponse;
 import io.capstan.v1.GetNodeStatusResponse;
 import io.capstan.v1.HeldSnapshot;
+import io.capstan.v1.IndexStatus;
 import io.capstan.v1.Node;
 import io.capstan.v1.ShardStatus;
 import java.io.IOException;
@@ -47,7 +48,7 @@ final class DoctorCommandTest {
             .addNodes(Node.newBuilder().setId("n3"));
     var status = healthy().setNodeId("n1").putSilentMillis("n3", 23_000).build();
     var survey =
-        new ClusterSurvey.Result(new Observations(members.build(), List.of(status), 0), List.of());
+        new ClusterSurvey.Result(new Observations(members.build(), List.of(status), 0), List.of(), List.of());
     assertEquals(
         Finding.fail(
             "n3",
@@ -55,6 +56,28 @@ final class DoctorCommandTest {
             "kv up"),
         ClusterFindings.of(survey, Map.of("n3", Finding.fail("n3", "is not running", "kv up")))
             .get(0));
+  }
+
+  @Test
+  void unfinishedIndexesAndOmittedRowsAreReported() {
+    var index = IndexStatus.newBuilder().setKeyspace("orders").setShards(2).setReadyShards(1);
+    index.getDefinitionBuilder().setName("by-status").addFields("/status");
+    assertEquals(List.of(Finding.Grade.NOTE), indexGrades(index));
+    assertEquals(List.of(), indexGrades(index.clone().addSilentShards(1)));
+    index.setReadyShards(2).setReady(true).setIndexedRows(5).setSkippedRows(5);
+    assertEquals(List.of(), indexGrades(index));
+    assertEquals(List.of(Finding.Grade.WARN), indexGrades(index.clone().setOversizedRows(1)));
+    assertEquals(List.of(Finding.Grade.WARN), indexGrades(index.setIndexedRows(0)));
+  }
+
+  private static List<Finding.Grade> indexGrades(IndexStatus.Builder index) {
+    var members = GetClusterResponse.newBuilder().addNodes(Node.newBuilder().setId("n1")).build();
+    var observed = new Observations(members, List.of(healthy().setNodeId("n1").build()), 0);
+    var survey = new ClusterSurvey.Result(observed, List.of(index.build()), List.of());
+    return ClusterFindings.of(survey, Map.of()).stream()
+        .filter(finding -> finding.check().equals("indexes"))
+        .map(Finding::grade)
+        .toList();
   }
 
   @Test
