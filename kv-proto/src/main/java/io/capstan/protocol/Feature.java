@@ -180,7 +180,10 @@ public enum Feature {
       11,
       "merging session tokens, naming an incarnation or running a consumer over HTTP",
       "HTTP requests with several session tokens or an incarnation are refused, and so are `POST /v1/session` and named consumers over HTTP. The Python and TypeScript libraries send a session's calls one at a time, and can apply a retried write again if its keyspace was replaced."),
-  INDEXES(11, "a secondary index", "Secondary indexes cannot be created, and a restore leaves out those of its backup."),
+  INDEXES(
+      11,
+      "a secondary index",
+      "Secondary indexes cannot be created, and a restore leaves out those of its backup."),
   PREVIOUS_VALUES(11, "a change feed with previous values");
 
   /** The latest metadata format, in which new clusters start. */

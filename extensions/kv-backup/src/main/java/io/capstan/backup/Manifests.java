@@ -141,14 +141,16 @@ final class Manifests {
   }
 
   /**
-   * Marks the keyspaces whose indexes an earlier release wrote as field numbers. That text cannot be
-   * read back, because it shows some names as nested messages, in another order.
+   * Marks the keyspaces whose indexes an earlier release wrote as field numbers. That text cannot
+   * be read back, because it shows some names as nested messages, in another order.
    */
   private static String withIndexMarks(String text) {
     return NUMBERED_INDEXES.matcher(text).replaceAll("\n    indexes {}$0");
   }
 
-  /** Returns true if a backup's keyspace had indexes, but an earlier release did not record them. */
+  /**
+   * Returns true if a backup's keyspace had indexes, but an earlier release did not record them.
+   */
   static boolean lostIndexes(Keyspace recorded) {
     return recorded.hasIndexes() && recorded.getIndexes().getIndexesCount() == 0;
   }

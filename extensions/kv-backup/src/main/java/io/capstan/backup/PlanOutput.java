@@ -74,7 +74,9 @@ record PlanOutput(
   private void printIndexes(RestoreSource source, PrintStream out) {
     IndexPlan indexes = indexes(source);
     String name = plan.target(source);
-    indexes.indexes().forEach(each -> out.println("index of " + name + ": " + IndexText.definition(each)));
+    indexes
+        .indexes()
+        .forEach(each -> out.println("index of " + name + ": " + IndexText.definition(each)));
     indexes.leftOut().forEach(text -> out.println("left out of " + name + ": " + text));
   }
 

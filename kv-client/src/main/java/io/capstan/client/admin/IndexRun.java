@@ -123,7 +123,10 @@ public final class IndexRun {
   }
 
   private CompletableFuture<List<IndexStatus>> await(
-      Keyspace keyspace, List<IndexDefinition> required, Predicate<IndexStatus> isSettled, Duration pause) {
+      Keyspace keyspace,
+      List<IndexDefinition> required,
+      Predicate<IndexStatus> isSettled,
+      Duration pause) {
     return list(keyspace, required)
         .thenCompose(
             states ->

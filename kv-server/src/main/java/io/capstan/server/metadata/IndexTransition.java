@@ -101,7 +101,8 @@ public final class IndexTransition {
     return added(before, request.getName(), request.getFieldsList(), epoch);
   }
 
-  private static IndexSettings added(IndexSettings before, String name, List<String> fields, long epoch) {
+  private static IndexSettings added(
+      IndexSettings before, String name, List<String> fields, long epoch) {
     int version = nextVersion(before, epoch);
     return before.toBuilder()
         .setVersion(version)

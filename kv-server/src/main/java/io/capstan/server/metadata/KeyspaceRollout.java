@@ -11,6 +11,7 @@ import io.capstan.runtime.Futures;
 import io.capstan.runtime.RoundTrips;
 import io.capstan.runtime.Timers;
 import io.capstan.server.core.feed.FeedCommands;
+import io.capstan.server.core.index.IndexCommands;
 import io.capstan.v1.Keyspace;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
@@ -28,7 +29,7 @@ public final class KeyspaceRollout {
   private static final Logger LOG = LoggerFactory.getLogger(KeyspaceRollout.class);
 
   /** Less than a client's deadline, because the change has succeeded even if a shard is down. */
-  private static final Duration FEED_WAIT = Duration.ofSeconds(2);
+  private static final Duration SETTINGS_WAIT = Duration.ofSeconds(2);
 
   private final MetadataGroup metadata;
   private final BiFunction<Integer, Command, CompletionStage<?>> leaders;
@@ -52,12 +53,19 @@ public final class KeyspaceRollout {
   public CompletionStage<Keyspace> configureFeed(MetadataResult changed) {
     Keyspace keyspace = changed.getKeyspace();
     return keyspace.hasFeed()
-        ? timers
-            .failAfter(
-                roundTrips.extend(FEED_WAIT, 4),
-                inAllShards(changed.getMetadata(), FeedCommands.configure(keyspace)))
-            .handle((done, failure) -> keyspace)
+        ? configure(changed, FeedCommands.configure(keyspace))
         : CompletableFuture.completedFuture(keyspace);
+  }
+
+  /** Returns the changed keyspace once all shards have its indexes, or after a short wait. */
+  public CompletionStage<Keyspace> configureIndexes(MetadataResult changed) {
+    return configure(changed, IndexCommands.configure(changed.getKeyspace()));
+  }
+
+  private CompletionStage<Keyspace> configure(MetadataResult changed, Command command) {
+    return timers
+        .failAfter(roundTrips.extend(SETTINGS_WAIT, 4), inAllShards(changed.getMetadata(), command))
+        .handle((done, failure) -> changed.getKeyspace());
   }
 
   /**

@@ -124,7 +124,12 @@ class IndexTransitionTest {
 
   private static MetadataCommand drop(String name, int id) {
     var command = MetadataCommand.newBuilder();
-    command.getDropIndexBuilder().setKeyspace("strong").setKeyspaceIncarnation(1).setName(name).setId(id);
+    command
+        .getDropIndexBuilder()
+        .setKeyspace("strong")
+        .setKeyspaceIncarnation(1)
+        .setName(name)
+        .setId(id);
     return command.build();
   }
 }

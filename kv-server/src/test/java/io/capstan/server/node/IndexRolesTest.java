@@ -47,7 +47,11 @@ class IndexRolesTest {
           "the node is ready",
           () -> admin.getNodeStatus(GetNodeStatusRequest.getDefaultInstance()).getReady());
       var create =
-          CreateIndexRequest.newBuilder().setKeyspace("strong").setName("a").addFields("/x").build();
+          CreateIndexRequest.newBuilder()
+              .setKeyspace("strong")
+              .setName("a")
+              .addFields("/x")
+              .build();
       var drop = DropIndexRequest.newBuilder().setKeyspace("strong").setName("a").build();
       var list = ListIndexesRequest.newBuilder().setKeyspace("strong").build();
       var all = ListIndexesRequest.getDefaultInstance();

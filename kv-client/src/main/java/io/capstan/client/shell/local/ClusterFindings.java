@@ -52,7 +52,8 @@ final class ClusterFindings {
               check,
               Grade.NOTE,
               "index %s of %s refuses queries: %s"
-                  .formatted(index.getDefinition().getName(), index.getKeyspace(), IndexText.state(index)),
+                  .formatted(
+                      index.getDefinition().getName(), index.getKeyspace(), IndexText.state(index)),
               "its rows should grow in kv index list; if they do not, see the logs of the shards' leaders"));
     }
     IndexText.warnings(index).forEach(text -> findings.add(Finding.warn(check, text, "")));

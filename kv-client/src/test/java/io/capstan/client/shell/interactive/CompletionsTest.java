@@ -22,7 +22,12 @@ final class CompletionsTest {
   private static final ClusterView VIEW =
       new ClusterView(
           GetClusterResponse.newBuilder()
-              .addKeyspaces(Keyspace.newBuilder().setName("orders").setIndexes(IndexSettings.newBuilder().addIndexes(IndexDefinition.newBuilder().setName("by-status"))))
+              .addKeyspaces(
+                  Keyspace.newBuilder()
+                      .setName("orders")
+                      .setIndexes(
+                          IndexSettings.newBuilder()
+                              .addIndexes(IndexDefinition.newBuilder().setName("by-status"))))
               .addKeyspaces(Keyspace.newBuilder().setName("users"))
               .addNodes(Node.newBuilder().setId("n1"))
               .addNodes(Node.newBuilder().setId("n2"))

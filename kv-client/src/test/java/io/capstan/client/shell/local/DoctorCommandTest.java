@@ -48,7 +48,8 @@ final class DoctorCommandTest {
             .addNodes(Node.newBuilder().setId("n3"));
     var status = healthy().setNodeId("n1").putSilentMillis("n3", 23_000).build();
     var survey =
-        new ClusterSurvey.Result(new Observations(members.build(), List.of(status), 0), List.of(), List.of());
+        new ClusterSurvey.Result(
+            new Observations(members.build(), List.of(status), 0), List.of(), List.of());
     assertEquals(
         Finding.fail(
             "n3",

@@ -124,6 +124,9 @@ public final class NodeStatus implements LocalNode {
     health.addTo(status);
     usage.addTo(status, request, view.get());
     replicas.addTo(status, request.getProbe());
+    if (request.hasIndexesOf()) {
+      replicas.addIndexes(status, view.get(), request.getIndexesOf());
+    }
     activity.addTo(status, request);
     regions.addTo(status);
     return status.build();

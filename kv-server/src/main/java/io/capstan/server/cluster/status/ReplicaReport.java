@@ -1,6 +1,7 @@
 package io.capstan.server.cluster.status;
 
 import io.capstan.server.eventual.slice.EventualStatus;
+import io.capstan.server.metadata.ClusterState;
 import io.capstan.server.storage.CorruptRowException;
 import io.capstan.server.strong.migration.Migrations;
 import io.capstan.server.strong.raft.GroupStatus;
@@ -62,6 +63,21 @@ public final class ReplicaReport {
         .map(RaftGroup::status)
         .map(group -> toShardStatus(0, group, null, "").mergeFrom(voters(group, withVoters)))
         .ifPresent(status::setMetadata);
+  }
+
+  /** Adds the indexes of a keyspace, or of all, to the shards that this node leads. */
+  void addIndexes(GetNodeStatusResponse.Builder status, ClusterState cluster, String keyspace) {
+    for (ShardStatus.Builder shard : status.getShardsBuilderList()) {
+      shards
+          .find(shard.getShard())
+          .filter(local -> isServingLeader(local.log().status()))
+          .map(local -> IndexReport.of(local.applier().indexes(), cluster, keyspace))
+          .ifPresent(shard::setIndexes);
+    }
+  }
+
+  private static boolean isServingLeader(GroupStatus group) {
+    return group.leader() && group.ready() && group.failure() == null;
   }
 
   private void addShards(GetNodeStatusResponse.Builder status, boolean withVoters) {

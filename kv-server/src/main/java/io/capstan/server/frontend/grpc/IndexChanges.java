@@ -57,6 +57,6 @@ record IndexChanges(
 
   private CompletionStage<Keyspace> change(MetadataCommand command) {
     Proposals.check(command);
-    return metadata.propose(command).thenApply(io.capstan.log.v1.MetadataResult::getKeyspace);
+    return metadata.propose(command).thenCompose(rollout::configureIndexes);
   }
 }

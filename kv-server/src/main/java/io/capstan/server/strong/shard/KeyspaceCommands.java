@@ -11,8 +11,8 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
 
 /**
- * A decorator that fetches the metadata before a keyspace's drop or feed settings reach a local
- * log. Otherwise the leader would refuse requests that name the changed keyspace until it has
+ * A decorator that fetches the metadata before a keyspace's drop, feed settings or indexes reach a
+ * local log. Otherwise the leader would refuse requests that name the changed keyspace until it has
  * caught up. Safety does not depend on the fetch.
  */
 public record KeyspaceCommands(
@@ -42,6 +42,7 @@ public record KeyspaceCommands(
   private static boolean isAhead(Command command, ClusterState state) {
     return command.hasDropKeyspace()
         ? !state.isDropped(command.getKeyspaceIncarnation())
-        : command.getConfigureFeed().getSettings().getVersion() > state.epoch();
+        : command.getConfigureFeed().getSettings().getVersion() > state.epoch()
+            || command.getConfigureIndexes().getSettings().getVersion() > state.epoch();
   }
 }

@@ -128,7 +128,10 @@ public final class IndexText {
     if (index.getOversizedRows() > 0) {
       warnings.add(
           "queries of index %s in %s omit %s with fields that are too large; see docs/operations/indexes.md"
-              .formatted(index.getDefinition().getName(), index.getKeyspace(), rows(index.getOversizedRows())));
+              .formatted(
+                  index.getDefinition().getName(),
+                  index.getKeyspace(),
+                  rows(index.getOversizedRows())));
     }
     return warnings;
   }
