@@ -36,6 +36,8 @@ export interface KeyspaceSpec {
   /** How long the change feed retains changes. The default is no feed. */
   feedMs?: number;
   feedMaxBytes?: number;
+  /** Records the value that each change replaced. `ensure` turns this on in an existing feed, but never off. */
+  feedPrevious?: boolean;
   hashTags?: boolean;
   siblings?: boolean;
   pinned?: boolean;

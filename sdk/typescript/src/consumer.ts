@@ -14,6 +14,8 @@ export interface ConsumerOptions<K> {
   /** Where a new consumer starts. The default is `now`. An existing one continues from its bookmark. */
   start?: Start | undefined;
   prefix?: Prefix<K> | undefined;
+  /** Gives changes their previous values. The keyspace needs `feedPrevious`. */
+  previous?: boolean | undefined;
   /** The keyspace of the bookmarks. The default is `capstan-consumers`. */
   storedIn?: string | undefined;
   /** The silence after which another instance takes over. The default is 10 seconds. */
@@ -45,7 +47,7 @@ export class Consumer<K, V> {
 
   /** @internal */
   constructor(caller: Caller, name: string, rows: Rows<K, V>, options: ConsumerOptions<K>) {
-    checkOptions(options, ["start", "prefix", "storedIn", "instanceTimeoutMs", "batchSize", "onError"]);
+    checkOptions(options, ["start", "prefix", "previous", "storedIn", "instanceTimeoutMs", "batchSize", "onError"]);
     const path = `${rows.path}/consumers/${segment("consumer", name)}`;
     this.#create = (atLeastOnce, signal) => new Instance(caller, path, rows, options, atLeastOnce, signal);
   }
@@ -98,6 +100,7 @@ class Instance<K, V> {
     this.#identity = { instance: randomId(), stored_in: options.storedIn };
     this.#settings = {
       ...this.#identity,
+      previous: options.previous,
       instance_timeout: `${this.#timeoutMs}ms`,
       from: options.start,
       at_least_once: atLeastOnce,

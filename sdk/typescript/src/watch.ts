@@ -17,6 +17,8 @@ export interface WatchOptions<K> extends CallOptions {
   start?: Start | undefined;
   /** The bookmark of an earlier event to resume after. It takes precedence over `start`. */
   after?: string | undefined;
+  /** Gives changes their previous values. The keyspace needs `feedPrevious` or history. */
+  previous?: boolean | undefined;
 }
 
 /** A change of one row. `cause`, `time` and `expiresAt` need a change feed. */
@@ -26,6 +28,14 @@ export type Change<K, V> = ({ type: "put"; value: V } | { type: "delete"; value?
   cause: "put" | "delete" | "expiry" | "touch" | "existing" | undefined;
   time: Date | undefined;
   expiresAt: Date | undefined;
+  /** False without the option `previous`, for a row of the initial scan, and if the feed did not record the value. */
+  previousKnown: boolean;
+  /**
+   * Returns the value that the change replaced or removed, or undefined if there was no row.
+   *
+   * @throws Error unless `previousKnown`
+   */
+  previous(): V | undefined;
 };
 
 /**
@@ -43,10 +53,15 @@ export interface ChangeJson {
   cause?: Change<unknown, unknown>["cause"];
   time?: string;
   expires_at?: string;
+  existed?: boolean;
 }
 
 /** A node sends an event every 10 seconds, so a longer silence means that it hangs or is cut off. */
 const SILENCE_MAX_MS = 15_000;
+
+const PREVIOUS_UNKNOWN =
+  "the previous value is unknown: the option previous was not passed, the row belongs to the initial scan, " +
+  "or the feed did not record it; check previousKnown first";
 
 /** @internal Returns a decoded change, or undefined for a row that is not the application's. */
 export function decodeChange<K, V>(rows: Rows<K, V>, json: ChangeJson): Change<K, V> | undefined {
@@ -54,7 +69,13 @@ export function decodeChange<K, V>(rows: Rows<K, V>, json: ChangeJson): Change<K
   const value = field(json, "value");
   if (rows.hides(key, value)) return undefined;
   const { version, cause } = json;
-  const rest = { key: rows.decodeKey(key), version, cause, time: date(json.time), expiresAt: date(json.expires_at) };
+  const previousKnown = json.existed !== undefined;
+  const previous = () => {
+    if (!previousKnown) throw new Error(PREVIOUS_UNKNOWN);
+    return json.existed ? rows.decodeValue(key, field(json, "previous") ?? "") : undefined;
+  };
+  const times = { time: date(json.time), expiresAt: date(json.expires_at) };
+  const rest = { key: rows.decodeKey(key), version, cause, ...times, previousKnown, previous };
   return json.op === "put"
     ? { type: "put", value: rows.decodeValue(key, value ?? ""), ...rest }
     : { type: "delete", ...rest };
@@ -66,13 +87,14 @@ export async function* watch<K, V>(
   rows: Rows<K, V>,
   options: WatchOptions<K>,
 ): AsyncGenerator<WatchEvent<K, V>, void> {
-  checkOptions(options, [...CALL, "key", "prefix", "start", "after"]);
+  checkOptions(options, [...CALL, "key", "prefix", "start", "after", "previous"]);
   const { cluster } = caller;
   const { signal } = options;
   const query =
     ("key" in options ? keyQuery(rows.key(options.key as K)) : "") +
     boundsQuery(rows.bounds({ prefix: options.prefix })) +
-    parameter("from", options.start);
+    parameter("from", options.start) +
+    parameter("previous", options.previous);
   let bookmark = options.after ?? "";
   let started = false;
   for (let failures = 0; ; failures++) {

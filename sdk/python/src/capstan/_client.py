@@ -67,10 +67,11 @@ class Session:
         start: Start = "now",
         stored_in: str | None = None,
         instance_timeout: Duration = 10,
+        previous: bool = False,
     ) -> Consumer[K, V]:
         check_owner(keyspace, self._cluster, self._tokens)
         scope = Scope(self._cluster, self._tokens, keyspace.name, keyspace._scope.path, keyspace._scope.timeout)
-        return Consumer(scope, keyspace._format, name, prefix, start, stored_in, instance_timeout)
+        return Consumer(scope, keyspace._format, name, prefix, start, stored_in, instance_timeout, previous)
 
     async def ensure(
         self,

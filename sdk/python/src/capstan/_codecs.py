@@ -195,6 +195,7 @@ class Format(Generic[K, V]):
 
     def change(self, fields: Json) -> Change[K, V]:
         key, value = field_bytes(fields, "key") or b"", field_bytes(fields, "value")
+        old = field_bytes(fields, "previous")
         return Change(
             fields["op"],
             self.key(key),
@@ -203,6 +204,7 @@ class Format(Generic[K, V]):
             fields.get("cause"),
             instant(fields.get("time")),
             instant(fields.get("expires_at")),
+            (lambda: None if old is None else self.value(key, old)) if "existed" in fields else None,
         )
 
     def is_visible(self, fields: Json) -> bool:

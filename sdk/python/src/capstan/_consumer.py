@@ -45,6 +45,7 @@ class Consumer(Generic[K, V]):
         start: Start,
         stored_in: str | None,
         instance_timeout: Duration,
+        previous: bool,
     ) -> None:
         if not isinstance(name, str) or not name.strip("."):
             raise ValueError(f"{name!r} is not the name of a consumer")
@@ -57,6 +58,8 @@ class Consumer(Generic[K, V]):
             "from": check_start(start),
             "instance_timeout": duration_text("instance_timeout", instance_timeout),
         }
+        if previous:
+            self._settings["previous"] = True
         if prefix is not None:
             self._settings["prefix_base64"] = b64(form.keys.encode(prefix))
         self._stopped = scope.cluster.io.flag()

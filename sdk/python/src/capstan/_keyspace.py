@@ -253,8 +253,9 @@ class Keyspace(View[K, V]):
         start: Start = "now",
         after: str | None = None,
         on_scanned: Callable[[], object] | None = None,
+        previous: bool = False,
     ) -> Watch[K, V]:
-        return Watch(self._scope, self._format, key, prefix, start, after, on_scanned)
+        return Watch(self._scope, self._format, key, prefix, start, after, on_scanned, previous)
 
     def lock(self, name: str, *, ttl: Duration = 10) -> Lock:
         return Lock(self._scope, name, ttl)

@@ -64,6 +64,25 @@ class Change(Generic[K, V]):
     cause: str | None
     time: datetime | None
     expires_at: datetime | None
+    _previous: Callable[[], V | None] | None = field(default=None, repr=False, compare=False)
+
+    @property
+    def previous_known(self) -> bool:
+        """False without `previous=True`, for a row of the initial scan, and if the feed did not record the value."""
+        return self._previous is not None
+
+    @property
+    def previous(self) -> V | None:
+        """The value that the change replaced or removed, or None if there was no row.
+
+        Raises RuntimeError unless `previous_known`, and CodecError if the value cannot be decoded.
+        """
+        if self._previous is None:
+            raise RuntimeError(
+                f"the previous value of {self.key!r} is unknown: previous=True was not passed, the row belongs to"
+                " the initial scan, or the feed did not record it; check previous_known first"
+            )
+        return self._previous()
 
 
 @dataclass(frozen=True)

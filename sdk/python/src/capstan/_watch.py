@@ -43,6 +43,7 @@ class Watch(Generic[K, V]):
         start: Start,
         after: str | None,
         on_scanned: Callable[[], object] | None,
+        previous: bool,
     ) -> None:
         if key is not None and prefix is not None:
             raise ValueError("a watch takes either key or prefix")
@@ -50,7 +51,7 @@ class Watch(Generic[K, V]):
             raise ValueError("after cannot be empty; pass a watch's bookmark, or None")
         self._scope = scope
         self._format = form
-        self._target = scope.path + "/watch?"
+        self._target = scope.path + ("/watch?previous=true&" if previous else "/watch?")
         for name, bound in (("key", key), ("prefix", prefix)):
             if bound is not None:
                 self._target += f"{name}_base64={b64(form.keys.encode(bound))}&"

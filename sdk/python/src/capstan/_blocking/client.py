@@ -138,8 +138,12 @@ class Session:
         start: Start = "now",
         stored_in: str | None = None,
         instance_timeout: Duration = 10,
+        previous: bool = False,
     ) -> Consumer[K, V]:
-        """Returns an instance of a named consumer. `start` applies only if the name is new."""
+        """Returns an instance of a named consumer. `start` applies only if the name is new.
+
+        With previous=True, changes have `previous`; the keyspace needs `feed_previous`.
+        """
         return Consumer(
             self._core.consumer(
                 name,
@@ -148,6 +152,7 @@ class Session:
                 start=start,
                 stored_in=stored_in,
                 instance_timeout=instance_timeout,
+                previous=previous,
             )
         )
 

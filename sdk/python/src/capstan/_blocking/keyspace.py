@@ -133,12 +133,16 @@ class Keyspace(_keyspace.View[K, V]):
         start: Start = "now",
         after: str | None = None,
         on_scanned: Callable[[], object] | None = None,
+        previous: bool = False,
     ) -> Watch[K, V]:
         """Returns the changes of a key, a prefix or all rows, from `start` or `after` a watch's bookmark.
 
         With start="scan", the existing rows come first, as puts, and then `on_scanned` is called.
+        With previous=True, changes have `previous`; the keyspace needs `feed_previous` or history.
         """
-        return Watch(self._core.watch(key=key, prefix=prefix, start=start, after=after, on_scanned=on_scanned))
+        return Watch(
+            self._core.watch(key=key, prefix=prefix, start=start, after=after, on_scanned=on_scanned, previous=previous)
+        )
 
     def lock(self, name: str, *, ttl: Duration = 10) -> Lock:
         """Returns a lock, which becomes free `ttl` after its holder's last renewal."""

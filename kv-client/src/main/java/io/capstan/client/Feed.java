@@ -237,11 +237,9 @@ public final class Feed {
 
   /** Returns a watch that shares requests with the client's others. Requires a bound feed. */
   <T> FeedWatch<T> sharedWatch(
-      KeyRange keys, FeedBookmark from, boolean quiet, FeedWatch.Pages<T> toPage) {
+      ReadChanges selection, FeedBookmark from, boolean quiet, FeedWatch.Pages<T> toPage) {
     ReadChanges template =
-        ReadChanges.newBuilder()
-            .setKeys(keys)
-            .setWaitMillis(Watch.WAIT_MILLIS)
+        selection.toBuilder().setWaitMillis(Watch.WAIT_MILLIS)
             .setFeed(FeedRead.newBuilder().setFrom(from))
             .build();
     ChangeReader shared = PollSender.reader(keyspace, incarnation, quiet);

@@ -1,5 +1,7 @@
 package io.capstan.client;
 
+import io.capstan.v1.ReadChanges;
+import io.capstan.watch.PreviousValues;
 import io.capstan.client.routing.ClusterView;
 import io.capstan.client.util.Stages;
 import io.capstan.client.watch.HistoryWatch;
@@ -40,6 +42,7 @@ import java.util.stream.IntStream;
 public final class Watches {
   private final AsyncKeyspace keyspace;
   private final boolean quiet;
+  private final boolean previous;
 
   /**
    * A page of changes. An empty page only reports progress.
@@ -69,10 +72,11 @@ public final class Watches {
   }
 
   Watches(AsyncKeyspace keyspace) {
-    this(keyspace, /* quiet= */ false);
+    this(keyspace, /* quiet= */ false, /* previous= */ false);
   }
 
-  private Watches(AsyncKeyspace keyspace, boolean quiet) {
+  private Watches(AsyncKeyspace keyspace, boolean quiet, boolean previous) {
+this.previous = previous;
     this.keyspace = keyspace;
     this.quiet = quiet;
   }
@@ -82,7 +86,16 @@ public final class Watches {
    * them, their empty pages become less frequent than one per second. Changes are not delayed.
    */
   public Watches quiet() {
-    return new Watches(keyspace, /* quiet= */ true);
+    return new Watches(keyspace, /* quiet= */ true, previous);
+  }
+
+  /**
+   * Returns a factory of watches whose changes have their previous rows, as far as {@link
+   * Change#getBeforeKnown} says so. Such a watch fails with OPERATION_UNSUPPORTED unless the
+   * keyspace has history, or a change feed with previous values.
+   */
+  public Watches withPrevious() {
+    return new Watches(keyspace, quiet, /* previous= */ true);
   }
 
   /** Returns the position after all changes made so far to {@code keys}. */
@@ -229,7 +242,7 @@ public final class Watches {
 
   private CompletionStage<Watch.Arrival<Page>> firstPage(KeyRange keys, WatchPosition from) {
     return keyspace
-        .viewWhere(described -> described.getIncarnation() == from.getKeyspaceIncarnation())
+        .viewWhere(described -> described.getIncarnation() == from.getKeyspaceIncarnation() && (!previous || PreviousValues.areRecorded(described)))
         .thenApply(view -> next -> new Page(-1, List.of(), startSources(view, keys, from, next)));
   }
 
@@ -237,13 +250,17 @@ public final class Watches {
   private WatchPosition startSources(
       ClusterView view, KeyRange keys, WatchPosition from, Consumer<Watch.Source<Page>> next) {
     WatchPositions.requireOrigin(from, origin(view).build());
+    if (previous) {
+      PreviousValues.require(described(view));
+    }
+    ReadChanges selection = ReadChanges.newBuilder().setKeys(keys).setWantBefore(previous).build();
     if (view.isEventual(keyspace.name())) {
       new MergeWatch<>(keyspace.watched(), keys, from, Page::new).sources(view).forEach(next);
       return from;
     }
     if (described(view).hasHistory()) {
       var shards = shards(view, keys).stream().map(shard -> shard.watched(quiet)).toList();
-      new HistoryWatch<>(keys, from, Page::new).sources(shards).forEach(next);
+      new HistoryWatch<>(selection, from, Page::new).sources(shards).forEach(next);
       return from;
     }
     WatchPosition start =
@@ -251,8 +268,7 @@ public final class Watches {
     keyspace
         .feed()
         .boundIn(view)
-        .sharedWatch(
-            keys,
+        .sharedWatch(selection,
             start.getFeed(),
             quiet,
             (before, result, after, sentNanos) ->

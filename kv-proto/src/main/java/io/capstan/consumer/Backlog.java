@@ -1,5 +1,6 @@
 package io.capstan.consumer;
 
+import io.capstan.watch.PreviousValues;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.google.protobuf.ByteString;
@@ -86,14 +87,13 @@ public final class Backlog {
     return "backlog/" + id.keyspace() + "/" + id.name() + "/";
   }
 
-  /** Returns the next page for the first adjacent slices of a bookmark that are in the backlog. */
-  public ChangesResult read(FeedBookmark bookmark) {
+  /** Returns the next page for the first adjacent slices of a bookmark that are in the backlog, with or without its previous values. */ public ChangesResult read(FeedBookmark bookmark, boolean previous) {
     FeedBookmark from = firstAdjacent(bookmark);
     long page = page(from);
     ChangesResult.Builder result = ChangesResult.newBuilder();
     changes(page).stream()
         .filter(change -> FeedBookmarks.wants(from, change))
-        .forEach(result::addChanges);
+        .map(change -> previous ? change : PreviousValues.without(change)).forEach(result::addChanges);
     result
         .getFeedBuilder()
         .setNext(

@@ -1,5 +1,6 @@
 package io.capstan.consumer;
 
+import io.capstan.watch.PreviousValues;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
 import io.capstan.ring.SliceRanges;
@@ -21,7 +22,7 @@ public record FailedChange(ConsumerFailure stored) {
   public static FailedChange of(ConsumerRecord record, Change change, String error) {
     return new FailedChange(
         ConsumerFailure.newBuilder()
-            .setChange(change.toBuilder().clearAfter())
+            .setChange(PreviousValues.without(change).toBuilder().clearAfter())
             .setClusterIncarnation(record.getClusterIncarnation())
             .setKeyspaceIncarnation(record.getKeyspaceIncarnation())
             .setFeedId(record.getUnassigned().getId())

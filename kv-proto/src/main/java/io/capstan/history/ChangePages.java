@@ -1,5 +1,6 @@
 package io.capstan.history;
 
+import io.capstan.watch.PreviousValues;
 import io.capstan.limits.Limits;
 import io.capstan.ring.KeyRanges;
 import io.capstan.v1.Change;
@@ -81,11 +82,12 @@ final class ChangePages {
         if (!wants(request, change)) {
           continue;
         }
-        if ((selected.size() >= limit || bytes >= Limits.SCAN_BYTES_MAX)
+        Change reduced = PreviousValues.select(request, change);
+        if ((selected.size() >= limit || bytes >= Limits.SCAN_BYTES_MAX || PreviousValues.overflows(bytes, reduced))
             && position(change) > position(selected.get(selected.size() - 1))) {
           return page(request, selected, position(change), status);
         }
-        Change reduced = reduce(request, change);
+        
         selected.add(reduced);
         bytes += reduced.getSerializedSize();
       }
@@ -128,14 +130,5 @@ final class ChangePages {
             ? FeedBookmarks.wants(request.getFeed().getFrom(), change)
             : change.getRevision() >= request.getFrom().getRevision();
     return unread && KeyRanges.contains(request.getKeys(), change.getKey());
-  }
-
-  private static Change reduce(ReadChanges request, Change change) {
-    if (request.getFeed().getKeysOnly() && !change.getAfter().getValue().isEmpty()) {
-      return change.toBuilder().setAfter(RowRevision.getDefaultInstance()).build();
-    }
-    return change.hasBefore() && !request.getWantBefore()
-        ? change.toBuilder().clearBefore().build()
-        : change;
   }
 }

@@ -65,6 +65,9 @@ public final class Limits {
   /** The maximum size of one shard's keys and values in the ranges of a transaction that writes. */
   public static final int TRANSACTION_RANGE_BYTES_MAX = 16 << 20;
 
+  /** The maximum size of the previous values that a batch or transaction records in one shard. */
+  public static final int PREVIOUS_BYTES_MAX = 16 << 20;
+
   /** The maximum value size in bytes in a large history write, which the etcd API uses. */
   public static final int LARGE_VALUE_BYTES_MAX = 3 << 19;
 

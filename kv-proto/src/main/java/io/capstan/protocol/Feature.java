@@ -184,7 +184,10 @@ public enum Feature {
       11,
       "a secondary index",
       "Secondary indexes cannot be created, and a restore leaves out those of its backup."),
-  PREVIOUS_VALUES(11, "a change feed with previous values");
+  PREVIOUS_VALUES(
+      11,
+      "a change feed with previous values",
+      "The keyspace option `--feed-previous` is refused.");
 
   /** The latest metadata format, in which new clusters start. */
   public static final byte LATEST_FORMAT = 11;

@@ -36,11 +36,14 @@ public final class FeedOptions {
           .setFeedRetentionMillis(request.getFeedRetentionMillis())
           .setFeedMaxBytes(request.getFeedMaxBytes());
     }
+    if (request.getFeedPrevious()) {
+      change.setFeedPrevious(true);
+    }
     return change.build();
   }
 
   public static boolean areIn(AlterKeyspaceRequest change) {
-    return change.hasFeedRetentionMillis() || change.hasFeedMaxBytes();
+    return change.hasFeedRetentionMillis() || change.hasFeedMaxBytes() || change.hasFeedPrevious();
   }
 
   /** Returns true if the keyspace has the feed settings that the request names. */
@@ -49,7 +52,13 @@ public final class FeedOptions {
     return (!change.hasFeedRetentionMillis()
             || change.getFeedRetentionMillis() == feed.getRetentionMillis())
         && (!change.hasFeedMaxBytes()
-            || maxBytes(change.getFeedMaxBytes()) == maxBytes(feed.getMaxBytes()));
+            || maxBytes(change.getFeedMaxBytes()) == maxBytes(feed.getMaxBytes()))
+ && (!change.hasFeedPrevious() || change.getFeedPrevious() == feed.getPrevious());
+  }
+
+  /** Returns true if the options require previous values that the keyspace does not record. */
+  public static boolean lacksPrevious(AlterKeyspaceRequest required, Keyspace keyspace) {
+    return required.getFeedPrevious() && !keyspace.getFeed().getPrevious();
   }
 
   /** Returns the requested size limit, or the default for 0. */

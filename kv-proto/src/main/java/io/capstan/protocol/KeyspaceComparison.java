@@ -15,7 +15,7 @@ import java.util.stream.Stream;
  * <p>Permanent properties must be equal, because they determine which operations work. An option
  * that operators can alter is compared only if the definition sets it, so that tuning a keyspace
  * does not prevent its applications from starting. A change feed may be longer and larger than
- * required.
+ * required, and have previous values that are not.
  */
 public final class KeyspaceComparison {
   /** An option whose existing value is not the requested one. The values are formatted. */
@@ -89,7 +89,8 @@ public final class KeyspaceComparison {
       case FEED_BYTES ->
           asked.getFeedMaxBytes() >= 0
               && existing.getFeed().getMaxBytes() > FeedOptions.maxBytes(asked.getFeedMaxBytes());
-      default -> false;
+      case FEED_PREVIOUS -> existing.getFeed().getPrevious();
+default -> false;
     };
   }
 
@@ -107,6 +108,9 @@ public final class KeyspaceComparison {
     if (asked.getFeedMaxBytes() > existing.getFeed().getMaxBytes()
         && (FeedOptions.isOn(existing) || change.hasFeedRetentionMillis())) {
       change.setFeedMaxBytes(asked.getFeedMaxBytes());
+    }
+    if (FeedOptions.lacksPrevious(asked, existing)) {
+      change.setFeedPrevious(true);
     }
     return change.build().equals(AlterKeyspaceRequest.getDefaultInstance())
         ? Optional.empty()
@@ -128,7 +132,7 @@ public final class KeyspaceComparison {
         : Optional.empty();
   }
 
-  /** Returns the requested options of a creation's second step that the keyspace lacks. */
+  /** Returns the requested options of a creation's second step that the keyspace lacks, and previous values if its feed lacks those. */
   public static AlterKeyspaceRequest.Builder missingAfterCreation(
       KeyspaceDefinition requested, Keyspace existing) {
     var change = AlterKeyspaceRequest.newBuilder();
@@ -137,6 +141,9 @@ public final class KeyspaceComparison {
       if (value != 0 && OptionValues.stored(option, existing) == 0) {
         OptionValues.set(option, change, value);
       }
+    }
+    if (FeedOptions.isOn(existing) && FeedOptions.lacksPrevious(requested.options(), existing)) {
+      change.setFeedPrevious(true);
     }
     return change;
   }

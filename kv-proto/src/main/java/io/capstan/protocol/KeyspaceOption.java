@@ -166,7 +166,14 @@ public enum KeyspaceOption {
           .labels("%s/s per node", "up to %s requests per second per node")
           .help(
               "Requests per second that each node admits, reads included. The limit is per"
-                  + " node, so the cluster can serve more. 0 (default) is no limit."));
+                  + " node, so the cluster can serve more. 0 (default) is no limit.")),
+  FEED_PREVIOUS(
+      ofFeed("feed_previous", OptionType.SWITCH)
+          .needs(Feature.PREVIOUS_VALUES, "previous values")
+          .label("previous values")
+          .help(
+              "Records in the change feed the value that each change replaced. Every write then"
+                  + " reads its row, and the feed also stores the old value. Needs --feed."));
 
   /** The message in which a keyspace stores an option. */
   public enum Place {

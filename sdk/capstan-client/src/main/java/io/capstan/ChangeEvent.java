@@ -93,6 +93,39 @@ public final class ChangeEvent<K, V> {
     return Optional.ofNullable(decoded);
   }
 
+  /**
+   * Returns true if {@link #previous} can answer. That needs {@link Watch#withPrevious} or {@link
+   * NamedConsumer#withPrevious}. It is false for a row of the initial scan, for a change from
+   * before the feed recorded previous values, and for one that a restore took from an archive.
+   */
+  public boolean isPreviousKnown() {
+    return encoded.getBeforeKnown() || encoded.hasBefore();
+  }
+
+  /**
+   * Returns the value that this change replaced or removed, or empty if there was no row. A write
+   * to an expired row follows the event of its expiry, which has the old value. Each call decodes
+   * the value again.
+   *
+   * @throws IllegalStateException unless the value {@linkplain #isPreviousKnown is known}
+   * @throws CodecException if the value cannot be decoded
+   */
+  public Optional<V> previous() {
+    if (!isPreviousKnown()) {
+      throw new IllegalStateException(
+          "the previous value of %s is unknown: %s; check isPreviousKnown() first"
+              .formatted(
+                  printedKey(),
+                  cause() == Cause.EXISTING
+                      ? "the event is a row of the initial scan"
+                      : "withPrevious() was not called, or the feed did not record it"));
+    }
+    return encoded.hasBefore()
+        ? Optional.of(
+            keyspace.decodedValue(keyForMessage(), encoded.getBefore().getValue().toByteArray()))
+        : Optional.empty();
+  }
+
   private Object keyForMessage() {
     try {
       return key();

@@ -131,10 +131,22 @@ public final class KeyspaceSpec {
     return with(options().setFeedMaxBytes(bytes));
   }
 
+  /**
+   * Specifies whether the {@link #feed} records the value that each change replaced, for {@link
+   * ChangeEvent#previous}. Every write then reads its row, and the feed also stores the old value.
+   * {@link Keyspaces#ensure} turns this on in an existing keyspace, but only {@link
+   * Keyspaces#alter} turns it off.
+   */
+  public KeyspaceSpec feedPrevious(boolean recorded) {
+    requireStrong("feedPrevious");
+    requireFeedSupport();
+    return with(options().setFeedPrevious(recorded));
+  }
+
   /** Specifies no change feed. {@link Keyspaces#alter} then discards one, with its changes. */
   public KeyspaceSpec withoutFeed() {
     requireFeedSupport();
-    return with(options().setFeedRetentionMillis(0).clearFeedMaxBytes());
+    return with(options().setFeedRetentionMillis(0).clearFeedMaxBytes().clearFeedPrevious());
   }
 
   private void requireFeedSupport() {

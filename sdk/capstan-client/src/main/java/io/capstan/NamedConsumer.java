@@ -73,6 +73,14 @@ public final class NamedConsumer<K, V> {
   }
 
   /**
+   * Returns a consumer whose events have their {@linkplain ChangeEvent#previous previous values}.
+   * It fails to start unless the source has {@link KeyspaceSpec#feedPrevious}.
+   */
+  public NamedConsumer<K, V> withPrevious() {
+    return with(settings.withPrevious());
+  }
+
+  /**
    * Returns a consumer that is stored in a dedicated STRONG keyspace other than {@code
    * capstan-consumers}. It needs the write role there, and the admin role if it has to create it.
    */
@@ -111,7 +119,7 @@ public final class NamedConsumer<K, V> {
    * each.
    *
    * <p>The row {@code SOURCE/CONSUMER/change/ID} describes the change and the error in JSON, and
-   * {@code SOURCE/CONSUMER/value/ID} has its value, if any. Both stay until they are deleted.
+   * {@code SOURCE/CONSUMER/value/ID} has its value, if any. With {@link #withPrevious}, {@code SOURCE/CONSUMER/previous/ID} has the value that it replaced. All stay until they are deleted.
    *
    * @param keyspace a STRONG keyspace without history. The consumer needs the write role there, and
    *     the admin role if it has to create it
@@ -201,7 +209,10 @@ public final class NamedConsumer<K, V> {
   private ConsumerHandle start(ConsumerDelivery delivery) {
     return call(
         () -> {
-          ensureStore();
+          if (settings.previous()) {
+ConsumerFeed.requirePrevious(settings.client(), settings.id());
+}
+ensureStore();
           settings.deadLetters().ifPresent(letters -> ensureDeadLetters(letters.keyspace()));
           settings.store().create(settings.id(), settings.keys(), settings.start());
           ConsumerState state =

@@ -45,15 +45,24 @@ public final class Watch<K, V> implements Flow.Publisher<Changes<K, V>> {
   private final Supplier<CompletionStage<WatchPosition>> start;
 
   private Watch(
-      AsyncKeyspace<K, V> keyspace, KeyRange keys, Supplier<CompletionStage<WatchPosition>> start) {
+      AsyncKeyspace<K, V> keyspace, Watches watches, KeyRange keys, Supplier<CompletionStage<WatchPosition>> start) {
     this.keyspace = keyspace;
-    this.watches = keyspace.caller().keyspace().watches();
+    this.watches = watches;
     this.keys = keys;
     this.start = start;
   }
 
   static <K, V> Watch<K, V> fromNow(AsyncKeyspace<K, V> keyspace, KeyRange keys) {
-    return new Watch<>(keyspace, keys, () -> keyspace.caller().keyspace().watches().now(keys));
+    Watches watches = keyspace.caller().keyspace().watches();
+    return new Watch<>(keyspace, watches, keys, () -> watches.now(keys));
+  }
+
+  /**
+   * Returns a watch whose events have their {@linkplain ChangeEvent#previous previous values}. It
+   * fails to start unless the keyspace has {@link KeyspaceSpec#feedPrevious} or history.
+   */
+  public Watch<K, V> withPrevious() {
+    return new Watch<>(keyspace, watches.withPrevious(), keys, start);
   }
 
   /**
@@ -77,7 +86,7 @@ public final class Watch<K, V> implements Flow.Publisher<Changes<K, V>> {
    */
   public Watch<K, V> from(Bookmark bookmark) {
     return new Watch<>(
-        keyspace, keys, () -> CompletableFuture.completedFuture(bookmark.position()));
+        keyspace, watches, keys, () -> CompletableFuture.completedFuture(bookmark.position()));
   }
 
   /**
@@ -90,7 +99,7 @@ public final class Watch<K, V> implements Flow.Publisher<Changes<K, V>> {
    * @see Bookmark#isScanning
    */
   public Watch<K, V> fromScan() {
-    return new Watch<>(keyspace, keys, () -> watches.scan(keys));
+    return new Watch<>(keyspace, watches, keys, () -> watches.scan(keys));
   }
 
   /**
@@ -98,7 +107,7 @@ public final class Watch<K, V> implements Flow.Publisher<Changes<K, V>> {
    * its time or size limit is about to remove. Requires a change feed or history.
    */
   public Watch<K, V> fromOldest() {
-    return new Watch<>(keyspace, keys, () -> watches.oldest(keys));
+    return new Watch<>(keyspace, watches, keys, () -> watches.oldest(keys));
   }
 
   /**
@@ -106,7 +115,7 @@ public final class Watch<K, V> implements Flow.Publisher<Changes<K, V>> {
    * keys span several shards, the revision must be 1.
    */
   public Watch<K, V> fromRevision(long revision) {
-    return new Watch<>(keyspace, keys, () -> watches.before(keys, revision));
+    return new Watch<>(keyspace, watches, keys, () -> watches.before(keys, revision));
   }
 
   /**

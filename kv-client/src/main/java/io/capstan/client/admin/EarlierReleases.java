@@ -24,6 +24,7 @@ final class EarlierReleases {
   }
 
   static Keyspace requireFeed(AlterKeyspaceRequest request, Keyspace keyspace) {
+    requirePrevious(request, keyspace);
     if (ignoredFeed(request, keyspace)) {
       throw CapstanException.of(
           Failure.VERSION_UNSUPPORTED,
@@ -45,6 +46,7 @@ final class EarlierReleases {
 
   /** Throws if the feed, the pin or the conflict journal of a change was ignored. */
   static Keyspace requireApplied(AlterKeyspaceRequest request, Keyspace changed) {
+    requirePrevious(request, changed);
     if (ignoredFeed(request, changed)
         || (request.getPin() && !changed.getPinned() && !changed.hasHistory())
         || !KeyspaceComparison.ignored(request, changed).isEmpty()) {
@@ -56,6 +58,15 @@ final class EarlierReleases {
                   request.getName()));
     }
     return changed;
+  }
+
+  private static void requirePrevious(AlterKeyspaceRequest request, Keyspace result) {
+    if (FeedOptions.lacksPrevious(request, result)) {
+      throw CapstanException.of(
+          Failure.VERSION_UNSUPPORTED,
+          "keyspace '%s' exists, but a node of an earlier release ignored its previous values; upgrade all nodes, run kv admin upgrade --finish, then kv keyspace alter %s --feed-previous"
+              .formatted(result.getName(), result.getName()));
+    }
   }
 
   private static boolean ignoredFeed(AlterKeyspaceRequest request, Keyspace result) {

@@ -1,5 +1,6 @@
 package io.capstan.client.consumer;
 
+import io.capstan.watch.PreviousValues;
 import io.capstan.client.AsyncKeyspace;
 import io.capstan.client.CapstanClient;
 import io.capstan.client.Feed;
@@ -36,10 +37,17 @@ public final class ConsumerFeed {
   private final Feed feed;
   private final Backlog backlog;
   private final InstantSource clock;
+  private final boolean previous;
 
   /** Binds to the record's keyspace. Throws REVISION_COMPACTED if that was in another cluster. */
   public ConsumerFeed(
       CapstanClient client, ConsumerStore store, ConsumerId id, ConsumerRecord record) {
+    this(client, store, id, record, /* previous= */ false);
+  }
+
+  /** Binds likewise, and optionally reads the previous values of changes. */
+  public ConsumerFeed(
+      CapstanClient client, ConsumerStore store, ConsumerId id, ConsumerRecord record, boolean previous) {
     if (await(client.cluster()).incarnation() != record.getClusterIncarnation()) {
       throw ConsumerGaps.replaced(id);
     }
@@ -47,6 +55,7 @@ public final class ConsumerFeed {
     this.client = client;
     this.id = id;
     this.record = record;
+this.previous = previous;
     this.feed = keyspace.feed().boundTo(record.getKeyspaceIncarnation());
     this.backlog = store.backlog(id, record);
     this.clock = await(keyspace.clusterClock());
@@ -73,6 +82,13 @@ public final class ConsumerFeed {
         start == StartPosition.SCAN ? FeedBookmarks.withScan(first) : first);
   }
 
+  /** Throws unless a consumer's source records previous values, or does not exist. */
+  public static void requirePrevious(CapstanClient client, ConsumerId id) {
+    if (await(client.cluster()).keyspace(id.keyspace()).filter(PreviousValues::areRecorded).isEmpty()) {
+      await(client.admin().latestCluster()).keyspace(id.keyspace()).ifPresent(PreviousValues::require);
+    }
+  }
+
   /** Returns the cluster's clock, with which to compare commit times. */
   public InstantSource clock() {
     return clock;
@@ -88,7 +104,7 @@ public final class ConsumerFeed {
 
   /** Returns the next page of a bookmark that {@linkplain Backlog#isIn is in the backlog}. */
   public Feed.Page backlogPage(FeedBookmark from) {
-    ChangesResult result = backlog.read(from);
+    ChangesResult result = backlog.read(from, previous);
     FeedBookmark next = result.getFeed().getNext();
     return new Feed.Page(
         FeedBookmarks.within(from, FeedBookmarks.span(next)),
@@ -100,7 +116,7 @@ public final class ConsumerFeed {
   /** Returns the pages after a bookmark that has left the backlog. Subscribers must not block. */
   public Flow.Publisher<Feed.Page> follow(FeedBookmark from) {
     return feed.follow(
-        request(FeedRead.newBuilder().setFrom(from)).setWaitMillis(WAIT_MILLIS).build(),
+        request(FeedRead.newBuilder().setFrom(from)).setWantBefore(previous).setWaitMillis(WAIT_MILLIS).build(),
         Runnable::run);
   }
 
@@ -157,7 +173,7 @@ public final class ConsumerFeed {
 
   private ChangesResult readKeys(FeedBookmark from, int limit) {
     if (Backlog.isIn(from)) {
-      return backlog.read(from);
+      return backlog.read(from, /* previous= */ false);
     }
     FeedRead.Builder read = FeedRead.newBuilder().setFrom(from).setKeysOnly(true).setLimit(limit);
     return explained(feed.read(request(read).build()));

@@ -16,11 +16,12 @@ import java.util.StringJoiner;
 
 /**
  * A failed change as it is stored in a dead-letter keyspace. The key is within the description, and
- * the value has its own row, because each can be as large as its limit allows:
+ * each value has its own row, because each can be as large as its limit allows:
  *
  * <pre>
  *   SOURCE/CONSUMER/change/ID   a JSON object with the key, cause, time, expiry and error
  *   SOURCE/CONSUMER/value/ID    the value as it was stored, unless the row was removed
+ *   SOURCE/CONSUMER/previous/ID the previous value, if the consumer reads it and there was one
  * </pre>
  */
 public record DeadLetter(String keyspace, ConsumerId consumer, FailedChange failed, Change change) {
@@ -46,6 +47,12 @@ public record DeadLetter(String keyspace, ConsumerId consumer, FailedChange fail
           key(consumer, "value", failed.id()).getBytes(UTF_8),
           change.getAfter().getValue().toByteArray());
     }
+    if (change.hasBefore()) {
+      tx.put(
+          keyspace,
+          key(consumer, "previous", failed.id()).getBytes(UTF_8),
+          change.getBefore().getValue().toByteArray());
+    }
   }
 
   /** Uses no JSON library, because capstan-client's jar has none. */
@@ -64,6 +71,9 @@ public record DeadLetter(String keyspace, ConsumerId consumer, FailedChange fail
     }
     if (event.getExpiresAtMillis() != 0) {
       json.add(field("expires_at", Instant.ofEpochMilli(event.getExpiresAtMillis()).toString()));
+    }
+    if (change.getBeforeKnown()) {
+      json.add("\"existed\":" + change.hasBefore());
     }
     return json.add(field("error", failed.error())).toString();
   }

@@ -21,13 +21,16 @@ import java.util.List;
  * Watch}.
  */
 public final class HistoryWatch<T> {
-  private final KeyRange keys;
+  private final ReadChanges selection;
+private final KeyRange keys;
   private final PageFactory<T> pages;
   private final WatchPosition.Builder reached;
 
-  public HistoryWatch(KeyRange keys, WatchPosition from, PageFactory<T> pages) {
+  /** Creates a watch of the keys and values that {@code selection} asks for. */
+public HistoryWatch(ReadChanges selection, WatchPosition from, PageFactory<T> pages) {
     this.pages = pages;
-    this.keys = keys;
+    this.selection = selection;
+this.keys = selection.getKeys();
     this.reached = from.toBuilder();
   }
 
@@ -51,7 +54,7 @@ public final class HistoryWatch<T> {
     Position from = reached.getShardsOrThrow(id);
     if (!reached.containsScans(id)) {
       return shard.source(
-          ReadChanges.newBuilder().setKeys(keys).setFrom(from).build(),
+          selection.toBuilder().setFrom(from).build(),
           page ->
               pages.page(id, page.getChangesList(), reached.putShards(id, page.getNext()).build()));
     }

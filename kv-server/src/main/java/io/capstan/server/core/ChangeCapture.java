@@ -1,5 +1,6 @@
 package io.capstan.server.core;
 
+import org.jspecify.annotations.Nullable;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
 import io.capstan.log.v1.AttemptId;
@@ -89,19 +90,18 @@ record ChangeCapture(ShardFeeds feeds, ShardTime time, MutableRows rows) {
     if (feeds.running(keyspace) == null) {
       return;
     }
-    if (row.isLiveAt(time.millis())) {
-      append(keyspace, change(key, at), event().setCause(Cause.CAUSE_DELETE));
+    Row old = feeds.previous().areRecorded(keyspace) ? feeds.previous().charge(row) : null;
+    if (row.isLiveAt(time.millis())) { append(keyspace, change(key, at), old, event().setCause(Cause.CAUSE_DELETE));
     } else {
-      expired(keyspace, key, row.expiryMillis(), feeds.clockMillis(time));
+      expired(keyspace, key, old, row.expiryMillis(), feeds.clockMillis(time));
     }
   }
 
-  /** Captures an expiry in a keyspace whose feed is running. */
-  void expired(int keyspace, ByteString key, long expiryMillis, long commitMillis) {
+  /** Captures an expiry in a running feed. {@code old} is null unless that records the value. */
+  void expired(int keyspace, ByteString key, @Nullable Row old, long expiryMillis, long commitMillis) {
     append(
         keyspace,
-        Change.newBuilder().setKey(key),
-        FeedEvent.newBuilder()
+        Change.newBuilder().setKey(key), old, FeedEvent.newBuilder()
             .setCause(Cause.CAUSE_EXPIRY)
             .setTimeMillis(commitMillis)
             .setExpiresAtMillis(toWall(expiryMillis)));
@@ -118,24 +118,30 @@ record ChangeCapture(ShardFeeds feeds, ShardTime time, MutableRows rows) {
     if (effect instanceof Effect.None) {
       return;
     }
-    long oldExpiry = rows.expiryMillis(keyspace, key);
+    boolean recordsOld = feeds.previous().areRecorded(keyspace);
+    Row old = recordsOld ? feeds.previous().charge(rows.get(keyspace, key)) : null;
+    long oldExpiry = old != null ? old.expiryMillis() : rows.expiryMillis(keyspace, key);
     boolean hasExpired = oldExpiry != 0 && oldExpiry <= expiredBy;
     if (hasExpired) {
-      expired(keyspace, key, oldExpiry, event.getTimeMillis());
+      expired(keyspace, key, old, oldExpiry, event.getTimeMillis());
     }
     if (effect instanceof Effect.Store store) {
       Row row = store.row();
       append(
           keyspace,
-          change(key, row.version()).setAfter(RowRevision.newBuilder().setValue(row.payload())),
+          change(key, row.version()).setAfter(RowRevision.newBuilder().setValue(row.payload())), hasExpired ? null : old,
           event.setExpiresAtMillis(toWall(row.expiryMillis())));
     } else if (!hasExpired && (!event.hasTransaction() || rows.get(keyspace, key) != null)) {
       // The lookup is for batches, which can create a row and delete it again.
-      append(keyspace, change(key, at), event.setCause(Cause.CAUSE_DELETE));
+      append(keyspace, change(key, at), old, event.setCause(Cause.CAUSE_DELETE));
     }
   }
 
-  private void append(int keyspace, Change.Builder change, FeedEvent.Builder event) {
+  private void append(int keyspace, Change.Builder change, @Nullable Row old, FeedEvent.Builder event) {
+    change.setBeforeKnown(feeds.previous().areRecorded(keyspace));
+    if (old != null) {
+      change.setBefore(RowRevision.newBuilder().setValue(old.payload()));
+    }
     feeds.writer(keyspace, time, rows).append(change, event);
   }
 

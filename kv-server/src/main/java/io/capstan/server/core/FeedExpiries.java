@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * The rule that makes exactly one shard report each expiry, in order with the row's other changes.
  * An expired row of a feed stays stored, and invisible, while its slice is in transit or a
- * transaction has locked it.
+ * transaction has locked it, or until an entry has room for its previous value.
  */
 record FeedExpiries(
     ChangeCapture capture, @Nullable OwnershipRecord ownership, TransactionTable transactions)
@@ -28,14 +28,16 @@ record FeedExpiries(
             && (ownership.getPhase() == Phase.PHASE_FROZEN
                 || ownership.getPhase() == Phase.PHASE_RECEIVING);
     return (migrates && !serves(keyspace, feed, key))
-        || transactions.blocks(Claim.reading(keyspace, List.of(key)));
+        || transactions.blocks(Claim.reading(keyspace, List.of(key)))
+ || !capture.feeds().previous().admitsExpiry(keyspace, key, capture.rows());
   }
 
   @Override
   public void removed(int keyspace, ByteString key, long expiryMillis) {
+    Row row = capture.feeds().previous().takeExpired(keyspace, key);
     FeedConfig feed = capture.feeds().running(keyspace);
     if (feed != null && serves(keyspace, feed, key)) {
-      capture.expired(keyspace, key, expiryMillis, capture.feeds().clockMillis(capture.time()));
+      capture.expired(keyspace, key, row, expiryMillis, capture.feeds().clockMillis(capture.time()));
     }
   }
 

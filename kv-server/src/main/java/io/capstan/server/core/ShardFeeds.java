@@ -37,6 +37,8 @@ public final class ShardFeeds {
 
   private long clockMillis;
 
+  private final PreviousRows previous = new PreviousRows(this::recordsPrevious);
+
   public void restore(int keyspace, FeedHead head) {
     heads.put(keyspace, head);
     running.compute(keyspace, (same, old) -> head.getRunning() ? head.getConfig() : null);
@@ -55,6 +57,15 @@ public final class ShardFeeds {
   /** Returns the configuration of a keyspace's feed, or null unless it is running. */
   @Nullable FeedConfig running(int keyspace) {
     return running.isEmpty() ? null : running.get(keyspace);
+  }
+
+  private boolean recordsPrevious(int keyspace) {
+    FeedConfig feed = running(keyspace);
+    return feed != null && feed.getSettings().getPrevious();
+  }
+
+  PreviousRows previous() {
+    return previous;
   }
 
   long dueMillis() {
@@ -93,6 +104,7 @@ public final class ShardFeeds {
   }
 
   void begin(ShardTime time, MutableRows rows) {
+    previous.beginEntry();
     if (!bypassed.isEmpty()) {
       bypassed.forEach(keyspace -> reconfigure(keyspace, time, rows, FeedWriter::stop));
       bypassed.clear();

@@ -293,6 +293,7 @@ public final class ShardState {
   /** Returns true, and records the outcomes, if every put of a pack must be written. */
   private boolean admitsAll(Command pack, LogVersion first, MutableRows rows) {
     return !droppedKeyspaces.contains(pack.getKeyspaceIncarnation())
+        && !feeds.previous().areRecorded(pack.getKeyspaceIncarnation())
         && !transactions.blocks(pack)
         && !rows.indexes().refusesWrites(pack.getKeyspaceIncarnation())
         && (pack.getSession() == 0 || sessions.rememberIfAllNew(pack, first, time.millis()));
@@ -472,6 +473,10 @@ public final class ShardState {
     }
     if (rows.indexes().refusesWrites(keyspace)) {
       return Outcomes.INDEXES_BUSY;
+    }
+    WriteOutcome refusal = feeds.previous().refusal(command, rows);
+    if (refusal != null) {
+      return refusal;
     }
     if (command.hasHistory()) {
       return histories.apply(command.getHistory(), keyspace, at, rangeRowsMax, rows);

@@ -203,14 +203,15 @@ public final class TransactionTable {
 
   private WriteOutcome prepare(Command command, At at) {
     TransactionCommand message = command.getTransaction();
-    Evaluation steps = evaluate(message, at);
+    var previous = at.feeds.previous().admit(message.getStepsList(), intents.values(), at.rows);
+    Evaluation steps = evaluate(message, previous, at);
     if (!steps.outcome().getApplied()) {
       return steps.outcome();
     }
     Intent.Builder intent =
         Intent.newBuilder()
             .setAttempt(message.getAttempt())
-            .setIndex(at.index)
+            .setIndex(at.index).setPreviousBytes(previous.bytes())
             .setTimeMillis(at.clockMillis());
     if (command.hasSummary()) {
       intent.setSummary(command.getSummary());
@@ -238,9 +239,9 @@ public final class TransactionTable {
       return decide.getPrepared();
     }
     if (message.hasAttempt() && message.getAttempt().getBegun() < abortedBelow) {
-      return Steps.CONFLICT;
-    }
-    Evaluation steps = evaluate(message, at);
+      return Steps.CONFLICT; }
+    var previous = at.feeds.previous().admit(message.getStepsList(), List.of(), at.rows);
+    Evaluation steps = evaluate(message, previous, at);
     if (!steps.outcome().getApplied()) {
       return steps.outcome();
     }
@@ -326,7 +327,7 @@ public final class TransactionTable {
     }
   }
 
-  private Evaluation evaluate(TransactionCommand message, At at) {
+  private Evaluation evaluate(TransactionCommand message, PreviousRows.Admission previous, At at) {
     List<TransactionStep> steps = message.getStepsList();
     boolean hasRanges = false;
     for (TransactionStep step : steps) {
@@ -339,6 +340,9 @@ public final class TransactionTable {
         return Evaluation.failed(step, Outcomes.INDEXES_BUSY);
       }
       hasRanges |= step.hasRange();
+    }
+    if (previous.refusal() != null) {
+      return new Evaluation(previous.refusal(), List.of());
     }
     var context = new Evaluation.Context(at.time, at.version, escrow, at.format3, at.format4);
     Evaluation keys =

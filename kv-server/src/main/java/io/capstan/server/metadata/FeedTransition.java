@@ -26,6 +26,9 @@ public final class FeedTransition {
   static Optional<String> validationError(KeyspaceOrBuilder keyspace, AlterKeyspaceRequest change) {
     long millis = retentionMillis(keyspace, change);
     long bytes = FeedOptions.maxBytes(change.getFeedMaxBytes());
+    if (change.getFeedPrevious() && (millis == 0 || !supportsFeed(keyspace))) {
+      return Optional.of(whyNoPrevious(keyspace));
+    }
     if (millis == 0 && change.getFeedMaxBytes() == 0) {
       return Optional.empty();
     }
@@ -52,18 +55,32 @@ public final class FeedTransition {
         : Optional.empty();
   }
 
+  private static String whyNoPrevious(KeyspaceOrBuilder keyspace) {
+    String reason =
+        keyspace.hasHistory()
+            ? "has history, whose watches have previous values without it"
+            : supportsFeed(keyspace)
+                ? "has no feed; also set a retention, such as --feed 24h"
+                : "is EVENTUAL, so its writes have no order and no previous value";
+    return "--feed-previous is an option of a change feed, and keyspace '%s' %s"
+        .formatted(keyspace.getName(), reason);
+  }
+
   /** Applies a valid request in the given epoch. */
   static void apply(Keyspace.Builder keyspace, AlterKeyspaceRequest change, long epoch) {
     FeedSettings before = keyspace.getFeed();
     long millis = retentionMillis(keyspace, change);
     long bytes = change.hasFeedMaxBytes() ? change.getFeedMaxBytes() : before.getMaxBytes();
+    boolean previous = change.hasFeedPrevious() ? change.getFeedPrevious() : before.getPrevious();
     if (change.getFeedAtLeast() && before.getRetentionMillis() != 0) {
+      previous |= before.getPrevious();
       millis = Math.max(millis, before.getRetentionMillis());
       bytes = Math.max(FeedOptions.maxBytes(bytes), before.getMaxBytes());
     }
     FeedSettings.Builder after =
         before.toBuilder()
             .setRetentionMillis(millis)
+.setPrevious(millis != 0 && previous)
             .setMaxBytes(millis == 0 ? 0 : FeedOptions.maxBytes(bytes));
     if (!after.build().equals(before)) {
       keyspace.setFeed(

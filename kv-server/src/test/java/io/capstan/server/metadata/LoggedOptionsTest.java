@@ -41,6 +41,8 @@ class LoggedOptionsTest {
           alter_keyspace {feed_max_bytes: 0 feed_at_least: true} | 11 | FEED_MINIMUMS
           alter_keyspace {max_bytes: 0} | 11 | KEYSPACE_LIMITS
           alter_keyspace {max_rate: 0} | 11 | KEYSPACE_LIMITS
+          create_keyspace {feed_retention_millis: 1000 feed_previous: true} | 11 | PREVIOUS_VALUES
+          alter_keyspace {feed_previous: false} | 11 | PREVIOUS_VALUES
           set_over_limit {} | 11 | KEYSPACE_LIMITS
           """)
   void anEntryHasTheFormatOfItsNewestOption(String text, byte format, @Nullable Feature feature)
@@ -67,6 +69,8 @@ class LoggedOptionsTest {
           8 | alter_keyspace {pin: true} | alter_keyspace {}
           9 | alter_keyspace {feed_retention_millis: 0 feed_max_bytes: 0} | alter_keyspace {}
           10 | alter_keyspace {feed_at_least: true} | alter_keyspace {}
+          10 | create_keyspace {feed_previous: true} | create_keyspace {}
+          10 | alter_keyspace {feed_previous: true} | alter_keyspace {}
           10 | alter_keyspace {max_bytes: 1 max_rate: 1} | alter_keyspace {}
           """)
   void anOlderEntryLosesTheOptionsThatItsReleaseIgnored(byte format, String logged, String applied)

@@ -1,5 +1,7 @@
 package io.capstan.backup.consumer;
 
+import io.capstan.v1.RowRevision;
+import java.util.function.Supplier;
 import com.google.protobuf.ByteString;
 import io.capstan.client.Feed;
 import io.capstan.client.Keyspace;
@@ -47,7 +49,7 @@ record MissedExpiries(
       Row row = rows.next();
       long millis = row.expiresAt().map(Instant::toEpochMilli).orElse(Long.MAX_VALUE);
       if (millis < startMillis - SKEW_MILLIS) {
-        sink.accept(expiry(row.key(), millis));
+        sink.accept(withPrevious(expiry(row.key(), millis), () -> row));
       } else if (millis <= resumeMillis + SKEW_MILLIS) {
         loaded.add(expiry(row.key(), millis));
       }
@@ -55,8 +57,21 @@ record MissedExpiries(
     Map<ByteString, Change> missed = absent(loaded);
     if (!missed.isEmpty()) {
       retries.accept(() -> removeReported(resume, missed));
-      missed.values().forEach(sink);
+      for (Change change : missed.values()) {
+        // The rows are read again, so that their values are not all in memory.
+        sink.accept(withPrevious(change, () -> source.rowsFrom(change.getKey().toByteArray()).next()));
+      }
     }
+  }
+
+  private Change withPrevious(Change expiry, Supplier<Row> row) {
+    if (!source.keyspace().getFeed().getPrevious()) {
+      return expiry;
+    }
+    return expiry.toBuilder()
+        .setBefore(RowRevision.newBuilder().setValue(ByteString.copyFrom(row.get().value())))
+        .setBeforeKnown(true)
+        .build();
   }
 
   private Change expiry(byte[] key, long millis) {

@@ -153,7 +153,7 @@ final class UnhandledChanges {
   private void readBacklog(Consumer<Change> sink) {
     FeedBookmark left = FeedBookmarks.scannedTo(state.bookmark(), null);
     while (Backlog.isIn(left)) {
-      ChangesResult page = backlog.read(left);
+      ChangesResult page = backlog.read(left, /* previous= */ true);
       page.getChangesList().forEach(sink);
       left = FeedBookmarks.update(left, page.getFeed().getNext());
     }

@@ -21,19 +21,29 @@ final class ChangeLines {
 
   private ChangeLines() {}
 
-  static String text(Change change) {
+  static String text(Change change, boolean withPrevious) {
     FeedEvent event = change.getEvent();
     StringJoiner line = new StringJoiner("\t", "", "\n");
     line.add(firstColumn(change))
         .add(cause(change))
         .add(Bytes.visible(change.getKey().toByteArray()));
-    if (change.hasAfter() || event.hasTransaction()) {
+    if (change.hasAfter() || event.hasTransaction() || withPrevious) {
       line.add(Bytes.visible(change.getAfter().getValue().toByteArray()));
     }
-    if (event.hasTransaction()) {
+    if (withPrevious) {
+line.add(previous(change));
+}
+if (event.hasTransaction()) {
       line.add(hex(event.getTransaction().getId()));
     }
     return line.toString();
+  }
+
+  private static String previous(Change change) {
+    if (change.hasBefore()) {
+      return "was " + Bytes.visible(change.getBefore().getValue().toByteArray());
+    }
+    return change.getBeforeKnown() ? "new" : "unknown";
   }
 
   private static String firstColumn(Change change) {
@@ -55,6 +65,10 @@ final class ChangeLines {
     if (change.hasAfter()) {
       json.bytes("value", change.getAfter().getValue());
     }
+    if (change.hasBefore()) {
+      json.bytes("previous", change.getBefore().getValue());
+    }
+    json.fieldIf(change.getBeforeKnown(), "existed", change.hasBefore());
     FeedEvent event = change.getEvent();
     json.field("cause", cause(change))
         .fieldIf(event.getTimeMillis() != 0, "time", time(event.getTimeMillis()))

@@ -38,10 +38,13 @@ import picocli.CommandLine.Parameters;
       "  kv watch -k config flags/ --prefix   those of keys that begin with flags/",
       "  kv watch -k config leader --from 1   the retained history of one key",
       "  kv watch -k orders --scan --json     the existing rows, and then their changes",
+      "  kv watch -k orders --previous        each change with the value that it replaced",
       "%nA STRONG keyspace needs --feed or --history. With a feed, each line is TIME, CAUSE, KEY, VALUE",
       "and TRANSACTION, with tabs between them. CAUSE is put, delete, expiry, touch or existing.",
       "With history, lines begin with the shard's revision instead. An EVENTUAL keyspace reports",
-      "changes as replicas merge them, and lines begin with the version."
+      "changes as replicas merge them, and lines begin with the version.",
+      "%nWith --previous, a column after VALUE has 'was OLD', 'new' if there was no row, or 'unknown'",
+      "for an existing row and for a change from before the feed recorded previous values."
     })
 public final class WatchCommand implements Callable<Integer> {
   private static final long STOP_CHECK_MILLIS = 200;
@@ -72,6 +75,12 @@ public final class WatchCommand implements Callable<Integer> {
       paramLabel = "BOOKMARK",
       description = "Resumes an earlier watch. With --json, each line has a bookmark.")
   private @Nullable String bookmark;
+
+  @Option(
+      names = "--previous",
+      description =
+          "Also prints the value that each change replaced. Needs --feed-previous or --history.")
+  private boolean previous;
 
   @Option(
       names = "--limit",
@@ -119,7 +128,7 @@ public final class WatchCommand implements Callable<Integer> {
   private int watch(Keyspace rows) {
     ByteString start = key == null ? ByteString.EMPTY : ByteString.copyFrom(form.bytes(key));
     KeyRange keys = key == null || prefix ? KeyRanges.prefix(start) : KeyRanges.one(start);
-    Watches watches = rows.async().watches();
+    Watches watches = previous ? rows.async().watches().withPrevious() : rows.async().watches();
     try (StopSignal signal = new StopSignal()) {
       Printer printer = new Printer(signal);
       watches.watch(keys, () -> start(watches, keys), tasks::add).subscribe(printer);
@@ -150,7 +159,7 @@ public final class WatchCommand implements Callable<Integer> {
       WatchPosition after = page.after(index + 1, reached);
       JsonWriter.print(terminal.out(), json -> ChangeLines.json(json, page.shard(), change, after));
     } else {
-      terminal.out().print(ChangeLines.text(change));
+      terminal.out().print(ChangeLines.text(change, previous));
     }
     printed++;
   }

@@ -1,5 +1,6 @@
 package io.capstan.server.coordinator.gateway;
 
+import io.capstan.watch.PreviousValues;
 import com.google.protobuf.ByteString;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
@@ -230,7 +231,10 @@ public final class Gateway {
               .build());
       ClusterState state = formedCluster();
       Keyspace keyspace = state.keyspace(request.getKeyspace(), 0);
-      WatchSource source = WatchSource.of(this, caller, keyspace, timeout);
+      if (request.getWantBefore()) {
+PreviousValues.require(keyspace);
+}
+WatchSource source = WatchSource.of(this, caller, keyspace, timeout);
       if (keyspace.getMode() != Mode.MODE_EVENTUAL || keyspace.getSiblings()) {
         return StrongWatch.open(source, state, keyspace, request);
       }

@@ -1,5 +1,6 @@
 package io.capstan.server.coordinator.strong;
 
+import io.capstan.watch.PreviousValues;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
 import io.capstan.error.CapstanException;
@@ -41,7 +42,7 @@ final class FeedPages {
   private final FeedHead head;
   private final int keyspace;
   private final KeyRange keys;
-  private final boolean keysOnly;
+  private final ReadChanges request;
   private final int limit;
   private final ChangesResult.Builder page = ChangesResult.newBuilder();
   private int bytes;
@@ -51,7 +52,7 @@ final class FeedPages {
     this.head = snapshot.feed().head();
     this.keyspace = keyspace;
     this.keys = request.getKeys();
-    this.keysOnly = request.getFeed().getKeysOnly();
+    this.request = request;
     int asked = request.getFeed().getLimit();
     this.limit = asked <= 0 ? Limits.SCAN_ROWS_MAX : Math.min(asked, Limits.SCAN_ROWS_MAX);
   }
@@ -118,10 +119,11 @@ final class FeedPages {
         }
         examinedBytes += change.getSerializedSize();
         if (FeedBookmarks.wants(from, change) && KeyRanges.contains(keys, change.getKey())) {
-          add(
-              keysOnly && change.hasAfter()
-                  ? change.toBuilder().setAfter(RowRevision.getDefaultInstance()).build()
-                  : change);
+          Change selected = PreviousValues.select(request, change);
+          if (PreviousValues.overflows(bytes, selected)) {
+            return change.getEvent().getPosition();
+          }
+          add(selected);
         }
       }
     }
@@ -149,7 +151,7 @@ final class FeedPages {
                 new RowReader.ScanRange(
                     keyspace, ByteString.EMPTY, start, keys.getEnd(), ScanOrder.FORWARD, isWanted),
                 new RowReader.ScanLimit(
-                    limit - page.getChangesCount(), Limits.SCAN_BYTES_MAX - bytes, keysOnly));
+                    limit - page.getChangesCount(), Limits.SCAN_BYTES_MAX - bytes, request.getFeed().getKeysOnly()));
     rows.rows().forEach(found -> add(existing(found.key(), found.row())));
     return rows.next();
   }

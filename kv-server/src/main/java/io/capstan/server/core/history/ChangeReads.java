@@ -70,7 +70,7 @@ public final class ChangeReads {
     Change.Builder builder =
         Change.newBuilder()
             .setRevision(HistoryKeys.positionOfChange(stored.key()).getRevision())
-            .setKey(change.getKey());
+            .setKey(change.getKey()).setBeforeKnown(wantBefore);
     if (change.hasAfter()) {
       builder.setAfter(view.row(change.getKey(), change.getAfter(), true));
     }

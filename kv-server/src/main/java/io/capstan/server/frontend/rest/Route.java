@@ -106,7 +106,7 @@ enum Route {
               "end",
               "after",
               "from",
-              "revision",
+              "revision", "previous",
               "tuples",
               "region",
               "timeout");

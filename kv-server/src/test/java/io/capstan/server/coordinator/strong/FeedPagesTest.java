@@ -1,5 +1,8 @@
 package io.capstan.server.coordinator.strong;
 
+import io.capstan.log.v1.WriteOutcome;
+import java.util.Arrays;
+import java.util.ArrayList;
 import static io.capstan.server.core.Commands.batchIn;
 import static io.capstan.server.core.Commands.by;
 import static io.capstan.server.core.Commands.delete;
@@ -60,6 +63,9 @@ import org.junit.jupiter.api.Test;
 
 /** The changes that a replica records and trims, as a reader receives them. */
 class FeedPagesTest {
+  private static final String LARGE = "x".repeat(Limits.VALUE_BYTES_MAX);
+  private static final ReadChanges WITH_PREVIOUS = ReadChanges.newBuilder().setWantBefore(true).build();
+
   private final RowStore store = new MemoryRowStore();
   private Replica replica = new Replica(store);
   private long nowMillis = 1000;
@@ -328,6 +334,162 @@ class FeedPagesTest {
     assertEquals(21, read(0).getFeed().getRetainedBytes() >> 20);
   }
 
+  @Test
+  void everyCauseHasItsPreviousValueOnceTheyAreRecorded() {
+    write(put("a", "0"));
+    apply(recordingPrevious(2));
+    write(put("a", "1"), increment("a", 1), touch("a", 5), put("b", ""), delete("b"), put("c", "4"));
+    apply(deleteRangeIn(KEYSPACE, DeleteRange.newBuilder().setStart(text("c"))));
+    nowMillis += 5;
+    apply(batchIn(KEYSPACE, put("d", "5"), delete("d"), put("e", "6"), put("e", "7")));
+    apply(pack("e", "e", "f"), configure(1, 3, 60_000, 1 << 30), in(KEYSPACE, delete("f")));
+
+    assertEquals(
+        List.of(
+            "PUT a unknown", "PUT a was 0", "PUT a was 1", "TOUCH a was 2", "PUT b new",
+            "DELETE b was ", "PUT c new", "DELETE c was 4", "EXPIRY a was 2", "PUT e new",
+            "PUT e was 7", "PUT e was packed", "PUT f new", "DELETE f unknown"),
+        previousValues());
+  }
+
+  @Test
+  void onlyAReaderThatAsksForPreviousValuesGetsThem() {
+    apply(recordingPrevious(2), in(KEYSPACE, put("a", "1")), in(KEYSPACE, put("a", "2")));
+    FeedBookmark start = bookmark;
+    assertEquals(List.of("PUT a unknown", "PUT a unknown"), previousIn(read(0)));
+    bookmark = start;
+    assertEquals(List.of("PUT a new", "PUT a was 1"), previousValues());
+    bookmark = FeedBookmarks.withScan(bookmark);
+    assertEquals(List.of("EXISTING a unknown"), previousValues());
+  }
+
+  @Test
+  void largeRowsExpireOverSeveralEntriesAndAnOverwrittenOneExpiresFirst() {
+    writeLargeRows(20, 10);
+    nowMillis += 10;
+    write(put("k19", "!"));
+    List<String> first = previousValues();
+    assertEquals(List.of("EXPIRY k19 was large", "PUT k19 new"), first.subList(16, first.size()));
+
+    assertTrue(replica.applier.expiryDue(nowMillis));
+    apply();
+    assertEquals(
+        List.of("EXPIRY k16 was large", "EXPIRY k17 was large", "EXPIRY k18 was large"), previousValues());
+  }
+
+  @Test
+  void anEntryRefusesSmallPutsOverLargeRowsBeyondItsBudget() {
+    writeLargeRows(20, 0);
+    var entry = entry(nowMillis, pack(largeKeys(0, 20).toArray(String[]::new)));
+    assertEquals(
+        4,
+        replica.apply(entry).get(0).getPartsList().stream()
+            .filter(outcome -> outcome.getError() == Failure.OVERLOADED.proto())
+            .count());
+    assertEquals(16, previousValues().size());
+    write(put("k19", "!"));
+    assertEquals(List.of("PUT k19 was large"), previousValues());
+  }
+
+  @Test
+  void aBatchOrTransactionWithTooManyPreviousBytesIsRefusedWhole() {
+    writeLargeRows(17, 0);
+    Write[] puts = largeKeys(0, 17).map(key -> put(key, "!")).toArray(Write[]::new);
+    assertEquals(Failure.LIMIT_EXCEEDED.proto(), outcome(batchIn(KEYSPACE, puts)).getError());
+    assertEquals(Failure.LIMIT_EXCEEDED.proto(), outcome(prepare(1, 0, 17)).getError());
+    assertEquals(List.of(), previousValues());
+
+    assertTrue(outcome(batchIn(KEYSPACE, Arrays.copyOf(puts, 16))).getApplied());
+    assertEquals(16, previousValues().size());
+  }
+
+  @Test
+  void intentsTogetherHoldNoMorePreviousBytesThanOneEntryMayCommit() {
+    writeLargeRows(33, 0);
+    long intent = outcome(prepare(1, 0, 16)).getNumber();
+    assertTrue(outcome(prepare(2, 16, 32)).getApplied());
+    assertEquals(Failure.OVERLOADED.proto(), outcome(prepare(3, 32, 33)).getError());
+
+    var resolve = TransactionCommand.newBuilder().setAttempt(AttemptId.newBuilder().setNonce(1));
+    apply(Command.newBuilder().setTransaction(resolve.setResolve(intent).setVersion(version(99, 0))).build());
+    assertEquals(largeKeys(0, 16).map(key -> "PUT " + key + " was large").toList(), previousValues());
+    assertTrue(outcome(prepare(3, 32, 33)).getApplied());
+  }
+
+  @Test
+  void aChangeWithTwoLargeValuesHasItsOwnPage() {
+    writeLargeRows(1, 0);
+    write(put("a", "x".repeat(900_000)), put("k00", LARGE));
+    assertEquals(List.of("PUT a new"), previousIn(read(WITH_PREVIOUS)));
+    assertEquals(List.of("PUT k00 was large"), previousIn(read(WITH_PREVIOUS)));
+  }
+
+  /** Writes rows of the largest size, then turns previous values on, and skips to the feed's end. */
+  private void writeLargeRows(int rows, long ttlMillis) {
+    write(largeKeys(0, rows).map(key -> withTtl(put(key, LARGE), ttlMillis)).toArray(Write[]::new));
+    apply(recordingPrevious(2));
+    assertEquals(rows, previousValues().size());
+  }
+
+  private static Stream<String> largeKeys(int from, int to) {
+    return IntStream.range(from, to).mapToObj("k%02d"::formatted);
+  }
+
+  private static Command prepare(long nonce, int from, int to) {
+    var message = TransactionCommand.newBuilder().setAttempt(AttemptId.newBuilder().setNonce(nonce));
+    largeKeys(from, to)
+        .forEach(key -> message.addStepsBuilder().setKeyspaceIncarnation(KEYSPACE).setWrite(put(key, "!")));
+    return Command.newBuilder().setTransaction(message.setPrepare(true)).build();
+  }
+
+  private static Command pack(String... keys) {
+    Command.Builder pack = Command.newBuilder().setKeyspaceIncarnation(KEYSPACE);
+    for (String key : keys) {
+      pack.getPutsBuilder().addKeys(text(key)).addValues(text("packed")).addSequences(0);
+    }
+    return pack.build();
+  }
+
+  private static Command recordingPrevious(long version) {
+    Command.Builder command = configure(1, version, 60_000, 1 << 30).toBuilder();
+    command.getConfigureFeedBuilder().getSettingsBuilder().setPrevious(true);
+    return command.build();
+  }
+
+  private List<String> previousValues() {
+    List<String> all = new ArrayList<>();
+    ChangesResult page;
+    do {
+      page = read(WITH_PREVIOUS);
+      all.addAll(previousIn(page));
+    } while (!page.getFeed().getCaughtUp());
+    return all;
+  }
+
+  private static List<String> previousIn(ChangesResult page) {
+    return page.getChangesList().stream()
+        .map(change -> String.join(" ", cause(change), change.getKey().toStringUtf8(), previous(change)))
+        .toList();
+  }
+
+  private static String cause(Change change) {
+    return change.getEvent().getCause().name().substring("CAUSE_".length());
+  }
+
+  private static String previous(Change change) {
+    assertTrue(change.getBeforeKnown() || !change.hasBefore());
+    String value = change.getBefore().getValue().toStringUtf8();
+    if (change.hasBefore()) {
+      return "was " + (value.equals(LARGE) ? "large" : value);
+    }
+    return change.getBeforeKnown() ? "new" : "unknown";
+  }
+
+  private WriteOutcome outcome(Command command) {
+    replica = new Replica(store);
+    return replica.apply(entry(nowMillis, command).toBuilder().setRepeatsExpiry(true).build()).get(0);
+  }
+
   private long storedRecords() {
     try (RowStore.View view = store.snapshot()) {
       return StreamSupport.stream(
@@ -340,16 +502,17 @@ class FeedPagesTest {
   private List<String> drain() {
     return read(0).getChangesList().stream()
         .map(
-            change ->
-                change.getEvent().getCause().name().substring("CAUSE_".length())
+            change -> cause(change)
                     + " "
                     + change.getKey().concat(change.getAfter().getValue()).toStringUtf8())
         .toList();
   }
 
   private ChangesResult read(int limit) {
-    ReadChanges request =
-        ReadChanges.newBuilder().setFeed(FeedRead.newBuilder().setLimit(limit)).build();
+    return read(ReadChanges.newBuilder().setFeed(FeedRead.newBuilder().setLimit(limit)).build());
+  }
+
+  private ChangesResult read(ReadChanges request) {
     ChangesResult page =
         replica.rows.readFeed(
             KEYSPACE,

@@ -1,5 +1,6 @@
 package io.capstan.server.frontend.rest.consumers;
 
+import io.capstan.watch.PreviousValues;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import com.google.protobuf.ByteString;
@@ -71,6 +72,9 @@ final class ConsumerPoll {
   }
 
   CompletionStage<Answer> run() {
+    if (poll.previous()) {
+      PreviousValues.require(call.keyspace());
+    }
     return store
         .read(poll.id())
         .thenCompose(rows -> rows.state().isEmpty() ? create(rows) : join(rows));
@@ -213,7 +217,7 @@ final class ConsumerPoll {
             page.next(),
             rows.effects(),
             changes.size() == 1
-                ? changes.get(0).toBuilder().clearAfter().build()
+                ? PreviousValues.without(changes.get(0)).toBuilder().clearAfter().build()
                 : Change.getDefaultInstance());
     return new Answer(true, changes, Optional.of(position));
   }

@@ -15,6 +15,7 @@ import java.util.List;
  *
  * @param limit the most changes to return, or 0 for a heartbeat
  * @param atLeastOnce whether the handler's effects can precede the stored bookmark
+ * @param previous whether changes include their previous values
  */
 record PollRequest(
     ConsumerId id,
@@ -26,7 +27,7 @@ record PollRequest(
     KeyRange keys,
     int limit,
     Duration waitMax,
-    boolean atLeastOnce) {
+    boolean atLeastOnce, boolean previous) {
   private static final List<String> FIELDS =
       List.of(
           "instance",
@@ -38,7 +39,7 @@ record PollRequest(
           "prefix_base64",
           "limit",
           "wait",
-          "at_least_once");
+          "at_least_once", "previous");
 
   PollRequest {
     Errors.require(
@@ -60,7 +61,7 @@ record PollRequest(
         body.keys(),
         (int) Scalars.integer("limit", body.text("limit").orElse("100"), 0, Limits.SCAN_ROWS_MAX),
         body.duration("wait", Duration.ofSeconds(2)),
-        body.flag("at_least_once", false));
+        body.flag("at_least_once", false), body.flag("previous", false));
   }
 
   private static WatchRequest.Start start(String from) {

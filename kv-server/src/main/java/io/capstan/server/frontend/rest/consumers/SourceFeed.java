@@ -91,8 +91,12 @@ record SourceFeed(Call call, Keyspace keyspace, KeyRange keys) {
 
   /** Reads a page from the shard that has the first slice of the bookmark, without waiting. */
   CompletionStage<ChangePage> read(FeedRead.Builder read) {
+    return read(read, /* previous= */ false);
+  }
+
+  CompletionStage<ChangePage> read(FeedRead.Builder read, boolean previous) {
     FeedBookmark from = read.getFrom();
-    var operation = Operation.newBuilder().setReadChanges(request(read));
+    var operation = Operation.newBuilder().setReadChanges(request(read).setWantBefore(previous));
     return StoreAccess.execute(call, keyspace.getName(), keyspace.getIncarnation(), operation)
         .thenApply(outcome -> ChangePage.of(from, outcome.getReadChanges()));
   }

@@ -67,6 +67,10 @@ public final class Events {
     if (change.hasAfter()) {
       json.bytes("value", change.getAfter().getValue());
     }
+    if (change.hasBefore()) {
+      json.bytes("previous", change.getBefore().getValue());
+    }
+    json.fieldIf(change.getBeforeKnown(), "existed", change.hasBefore());
     Json.version(json, change.getVersion());
     if (change.hasEvent()) {
       details(json, change.getEvent());

@@ -24,7 +24,7 @@ public record ConsumerSettings(
     StartPosition start,
     Duration timeout,
     Consumer<? super Throwable> listener,
-    Optional<DeadLetters> deadLetters) {
+    Optional<DeadLetters> deadLetters, boolean previous) {
   /** The keyspace in which a change is set aside after a number of failed attempts. */
   public record DeadLetters(String keyspace, int attempts) {}
 
@@ -37,32 +37,36 @@ public record ConsumerSettings(
         StartPosition.NOW,
         Duration.ofSeconds(10),
         failure -> {},
-        Optional.empty());
+        Optional.empty(), /* previous= */ false);
   }
 
   public ConsumerSettings withStore(ConsumerStore store) {
-    return new ConsumerSettings(client, id, store, keys, start, timeout, listener, deadLetters);
+    return new ConsumerSettings(client, id, store, keys, start, timeout, listener, deadLetters, previous);
   }
 
   public ConsumerSettings withKeys(KeyRange keys) {
-    return new ConsumerSettings(client, id, store, keys, start, timeout, listener, deadLetters);
+    return new ConsumerSettings(client, id, store, keys, start, timeout, listener, deadLetters, previous);
   }
 
   public ConsumerSettings withStart(StartPosition start) {
-    return new ConsumerSettings(client, id, store, keys, start, timeout, listener, deadLetters);
+    return new ConsumerSettings(client, id, store, keys, start, timeout, listener, deadLetters, previous);
   }
 
   public ConsumerSettings withTimeout(Duration timeout) {
-    return new ConsumerSettings(client, id, store, keys, start, timeout, listener, deadLetters);
+    return new ConsumerSettings(client, id, store, keys, start, timeout, listener, deadLetters, previous);
   }
 
   public ConsumerSettings withListener(Consumer<? super Throwable> listener) {
-    return new ConsumerSettings(client, id, store, keys, start, timeout, listener, deadLetters);
+    return new ConsumerSettings(client, id, store, keys, start, timeout, listener, deadLetters, previous);
   }
 
   public ConsumerSettings withDeadLetters(DeadLetters letters) {
     return new ConsumerSettings(
-        client, id, store, keys, start, timeout, listener, Optional.of(letters));
+        client, id, store, keys, start, timeout, listener, Optional.of(letters), previous);
+  }
+
+  public ConsumerSettings withPrevious() {
+    return new ConsumerSettings(client, id, store, keys, start, timeout, listener, deadLetters, /* previous= */ true);
   }
 
   FailureStore failures() {
@@ -70,7 +74,7 @@ public record ConsumerSettings(
   }
 
   public ConsumerFeed feed(ConsumerRecord record) {
-    return new ConsumerFeed(client, store, id, record);
+    return new ConsumerFeed(client, store, id, record, previous);
   }
 
   public static CapstanException absent() {
