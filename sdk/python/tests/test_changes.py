@@ -26,6 +26,35 @@ def test_a_watch_scans_follows_and_resumes(ks):
         assert next(resumed).key == "b"
 
 
+def test_watches_and_consumers_tell_no_previous_row_from_an_unknown_one(db, name):
+    ks = db.keyspace(name, codec=capstan.JSON)
+    ks.put("a", 1)
+    with refused("OPERATION_UNSUPPORTED"), ks.watch(previous=True):
+        pass
+    db.ensure(name, feed_previous=True)
+    ks.put("a", 2)
+    ks.delete("a")
+    ks.put("a", 3)
+
+    with ks.watch(start="oldest", previous=True) as watch:
+        early, *later = islice(watch, 4)
+    assert [change.previous for change in later] == [1, 2, None]
+    assert not early.previous_known
+    with pytest.raises(RuntimeError, match="unknown"):
+        _ = early.previous
+
+    seen = []
+    consumer = db.consumer("previous", ks, start="oldest", previous=True)
+
+    def handle(change):
+        seen.append(change.previous if change.previous_known else "unknown")
+        if len(seen) == 4:
+            consumer.stop()
+
+    consumer.listen(handle)
+    assert seen == ["unknown", 1, 2, None]
+
+
 def test_a_watch_misses_nothing_when_its_stream_is_cut(connect, proxy, ks):
     proxy.fault = lambda exchange: exchange.stream(2) if "/watch" in exchange.path else exchange.forward()
     with connect(proxy.url).keyspace(ks.name).watch(key="a") as watch:

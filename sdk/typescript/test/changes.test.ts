@@ -41,6 +41,36 @@ test("a watch resumes at another node, skips lock rows, and continues from a boo
   await assert.rejects(all(db.keyspace("strong").watch()), { name: "RefusedError" });
 });
 
+test("watches and consumers tell no previous row from an unknown one", async () => {
+  const name = await create(FEED);
+  const rows = db.keyspace(name, { codec: integer });
+  await rows.put("a", 1n);
+  await assert.rejects(all(rows.watch({ previous: true })), { code: "OPERATION_UNSUPPORTED" });
+  await db.ensure(name, { mode: "strong", feedPrevious: true });
+  await rows.put("a", 2n);
+  await rows.delete("a");
+  await rows.put("a", 3n);
+  const expected = ["unknown", 1n, 2n, undefined];
+
+  const watched: unknown[] = [];
+  for await (const event of rows.watch({ start: "oldest", previous: true })) {
+    if (event.type !== "put" && event.type !== "delete") continue;
+    if (!event.previousKnown) assert.throws(() => event.previous(), /unknown/);
+    if (watched.push(event.previousKnown ? event.previous() : "unknown") === 4) break;
+  }
+  assert.deepEqual(watched, expected);
+
+  const consumed: unknown[] = [];
+  const controller = new AbortController();
+  await db.consumer(unique(), rows, { start: "oldest", previous: true }).listen(
+    (change) => {
+      if (consumed.push(change.previousKnown ? change.previous() : "unknown") === 4) controller.abort();
+    },
+    { signal: controller.signal },
+  );
+  assert.deepEqual(consumed, expected);
+});
+
 test("a consumer counts each change once despite lost responses, a failing change and a restart", async (t) => {
   const [proxy, name, consumer] = [await FaultyProxy.start(t), await create(FEED), unique()];
   const session = client(proxy.url);

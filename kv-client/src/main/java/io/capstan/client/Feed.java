@@ -239,7 +239,8 @@ public final class Feed {
   <T> FeedWatch<T> sharedWatch(
       ReadChanges selection, FeedBookmark from, boolean quiet, FeedWatch.Pages<T> toPage) {
     ReadChanges template =
-        selection.toBuilder().setWaitMillis(Watch.WAIT_MILLIS)
+        selection.toBuilder()
+            .setWaitMillis(Watch.WAIT_MILLIS)
             .setFeed(FeedRead.newBuilder().setFrom(from))
             .build();
     ChangeReader shared = PollSender.reader(keyspace, incarnation, quiet);

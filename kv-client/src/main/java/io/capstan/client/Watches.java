@@ -1,7 +1,5 @@
 package io.capstan.client;
 
-import io.capstan.v1.ReadChanges;
-import io.capstan.watch.PreviousValues;
 import io.capstan.client.routing.ClusterView;
 import io.capstan.client.util.Stages;
 import io.capstan.client.watch.HistoryWatch;
@@ -16,8 +14,10 @@ import io.capstan.v1.HistoryResult;
 import io.capstan.v1.KeyRange;
 import io.capstan.v1.Mode;
 import io.capstan.v1.Position;
+import io.capstan.v1.ReadChanges;
 import io.capstan.v1.WatchPosition;
 import io.capstan.watch.FeedBookmarks;
+import io.capstan.watch.PreviousValues;
 import io.capstan.watch.WatchPositions;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -76,7 +76,7 @@ public final class Watches {
   }
 
   private Watches(AsyncKeyspace keyspace, boolean quiet, boolean previous) {
-this.previous = previous;
+    this.previous = previous;
     this.keyspace = keyspace;
     this.quiet = quiet;
   }
@@ -242,7 +242,10 @@ this.previous = previous;
 
   private CompletionStage<Watch.Arrival<Page>> firstPage(KeyRange keys, WatchPosition from) {
     return keyspace
-        .viewWhere(described -> described.getIncarnation() == from.getKeyspaceIncarnation() && (!previous || PreviousValues.areRecorded(described)))
+        .viewWhere(
+            described ->
+                described.getIncarnation() == from.getKeyspaceIncarnation()
+                    && (!previous || PreviousValues.areRecorded(described)))
         .thenApply(view -> next -> new Page(-1, List.of(), startSources(view, keys, from, next)));
   }
 
@@ -268,7 +271,8 @@ this.previous = previous;
     keyspace
         .feed()
         .boundIn(view)
-        .sharedWatch(selection,
+        .sharedWatch(
+            selection,
             start.getFeed(),
             quiet,
             (before, result, after, sentNanos) ->

@@ -1,6 +1,5 @@
 package io.capstan.consumer;
 
-import io.capstan.watch.PreviousValues;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.google.protobuf.ByteString;
@@ -12,6 +11,7 @@ import io.capstan.v1.ConsumerRecord;
 import io.capstan.v1.FeedBookmark;
 import io.capstan.v1.FeedCursor;
 import io.capstan.watch.FeedBookmarks;
+import io.capstan.watch.PreviousValues;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Optional;
@@ -87,13 +87,18 @@ public final class Backlog {
     return "backlog/" + id.keyspace() + "/" + id.name() + "/";
   }
 
-  /** Returns the next page for the first adjacent slices of a bookmark that are in the backlog, with or without its previous values. */ public ChangesResult read(FeedBookmark bookmark, boolean previous) {
+  /**
+   * Returns the next page for the first adjacent slices of a bookmark that are in the backlog, with
+   * or without its previous values.
+   */
+  public ChangesResult read(FeedBookmark bookmark, boolean previous) {
     FeedBookmark from = firstAdjacent(bookmark);
     long page = page(from);
     ChangesResult.Builder result = ChangesResult.newBuilder();
     changes(page).stream()
         .filter(change -> FeedBookmarks.wants(from, change))
-        .map(change -> previous ? change : PreviousValues.without(change)).forEach(result::addChanges);
+        .map(change -> previous ? change : PreviousValues.without(change))
+        .forEach(result::addChanges);
     result
         .getFeedBuilder()
         .setNext(

@@ -1,6 +1,5 @@
 package io.capstan.consumer;
 
-import io.capstan.watch.PreviousValues;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
 import io.capstan.ring.SliceRanges;
@@ -12,6 +11,7 @@ import io.capstan.v1.FeedBookmark;
 import io.capstan.v1.FeedCursor;
 import io.capstan.v1.FeedEvent;
 import io.capstan.watch.FeedBookmarks;
+import io.capstan.watch.PreviousValues;
 import java.util.HexFormat;
 import java.util.Optional;
 

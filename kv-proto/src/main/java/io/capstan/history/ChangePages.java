@@ -1,6 +1,5 @@
 package io.capstan.history;
 
-import io.capstan.watch.PreviousValues;
 import io.capstan.limits.Limits;
 import io.capstan.ring.KeyRanges;
 import io.capstan.v1.Change;
@@ -8,8 +7,8 @@ import io.capstan.v1.ChangesResult;
 import io.capstan.v1.FeedBookmark;
 import io.capstan.v1.FeedCursor;
 import io.capstan.v1.ReadChanges;
-import io.capstan.v1.RowRevision;
 import io.capstan.watch.FeedBookmarks;
+import io.capstan.watch.PreviousValues;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -83,11 +82,13 @@ final class ChangePages {
           continue;
         }
         Change reduced = PreviousValues.select(request, change);
-        if ((selected.size() >= limit || bytes >= Limits.SCAN_BYTES_MAX || PreviousValues.overflows(bytes, reduced))
+        if ((selected.size() >= limit
+                || bytes >= Limits.SCAN_BYTES_MAX
+                || PreviousValues.overflows(bytes, reduced))
             && position(change) > position(selected.get(selected.size() - 1))) {
           return page(request, selected, position(change), status);
         }
-        
+
         selected.add(reduced);
         bytes += reduced.getSerializedSize();
       }

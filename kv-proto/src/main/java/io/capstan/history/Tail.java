@@ -301,13 +301,13 @@ final class Tail {
   private ReadChanges.Builder request(int change) {
     ReadChanges.Builder request =
         ReadChanges.newBuilder()
-            .setKeys(selection.keys()).setWantBefore(selection.before())
+            .setKeys(selection.keys())
+            .setWantBefore(selection.before())
             .setContinues(startAccepted || isConfirmed());
     long id = slot.log().id();
     if (selection.slices().getCount() == 0) {
       return request
           .setShard((int) id)
-          
           .setFrom(Position.newBuilder().setRevision(head).setChange(change));
     }
     return request.setFeed(

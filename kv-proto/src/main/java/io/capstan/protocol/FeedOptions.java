@@ -53,7 +53,7 @@ public final class FeedOptions {
             || change.getFeedRetentionMillis() == feed.getRetentionMillis())
         && (!change.hasFeedMaxBytes()
             || maxBytes(change.getFeedMaxBytes()) == maxBytes(feed.getMaxBytes()))
- && (!change.hasFeedPrevious() || change.getFeedPrevious() == feed.getPrevious());
+        && (!change.hasFeedPrevious() || change.getFeedPrevious() == feed.getPrevious());
   }
 
   /** Returns true if the options require previous values that the keyspace does not record. */

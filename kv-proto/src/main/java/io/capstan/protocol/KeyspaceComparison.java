@@ -90,7 +90,7 @@ public final class KeyspaceComparison {
           asked.getFeedMaxBytes() >= 0
               && existing.getFeed().getMaxBytes() > FeedOptions.maxBytes(asked.getFeedMaxBytes());
       case FEED_PREVIOUS -> existing.getFeed().getPrevious();
-default -> false;
+      default -> false;
     };
   }
 
@@ -132,7 +132,10 @@ default -> false;
         : Optional.empty();
   }
 
-  /** Returns the requested options of a creation's second step that the keyspace lacks, and previous values if its feed lacks those. */
+  /**
+   * Returns the requested options of a creation's second step that the keyspace lacks, and previous
+   * values if its feed lacks those.
+   */
   public static AlterKeyspaceRequest.Builder missingAfterCreation(
       KeyspaceDefinition requested, Keyspace existing) {
     var change = AlterKeyspaceRequest.newBuilder();

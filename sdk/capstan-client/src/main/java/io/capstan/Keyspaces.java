@@ -48,8 +48,8 @@ public final class Keyspaces {
    * with the cluster.
    *
    * <p>A specified change feed is a minimum: this call turns it on or extends it, and never reduces
-   * it. The same holds for its previous values. Other options of an existing keyspace stay as an operator has set them. A warning is logged
-   * if one differs, or if a feed could not be extended.
+   * it. The same holds for its previous values. Other options of an existing keyspace stay as an
+   * operator has set them. A warning is logged if one differs, or if a feed could not be extended.
    *
    * <p>Only a change needs the admin role and a majority of the nodes. After a failure, some of the
    * keyspaces may have been created or changed, and the call can be repeated.

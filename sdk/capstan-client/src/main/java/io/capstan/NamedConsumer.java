@@ -119,7 +119,8 @@ public final class NamedConsumer<K, V> {
    * each.
    *
    * <p>The row {@code SOURCE/CONSUMER/change/ID} describes the change and the error in JSON, and
-   * {@code SOURCE/CONSUMER/value/ID} has its value, if any. With {@link #withPrevious}, {@code SOURCE/CONSUMER/previous/ID} has the value that it replaced. All stay until they are deleted.
+   * {@code SOURCE/CONSUMER/value/ID} has its value, if any. With {@link #withPrevious}, {@code
+   * SOURCE/CONSUMER/previous/ID} has the value that it replaced. All stay until they are deleted.
    *
    * @param keyspace a STRONG keyspace without history. The consumer needs the write role there, and
    *     the admin role if it has to create it
@@ -210,9 +211,9 @@ public final class NamedConsumer<K, V> {
     return call(
         () -> {
           if (settings.previous()) {
-ConsumerFeed.requirePrevious(settings.client(), settings.id());
-}
-ensureStore();
+            ConsumerFeed.requirePrevious(settings.client(), settings.id());
+          }
+          ensureStore();
           settings.deadLetters().ifPresent(letters -> ensureDeadLetters(letters.keyspace()));
           settings.store().create(settings.id(), settings.keys(), settings.start());
           ConsumerState state =

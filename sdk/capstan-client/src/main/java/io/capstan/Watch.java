@@ -45,7 +45,10 @@ public final class Watch<K, V> implements Flow.Publisher<Changes<K, V>> {
   private final Supplier<CompletionStage<WatchPosition>> start;
 
   private Watch(
-      AsyncKeyspace<K, V> keyspace, Watches watches, KeyRange keys, Supplier<CompletionStage<WatchPosition>> start) {
+      AsyncKeyspace<K, V> keyspace,
+      Watches watches,
+      KeyRange keys,
+      Supplier<CompletionStage<WatchPosition>> start) {
     this.keyspace = keyspace;
     this.watches = watches;
     this.keys = keys;

@@ -8,16 +8,22 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.protobuf.ByteString;
 import io.capstan.client.ScanRange;
+import io.capstan.client.consumer.ConsumerFeed;
 import io.capstan.client.consumer.StartPosition;
+import io.capstan.consumer.Backlog;
+import io.capstan.consumer.ConsumerState;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.ring.KeyRanges;
 import io.capstan.server.node.Seams;
 import io.capstan.server.testing.Await;
+import io.capstan.v1.Change;
+import io.capstan.v1.FeedBookmark;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
@@ -182,6 +188,35 @@ class ConsumerRestoreTest {
 
     Await.untilPollingSlowly("all expire", () -> bank.rows("orders").size() == 1);
     history.putAll(Map.of("before", "1 expired ", "lasting", "1 "));
+    assertEquals(history, lister.catchUp());
+  }
+
+  @Test
+  void aRestoreKeepsTheOptionOfPreviousValuesAndThoseOfUnhandledChanges() throws IOException {
+    bank.run(0, "keyspace", "alter", "orders", "--feed-previous");
+    put("large", "x".repeat(1 << 20));
+    put("large", "y".repeat(1 << 20));
+    bank.split(0);
+    bank.awaitShards(3);
+    bank.client().keyspace("orders").put(bytes("brief"), bytes("1"), Duration.ofSeconds(2));
+    backup("b", "create");
+    Await.untilPollingSlowly("the row expires", () -> bank.rows("orders").size() == 1);
+    replaceCluster("second", 1);
+    backup("b", "restore");
+
+    assertTrue(bank.cluster().keyspace("orders").orElseThrow().getFeed().getPrevious());
+    ConsumerState state = lister.rows().read(lister.id()).orElseThrow();
+    var feed = new ConsumerFeed(bank.client(), lister.rows(), lister.id(), state.record(), true);
+    List<Integer> sizes = new ArrayList<>();
+    for (FeedBookmark at = state.bookmark(); Backlog.isIn(at); at = feed.backlogPage(at).next()) {
+      for (Change change : feed.backlogPage(at).changes()) {
+        assertTrue(change.getBeforeKnown());
+        sizes.add(change.getBefore().getValue().size());
+      }
+    }
+    assertEquals(List.of(0, 0, 1, 1 << 20), sizes.stream().sorted().toList());
+    history.put("brief", "1 expired ");
+    put("large", "z");
     assertEquals(history, lister.catchUp());
   }
 

@@ -2,6 +2,7 @@ package io.capstan.backup;
 
 import static io.capstan.backup.Calls.await;
 import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.capstan.client.CapstanClient;
 import io.capstan.client.consumer.ConsumerFeed;
@@ -75,7 +76,8 @@ record ListConsumer(Bank bank, String source, String name, String store, String 
     rows().heartbeat(id(), INSTANCE, Duration.ofMinutes(10));
     try {
       ConsumerState state = rows().read(id()).orElseThrow();
-      ConsumerFeed feed = new ConsumerFeed(bank.client(), rows(), id(), state.record());
+      ConsumerFeed feed =
+          new ConsumerFeed(bank.client(), rows(), id(), state.record(), /* previous= */ true);
       var unusedLag = feed.lag(state.bookmark());
       FeedBookmark share =
           rows().rebalance(state, INSTANCE, state.record().getKeys()).orElseThrow().share();
@@ -121,6 +123,7 @@ record ListConsumer(Bank bank, String source, String name, String store, String 
             .read(
                 ReadChanges.newBuilder()
                     .setKeys(record.getKeys())
+                    .setWantBefore(true)
                     .setFeed(FeedRead.newBuilder().setFrom(from).setTick(true))
                     .build()));
   }
@@ -132,10 +135,20 @@ record ListConsumer(Bank bank, String source, String name, String store, String 
           for (Change change : changes) {
             byte[] key = (name + "/" + change.getKey().toStringUtf8()).getBytes(UTF_8);
             String list = new String(tx.get(effects, key).orElse(new byte[0]), UTF_8);
+            if (change.getBeforeKnown()) {
+              checkPrevious(change, list);
+            }
             tx.put(effects, key, (list + text(valueOf(change))).getBytes(UTF_8));
           }
           tx.put(store, id().shareKey(INSTANCE), share.toByteArray());
         });
+  }
+
+  private static void checkPrevious(Change change, String list) {
+    String before = text(change.getBefore().getValue().toStringUtf8());
+    assertTrue(
+        change.hasBefore() ? list.endsWith(before) : list.matches("|.*(expired|deleted) "),
+        () -> "the previous value " + before + "does not end the list " + list);
   }
 
   private static String valueOf(Change change) {

@@ -56,7 +56,9 @@ public final class KeyspaceAlterations {
     if (KeyspaceComparison.extension(definition, existing).isEmpty()) {
       return CompletableFuture.completedFuture(existing);
     }
-    boolean needed = FeedOptions.lacksPrevious(definition.options(), existing) || (definition.options().getFeedRetentionMillis() > 0 && !FeedOptions.isOn(existing));
+    boolean needed =
+        FeedOptions.lacksPrevious(definition.options(), existing)
+            || (definition.options().getFeedRetentionMillis() > 0 && !FeedOptions.isOn(existing));
     KeyspaceRun attempts =
         needed ? run : new KeyspaceRun(survey, Collections.min(List.of(OPTIONAL_MAX, run.left())));
     return AdminRetries.asRead(
@@ -81,14 +83,19 @@ public final class KeyspaceAlterations {
   private static CapstanException withoutFeed(
       KeyspaceDefinition definition, Keyspace existing, CapstanException cause) {
     boolean previous = FeedOptions.lacksPrevious(definition.options(), existing);
- return cause.failure() == Failure.PERMISSION_DENIED
+    return cause.failure() == Failure.PERMISSION_DENIED
         ? CapstanException.of(
             Failure.KEYSPACE_EXISTS,
             KeyspaceComparison.mismatch(definition, existing).orElseThrow()
-                + " (this user lacks the admin role to turn %s on)".formatted(FeedOptions.isOn(existing) ? "previous values" : "the feed"))
+                + " (this user lacks the admin role to turn %s on)"
+                    .formatted(FeedOptions.isOn(existing) ? "previous values" : "the feed"))
         : CapstanException.of(
             cause.failure(),
-            "while turning on the %s of keyspace '%s': %s".formatted(previous ? "feed's previous values" : "change feed", definition.name(), cause.error().getMessage()));
+            "while turning on the %s of keyspace '%s': %s"
+                .formatted(
+                    previous ? "feed's previous values" : "change feed",
+                    definition.name(),
+                    cause.error().getMessage()));
   }
 
   /** Changes the options that a definition sets. */

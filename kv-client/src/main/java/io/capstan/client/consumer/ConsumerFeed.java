@@ -1,6 +1,5 @@
 package io.capstan.client.consumer;
 
-import io.capstan.watch.PreviousValues;
 import io.capstan.client.AsyncKeyspace;
 import io.capstan.client.CapstanClient;
 import io.capstan.client.Feed;
@@ -19,6 +18,7 @@ import io.capstan.v1.FeedRead;
 import io.capstan.v1.KeyRange;
 import io.capstan.v1.ReadChanges;
 import io.capstan.watch.FeedBookmarks;
+import io.capstan.watch.PreviousValues;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.ArrayList;
@@ -47,7 +47,11 @@ public final class ConsumerFeed {
 
   /** Binds likewise, and optionally reads the previous values of changes. */
   public ConsumerFeed(
-      CapstanClient client, ConsumerStore store, ConsumerId id, ConsumerRecord record, boolean previous) {
+      CapstanClient client,
+      ConsumerStore store,
+      ConsumerId id,
+      ConsumerRecord record,
+      boolean previous) {
     if (await(client.cluster()).incarnation() != record.getClusterIncarnation()) {
       throw ConsumerGaps.replaced(id);
     }
@@ -55,7 +59,7 @@ public final class ConsumerFeed {
     this.client = client;
     this.id = id;
     this.record = record;
-this.previous = previous;
+    this.previous = previous;
     this.feed = keyspace.feed().boundTo(record.getKeyspaceIncarnation());
     this.backlog = store.backlog(id, record);
     this.clock = await(keyspace.clusterClock());
@@ -84,8 +88,13 @@ this.previous = previous;
 
   /** Throws unless a consumer's source records previous values, or does not exist. */
   public static void requirePrevious(CapstanClient client, ConsumerId id) {
-    if (await(client.cluster()).keyspace(id.keyspace()).filter(PreviousValues::areRecorded).isEmpty()) {
-      await(client.admin().latestCluster()).keyspace(id.keyspace()).ifPresent(PreviousValues::require);
+    if (await(client.cluster())
+        .keyspace(id.keyspace())
+        .filter(PreviousValues::areRecorded)
+        .isEmpty()) {
+      await(client.admin().latestCluster())
+          .keyspace(id.keyspace())
+          .ifPresent(PreviousValues::require);
     }
   }
 
@@ -116,7 +125,10 @@ this.previous = previous;
   /** Returns the pages after a bookmark that has left the backlog. Subscribers must not block. */
   public Flow.Publisher<Feed.Page> follow(FeedBookmark from) {
     return feed.follow(
-        request(FeedRead.newBuilder().setFrom(from)).setWantBefore(previous).setWaitMillis(WAIT_MILLIS).build(),
+        request(FeedRead.newBuilder().setFrom(from))
+            .setWantBefore(previous)
+            .setWaitMillis(WAIT_MILLIS)
+            .build(),
         Runnable::run);
   }
 

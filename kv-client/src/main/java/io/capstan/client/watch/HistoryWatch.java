@@ -22,15 +22,15 @@ import java.util.List;
  */
 public final class HistoryWatch<T> {
   private final ReadChanges selection;
-private final KeyRange keys;
+  private final KeyRange keys;
   private final PageFactory<T> pages;
   private final WatchPosition.Builder reached;
 
   /** Creates a watch of the keys and values that {@code selection} asks for. */
-public HistoryWatch(ReadChanges selection, WatchPosition from, PageFactory<T> pages) {
+  public HistoryWatch(ReadChanges selection, WatchPosition from, PageFactory<T> pages) {
     this.pages = pages;
     this.selection = selection;
-this.keys = selection.getKeys();
+    this.keys = selection.getKeys();
     this.reached = from.toBuilder();
   }
 

@@ -1,6 +1,5 @@
 package io.capstan.server.core;
 
-import org.jspecify.annotations.Nullable;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
 import io.capstan.log.v1.AttemptId;
@@ -18,6 +17,7 @@ import io.capstan.version.LogVersion;
 import io.capstan.version.Version;
 import java.nio.ByteBuffer;
 import java.util.Map;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The translation of a command's effects into the changes of feeds (protocols/feed.md R28). Call it
@@ -91,17 +91,21 @@ record ChangeCapture(ShardFeeds feeds, ShardTime time, MutableRows rows) {
       return;
     }
     Row old = feeds.previous().areRecorded(keyspace) ? feeds.previous().charge(row) : null;
-    if (row.isLiveAt(time.millis())) { append(keyspace, change(key, at), old, event().setCause(Cause.CAUSE_DELETE));
+    if (row.isLiveAt(time.millis())) {
+      append(keyspace, change(key, at), old, event().setCause(Cause.CAUSE_DELETE));
     } else {
       expired(keyspace, key, old, row.expiryMillis(), feeds.clockMillis(time));
     }
   }
 
   /** Captures an expiry in a running feed. {@code old} is null unless that records the value. */
-  void expired(int keyspace, ByteString key, @Nullable Row old, long expiryMillis, long commitMillis) {
+  void expired(
+      int keyspace, ByteString key, @Nullable Row old, long expiryMillis, long commitMillis) {
     append(
         keyspace,
-        Change.newBuilder().setKey(key), old, FeedEvent.newBuilder()
+        Change.newBuilder().setKey(key),
+        old,
+        FeedEvent.newBuilder()
             .setCause(Cause.CAUSE_EXPIRY)
             .setTimeMillis(commitMillis)
             .setExpiresAtMillis(toWall(expiryMillis)));
@@ -129,7 +133,8 @@ record ChangeCapture(ShardFeeds feeds, ShardTime time, MutableRows rows) {
       Row row = store.row();
       append(
           keyspace,
-          change(key, row.version()).setAfter(RowRevision.newBuilder().setValue(row.payload())), hasExpired ? null : old,
+          change(key, row.version()).setAfter(RowRevision.newBuilder().setValue(row.payload())),
+          hasExpired ? null : old,
           event.setExpiresAtMillis(toWall(row.expiryMillis())));
     } else if (!hasExpired && (!event.hasTransaction() || rows.get(keyspace, key) != null)) {
       // The lookup is for batches, which can create a row and delete it again.
@@ -137,7 +142,8 @@ record ChangeCapture(ShardFeeds feeds, ShardTime time, MutableRows rows) {
     }
   }
 
-  private void append(int keyspace, Change.Builder change, @Nullable Row old, FeedEvent.Builder event) {
+  private void append(
+      int keyspace, Change.Builder change, @Nullable Row old, FeedEvent.Builder event) {
     change.setBeforeKnown(feeds.previous().areRecorded(keyspace));
     if (old != null) {
       change.setBefore(RowRevision.newBuilder().setValue(old.payload()));

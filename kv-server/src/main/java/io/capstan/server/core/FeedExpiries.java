@@ -29,7 +29,7 @@ record FeedExpiries(
                 || ownership.getPhase() == Phase.PHASE_RECEIVING);
     return (migrates && !serves(keyspace, feed, key))
         || transactions.blocks(Claim.reading(keyspace, List.of(key)))
- || !capture.feeds().previous().admitsExpiry(keyspace, key, capture.rows());
+        || !capture.feeds().previous().admitsExpiry(keyspace, key, capture.rows());
   }
 
   @Override
@@ -37,7 +37,8 @@ record FeedExpiries(
     Row row = capture.feeds().previous().takeExpired(keyspace, key);
     FeedConfig feed = capture.feeds().running(keyspace);
     if (feed != null && serves(keyspace, feed, key)) {
-      capture.expired(keyspace, key, row, expiryMillis, capture.feeds().clockMillis(capture.time()));
+      capture.expired(
+          keyspace, key, row, expiryMillis, capture.feeds().clockMillis(capture.time()));
     }
   }
 

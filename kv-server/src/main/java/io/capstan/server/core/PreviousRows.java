@@ -27,7 +27,9 @@ final class PreviousRows {
   /** The size after which an entry admits no more writes, and separately no more expiries. */
   private static final long ENTRY_BYTES_MAX = 16 << 20;
 
-  /** The limit for all intents together. Their commits cannot be refused, and may share an entry. */
+  /**
+   * The limit for all intents together. Their commits cannot be refused, and may share an entry.
+   */
   private static final long INTENT_BYTES_MAX = 2L * Limits.PREVIOUS_BYTES_MAX;
 
   private static final WriteOutcome BUSY =
@@ -128,7 +130,9 @@ final class PreviousRows {
     return new Admission(null, bytes);
   }
 
-  /** Returns false if an expiry must wait for a later entry. Otherwise call {@link #takeExpired}. */
+  /**
+   * Returns false if an expiry must wait for a later entry. Otherwise call {@link #takeExpired}.
+   */
   boolean admitsExpiry(int keyspace, ByteString key, MutableRows rows) {
     if (!areRecorded(keyspace)) {
       return true;

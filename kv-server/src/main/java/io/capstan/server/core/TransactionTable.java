@@ -211,7 +211,8 @@ public final class TransactionTable {
     Intent.Builder intent =
         Intent.newBuilder()
             .setAttempt(message.getAttempt())
-            .setIndex(at.index).setPreviousBytes(previous.bytes())
+            .setIndex(at.index)
+            .setPreviousBytes(previous.bytes())
             .setTimeMillis(at.clockMillis());
     if (command.hasSummary()) {
       intent.setSummary(command.getSummary());
@@ -239,7 +240,8 @@ public final class TransactionTable {
       return decide.getPrepared();
     }
     if (message.hasAttempt() && message.getAttempt().getBegun() < abortedBelow) {
-      return Steps.CONFLICT; }
+      return Steps.CONFLICT;
+    }
     var previous = at.feeds.previous().admit(message.getStepsList(), List.of(), at.rows);
     Evaluation steps = evaluate(message, previous, at);
     if (!steps.outcome().getApplied()) {

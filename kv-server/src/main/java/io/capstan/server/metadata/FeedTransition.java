@@ -80,7 +80,7 @@ public final class FeedTransition {
     FeedSettings.Builder after =
         before.toBuilder()
             .setRetentionMillis(millis)
-.setPrevious(millis != 0 && previous)
+            .setPrevious(millis != 0 && previous)
             .setMaxBytes(millis == 0 ? 0 : FeedOptions.maxBytes(bytes));
     if (!after.build().equals(before)) {
       keyspace.setFeed(

@@ -1,7 +1,5 @@
 package io.capstan.backup.consumer;
 
-import io.capstan.v1.RowRevision;
-import java.util.function.Supplier;
 import com.google.protobuf.ByteString;
 import io.capstan.client.Feed;
 import io.capstan.client.Keyspace;
@@ -16,6 +14,7 @@ import io.capstan.v1.FeedBookmark;
 import io.capstan.v1.FeedEvent;
 import io.capstan.v1.FeedRead;
 import io.capstan.v1.ReadChanges;
+import io.capstan.v1.RowRevision;
 import io.capstan.watch.FeedBookmarks;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -24,6 +23,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 
 /**
  * The expiries that no feed has, because the rows expired after the restored time and before the
@@ -59,7 +59,8 @@ record MissedExpiries(
       retries.accept(() -> removeReported(resume, missed));
       for (Change change : missed.values()) {
         // The rows are read again, so that their values are not all in memory.
-        sink.accept(withPrevious(change, () -> source.rowsFrom(change.getKey().toByteArray()).next()));
+        sink.accept(
+            withPrevious(change, () -> source.rowsFrom(change.getKey().toByteArray()).next()));
       }
     }
   }

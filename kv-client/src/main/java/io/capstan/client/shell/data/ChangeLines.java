@@ -31,9 +31,9 @@ final class ChangeLines {
       line.add(Bytes.visible(change.getAfter().getValue().toByteArray()));
     }
     if (withPrevious) {
-line.add(previous(change));
-}
-if (event.hasTransaction()) {
+      line.add(previous(change));
+    }
+    if (event.hasTransaction()) {
       line.add(hex(event.getTransaction().getId()));
     }
     return line.toString();

@@ -1,6 +1,5 @@
 package io.capstan.server.coordinator.gateway;
 
-import io.capstan.watch.PreviousValues;
 import com.google.protobuf.ByteString;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
@@ -28,6 +27,7 @@ import io.capstan.v1.RequestContext;
 import io.capstan.v1.Scan;
 import io.capstan.v1.WatchPosition;
 import io.capstan.v1.WatchRequest;
+import io.capstan.watch.PreviousValues;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -232,9 +232,9 @@ public final class Gateway {
       ClusterState state = formedCluster();
       Keyspace keyspace = state.keyspace(request.getKeyspace(), 0);
       if (request.getWantBefore()) {
-PreviousValues.require(keyspace);
-}
-WatchSource source = WatchSource.of(this, caller, keyspace, timeout);
+        PreviousValues.require(keyspace);
+      }
+      WatchSource source = WatchSource.of(this, caller, keyspace, timeout);
       if (keyspace.getMode() != Mode.MODE_EVENTUAL || keyspace.getSiblings()) {
         return StrongWatch.open(source, state, keyspace, request);
       }

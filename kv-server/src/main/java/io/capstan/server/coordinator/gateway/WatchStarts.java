@@ -53,7 +53,9 @@ final class WatchStarts {
         .map(
             read ->
                 ReadChanges.newBuilder()
-                    .setKeys(keys).setWantBefore(request.getWantBefore()).setFeed(read.setNow(resume.isEmpty()))
+                    .setKeys(keys)
+                    .setWantBefore(request.getWantBefore())
+                    .setFeed(read.setNow(resume.isEmpty()))
                     .build())
         .toList();
   }
@@ -113,7 +115,10 @@ final class WatchStarts {
     List<ReadChanges> reads = new ArrayList<>();
     for (int shard : shards) {
       ReadChanges.Builder read =
-          ReadChanges.newBuilder().setShard(shard).setKeys(request.getKeys()).setWantBefore(request.getWantBefore());
+          ReadChanges.newBuilder()
+              .setShard(shard)
+              .setKeys(request.getKeys())
+              .setWantBefore(request.getWantBefore());
       if (resume.isPresent()) {
         read.setFrom(resume.get().getShardsOrThrow(shard));
       } else if (request.getRevision() != 0) {

@@ -1,6 +1,5 @@
 package io.capstan.server.coordinator.strong;
 
-import io.capstan.watch.PreviousValues;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
 import io.capstan.error.CapstanException;
@@ -25,6 +24,7 @@ import io.capstan.v1.KeyRange;
 import io.capstan.v1.ReadChanges;
 import io.capstan.v1.RowRevision;
 import io.capstan.watch.FeedBookmarks;
+import io.capstan.watch.PreviousValues;
 import java.util.Collections;
 import java.util.List;
 import java.util.function.Predicate;
@@ -151,7 +151,9 @@ final class FeedPages {
                 new RowReader.ScanRange(
                     keyspace, ByteString.EMPTY, start, keys.getEnd(), ScanOrder.FORWARD, isWanted),
                 new RowReader.ScanLimit(
-                    limit - page.getChangesCount(), Limits.SCAN_BYTES_MAX - bytes, request.getFeed().getKeysOnly()));
+                    limit - page.getChangesCount(),
+                    Limits.SCAN_BYTES_MAX - bytes,
+                    request.getFeed().getKeysOnly()));
     rows.rows().forEach(found -> add(existing(found.key(), found.row())));
     return rows.next();
   }

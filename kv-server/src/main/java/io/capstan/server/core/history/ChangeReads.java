@@ -70,7 +70,8 @@ public final class ChangeReads {
     Change.Builder builder =
         Change.newBuilder()
             .setRevision(HistoryKeys.positionOfChange(stored.key()).getRevision())
-            .setKey(change.getKey()).setBeforeKnown(wantBefore);
+            .setKey(change.getKey())
+            .setBeforeKnown(wantBefore);
     if (change.hasAfter()) {
       builder.setAfter(view.row(change.getKey(), change.getAfter(), true));
     }

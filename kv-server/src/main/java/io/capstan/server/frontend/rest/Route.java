@@ -106,7 +106,8 @@ enum Route {
               "end",
               "after",
               "from",
-              "revision", "previous",
+              "revision",
+              "previous",
               "tuples",
               "region",
               "timeout");

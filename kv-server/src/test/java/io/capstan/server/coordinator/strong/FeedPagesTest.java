@@ -1,8 +1,5 @@
 package io.capstan.server.coordinator.strong;
 
-import io.capstan.log.v1.WriteOutcome;
-import java.util.Arrays;
-import java.util.ArrayList;
 import static io.capstan.server.core.Commands.batchIn;
 import static io.capstan.server.core.Commands.by;
 import static io.capstan.server.core.Commands.delete;
@@ -33,6 +30,7 @@ import io.capstan.log.v1.DeleteRange;
 import io.capstan.log.v1.TransactionCommand;
 import io.capstan.log.v1.TransactionStep;
 import io.capstan.log.v1.Write;
+import io.capstan.log.v1.WriteOutcome;
 import io.capstan.ring.SliceRanges;
 import io.capstan.server.core.feed.FeedCommands;
 import io.capstan.server.log.LogPosition;
@@ -50,6 +48,8 @@ import io.capstan.v1.KeyRange;
 import io.capstan.v1.Keyspace;
 import io.capstan.v1.ReadChanges;
 import io.capstan.watch.FeedBookmarks;
+import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -64,7 +64,8 @@ import org.junit.jupiter.api.Test;
 /** The changes that a replica records and trims, as a reader receives them. */
 class FeedPagesTest {
   private static final String LARGE = "x".repeat(Limits.VALUE_BYTES_MAX);
-  private static final ReadChanges WITH_PREVIOUS = ReadChanges.newBuilder().setWantBefore(true).build();
+  private static final ReadChanges WITH_PREVIOUS =
+      ReadChanges.newBuilder().setWantBefore(true).build();
 
   private final RowStore store = new MemoryRowStore();
   private Replica replica = new Replica(store);
@@ -338,7 +339,8 @@ class FeedPagesTest {
   void everyCauseHasItsPreviousValueOnceTheyAreRecorded() {
     write(put("a", "0"));
     apply(recordingPrevious(2));
-    write(put("a", "1"), increment("a", 1), touch("a", 5), put("b", ""), delete("b"), put("c", "4"));
+    write(
+        put("a", "1"), increment("a", 1), touch("a", 5), put("b", ""), delete("b"), put("c", "4"));
     apply(deleteRangeIn(KEYSPACE, DeleteRange.newBuilder().setStart(text("c"))));
     nowMillis += 5;
     apply(batchIn(KEYSPACE, put("d", "5"), delete("d"), put("e", "6"), put("e", "7")));
@@ -346,9 +348,20 @@ class FeedPagesTest {
 
     assertEquals(
         List.of(
-            "PUT a unknown", "PUT a was 0", "PUT a was 1", "TOUCH a was 2", "PUT b new",
-            "DELETE b was ", "PUT c new", "DELETE c was 4", "EXPIRY a was 2", "PUT e new",
-            "PUT e was 7", "PUT e was packed", "PUT f new", "DELETE f unknown"),
+            "PUT a unknown",
+            "PUT a was 0",
+            "PUT a was 1",
+            "TOUCH a was 2",
+            "PUT b new",
+            "DELETE b was ",
+            "PUT c new",
+            "DELETE c was 4",
+            "EXPIRY a was 2",
+            "PUT e new",
+            "PUT e was 7",
+            "PUT e was packed",
+            "PUT f new",
+            "DELETE f unknown"),
         previousValues());
   }
 
@@ -374,7 +387,8 @@ class FeedPagesTest {
     assertTrue(replica.applier.expiryDue(nowMillis));
     apply();
     assertEquals(
-        List.of("EXPIRY k16 was large", "EXPIRY k17 was large", "EXPIRY k18 was large"), previousValues());
+        List.of("EXPIRY k16 was large", "EXPIRY k17 was large", "EXPIRY k18 was large"),
+        previousValues());
   }
 
   @Test
@@ -411,8 +425,12 @@ class FeedPagesTest {
     assertEquals(Failure.OVERLOADED.proto(), outcome(prepare(3, 32, 33)).getError());
 
     var resolve = TransactionCommand.newBuilder().setAttempt(AttemptId.newBuilder().setNonce(1));
-    apply(Command.newBuilder().setTransaction(resolve.setResolve(intent).setVersion(version(99, 0))).build());
-    assertEquals(largeKeys(0, 16).map(key -> "PUT " + key + " was large").toList(), previousValues());
+    apply(
+        Command.newBuilder()
+            .setTransaction(resolve.setResolve(intent).setVersion(version(99, 0)))
+            .build());
+    assertEquals(
+        largeKeys(0, 16).map(key -> "PUT " + key + " was large").toList(), previousValues());
     assertTrue(outcome(prepare(3, 32, 33)).getApplied());
   }
 
@@ -424,7 +442,9 @@ class FeedPagesTest {
     assertEquals(List.of("PUT k00 was large"), previousIn(read(WITH_PREVIOUS)));
   }
 
-  /** Writes rows of the largest size, then turns previous values on, and skips to the feed's end. */
+  /**
+   * Writes rows of the largest size, then turns previous values on, and skips to the feed's end.
+   */
   private void writeLargeRows(int rows, long ttlMillis) {
     write(largeKeys(0, rows).map(key -> withTtl(put(key, LARGE), ttlMillis)).toArray(Write[]::new));
     apply(recordingPrevious(2));
@@ -436,9 +456,12 @@ class FeedPagesTest {
   }
 
   private static Command prepare(long nonce, int from, int to) {
-    var message = TransactionCommand.newBuilder().setAttempt(AttemptId.newBuilder().setNonce(nonce));
+    var message =
+        TransactionCommand.newBuilder().setAttempt(AttemptId.newBuilder().setNonce(nonce));
     largeKeys(from, to)
-        .forEach(key -> message.addStepsBuilder().setKeyspaceIncarnation(KEYSPACE).setWrite(put(key, "!")));
+        .forEach(
+            key ->
+                message.addStepsBuilder().setKeyspaceIncarnation(KEYSPACE).setWrite(put(key, "!")));
     return Command.newBuilder().setTransaction(message.setPrepare(true)).build();
   }
 
@@ -468,7 +491,9 @@ class FeedPagesTest {
 
   private static List<String> previousIn(ChangesResult page) {
     return page.getChangesList().stream()
-        .map(change -> String.join(" ", cause(change), change.getKey().toStringUtf8(), previous(change)))
+        .map(
+            change ->
+                String.join(" ", cause(change), change.getKey().toStringUtf8(), previous(change)))
         .toList();
   }
 
@@ -487,7 +512,9 @@ class FeedPagesTest {
 
   private WriteOutcome outcome(Command command) {
     replica = new Replica(store);
-    return replica.apply(entry(nowMillis, command).toBuilder().setRepeatsExpiry(true).build()).get(0);
+    return replica
+        .apply(entry(nowMillis, command).toBuilder().setRepeatsExpiry(true).build())
+        .get(0);
   }
 
   private long storedRecords() {
@@ -502,7 +529,8 @@ class FeedPagesTest {
   private List<String> drain() {
     return read(0).getChangesList().stream()
         .map(
-            change -> cause(change)
+            change ->
+                cause(change)
                     + " "
                     + change.getKey().concat(change.getAfter().getValue()).toStringUtf8())
         .toList();

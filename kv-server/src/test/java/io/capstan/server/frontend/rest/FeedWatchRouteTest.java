@@ -2,10 +2,12 @@ package io.capstan.server.frontend.rest;
 
 import static com.google.protobuf.ByteString.copyFromUtf8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.gson.JsonObject;
+import io.capstan.limits.Limits;
 import io.capstan.ring.KeyRanges;
 import io.capstan.ring.SliceRanges;
 import io.capstan.server.frontend.rest.ApiClient.Event;
@@ -36,6 +38,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Watches of change feeds over HTTP and gRPC, against a running node with two shards. */
@@ -113,6 +116,37 @@ class FeedWatchRouteTest {
       assertEquals("delete", delete.get("cause").getAsString());
       assertEquals(2, delete.getAsJsonObject("transaction").get("writes").getAsInt());
     }
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      value = {"fed|'feed_millis':60000,'feed_previous':true", "kept|'history':true"})
+  void previousValuesReachOnlyTheWatchesThatAsk(String name, String options) throws IOException {
+    api.ensure(name, "{'mode':'strong'," + options + "}").expect(201);
+    String large = "\1".repeat(Limits.VALUE_BYTES_MAX);
+    try (Watch asking = api.watch(name + "/watch?previous=true");
+        Watch other = api.watch(name + "/watch");
+        var grpc =
+            new GrpcWatch(node, WatchRequest.newBuilder().setKeyspace(name).setWantBefore(true))) {
+      asking.next("ready");
+      other.next("ready");
+      api.put(name + "/keys/k", large).expect(200);
+      assertFalse(nextChange(asking).get("existed").getAsBoolean());
+      assertFalse(nextChange(other).has("existed"));
+      assertTrue(grpc.next().get(0).getBeforeKnown());
+
+      api.put(name + "/keys/k", large).expect(200);
+      assertEquals(large, nextChange(asking).get("previous").getAsString());
+      assertFalse(nextChange(other).has("previous"));
+      assertEquals(large, grpc.next().get(0).getBefore().getValue().toStringUtf8());
+    }
+  }
+
+  @Test
+  void aWatchCannotAskForPreviousValuesThatAreNotRecorded() {
+    api.get("strong/watch?previous=true").expect(422, "kv keyspace alter strong --feed-previous");
+    api.get("eventual/watch?previous=true").expect(422, "is EVENTUAL");
   }
 
   @ParameterizedTest

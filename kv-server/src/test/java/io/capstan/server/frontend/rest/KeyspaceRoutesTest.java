@@ -84,6 +84,9 @@ class KeyspaceRoutesTest {
         "{'mode':'strong','max_value_bytes':1e3}|an integer",
         "{'mode':'eventual','feed_millis':1000}|is EVENTUAL",
         "{'mode':'strong','feed_millis':1}|from 1 second",
+        "{'mode':'eventual','feed_previous':true}|--feed-previous is an option of a change feed",
+        "{'mode':'strong','feed_previous':true}|has no feed",
+        "{'mode':'strong','history':true,'feed_previous':true}|has history",
         "{'mode':'strong','conflict_journal':1}|EVENTUAL",
         "{'mode':'strong','siblings':true}|EVENTUAL"
       })
@@ -98,6 +101,9 @@ class KeyspaceRoutesTest {
         .expect(201, "'feed_millis':60000,'feed_max_bytes':1073741824");
     api.ensure("fed", "{'mode':'strong','feed_millis':1000}").expect(200, "'feed_millis':60000");
     api.ensure("fed", "{'mode':'strong','feed_millis':0}").expect(409, "feed is 1m instead of off");
+    api.ensure("fed", "{'mode':'strong','feed_previous':true}").expect(200, "'feed_previous':true");
+    api.ensure("fed", "{'mode':'strong','feed_previous':false}")
+        .expect(200, "'feed_previous':true");
     api.delete("fed?confirm=fed").expect(200);
   }
 

@@ -128,7 +128,11 @@ final class HistoryModel {
       after.setValue(put.getKeepValue() ? after.getValue() : put.getValue());
       after.setLease(put.getKeepLease() ? after.getLease() : put.getLease());
       Change.Builder change =
-          Change.newBuilder().setRevision(revision() + 1).setKey(key).setAfter(after).setBeforeKnown(true);
+          Change.newBuilder()
+              .setRevision(revision() + 1)
+              .setKey(key)
+              .setAfter(after)
+              .setBeforeKnown(true);
       if (before != null) {
         change.setBefore(before);
         stepResult.addBefore(before);
@@ -151,7 +155,8 @@ final class HistoryModel {
             Change.newBuilder()
                 .setRevision(revision() + 1)
                 .setKey(row.getKey())
-                .setBefore(row).setBeforeKnown(true)
+                .setBefore(row)
+                .setBeforeKnown(true)
                 .build());
         stepResult.setRows(stepResult.getRows() + 1).addBefore(row);
       }

@@ -51,6 +51,7 @@ class FeedMigrationTest {
   private final Map<Long, Change> received = new HashMap<>();
   private final Set<String> undelivered = new HashSet<>();
   private int steps;
+  private boolean previous;
 
   static IntStream seeds() {
     return IntStream.range(0, 150);
@@ -60,6 +61,7 @@ class FeedMigrationTest {
   @MethodSource("seeds")
   void everyWriteAndExpiryIsReportedOnce(int seed) {
     random.setSeed(seed);
+    previous = seed % 5 < 3;
     for (int shard = 0; shard < 3; shard++) {
       cluster.clocks.put(shard, 1000L + random.nextInt(300));
     }
@@ -199,6 +201,10 @@ class FeedMigrationTest {
     for (String key : keys()) {
       for (Change change : changes(key, positions.getOrDefault(slice(key), 0L))) {
         assertNull(received.put(change.getEvent().getPosition(), change));
+        assertEquals(previous, change.getBeforeKnown());
+        assertEquals(
+            previous ? mirror.get(key) : null,
+            change.hasBefore() ? change.getBefore().getValue().toStringUtf8() : null);
         if (change.hasAfter()) {
           mirror.put(key, change.getAfter().getValue().toStringUtf8());
           assertTrue(undelivered.remove(mirror.get(key)));
@@ -233,14 +239,15 @@ class FeedMigrationTest {
         == 0;
   }
 
-  private static Command configure(long maxBytes) {
+  private Command configure(long maxBytes) {
     Keyspace.Builder keyspace = Keyspace.newBuilder().setIncarnation(MemoryCluster.KEYSPACE);
     keyspace
         .getFeedBuilder()
         .setId(1)
         .setVersion(1)
         .setRetentionMillis(60_000)
-        .setMaxBytes(maxBytes);
+        .setMaxBytes(maxBytes)
+        .setPrevious(previous);
     return FeedCommands.configure(keyspace.build());
   }
 

@@ -22,7 +22,10 @@ final class Feeds {
   /** The clients beyond those of the plan: two for followers, and one with a near cache. */
   static final int CLIENTS = 3;
 
-  /** An operator's changes. Turning on a feed that is on changes only its size limit. */
+  /**
+   * An operator's changes. Turning on a feed that is on changes its size limit, and whether it has
+   * previous values.
+   */
   enum Alteration {
     ON,
     OFF,
@@ -65,11 +68,15 @@ final class Feeds {
 
   void alter(Alteration kind, String keyspace) {
     if (kind != Alteration.ON) {
-      run.cluster.metadata().alterFeed(keyspace, 0, 0);
+      run.cluster.metadata().alterFeed(keyspace, 0, 0, /* previous= */ false);
     }
     if (kind != Alteration.OFF) {
       long bytes = random.nextLong(1 << 10, 3 << 10);
-      run.cluster.metadata().alterFeed(keyspace, retentionMillis, isSmall ? bytes : bytes << 20);
+      boolean previous = bytes % 3 != 0;
+      run.cluster
+          .metadata()
+          .alterFeed(keyspace, retentionMillis, isSmall ? bytes : bytes << 20, previous);
+      check.configured(run.cluster.metadata().feed(keyspace));
     }
     if (followers.isEmpty() && isOn(keyspace)) {
       connect();

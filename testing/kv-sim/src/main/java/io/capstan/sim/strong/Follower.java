@@ -114,6 +114,7 @@ final class Follower {
     }
     return ReadChanges.newBuilder()
         .setKeys(of.start().range())
+        .setWantBefore(true)
         .setWaitMillis(catchingUp ? 400 : WAIT_MILLIS)
         .setFeed(read)
         .build();

@@ -1,6 +1,5 @@
 package io.capstan.server.frontend.rest.consumers;
 
-import io.capstan.watch.PreviousValues;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import com.google.protobuf.ByteString;
@@ -21,6 +20,7 @@ import io.capstan.v1.FeedBookmark;
 import io.capstan.v1.Keyspace;
 import io.capstan.v1.Scan;
 import io.capstan.v1.Transact;
+import io.capstan.watch.PreviousValues;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.List;

@@ -196,7 +196,11 @@ public final class ConsumerSurvey {
     var source = cluster.keyspace(state.id().keyspace(), record.getKeyspaceIncarnation());
     var pages =
         new ConsumerPages(
-            state.id(), record, new SourceFeed(call, source, record.getKeys()), store);
+            state.id(),
+            record,
+            new SourceFeed(call, source, record.getKeys()),
+            store,
+            /* previous= */ false);
     FeedBookmark bookmark = state.bookmark();
     CompletionStage<FeedBookmark> anchored =
         ConsumerCursors.floatsAtOldest(bookmark)

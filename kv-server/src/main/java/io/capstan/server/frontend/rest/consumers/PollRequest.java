@@ -27,7 +27,8 @@ record PollRequest(
     KeyRange keys,
     int limit,
     Duration waitMax,
-    boolean atLeastOnce, boolean previous) {
+    boolean atLeastOnce,
+    boolean previous) {
   private static final List<String> FIELDS =
       List.of(
           "instance",
@@ -39,7 +40,8 @@ record PollRequest(
           "prefix_base64",
           "limit",
           "wait",
-          "at_least_once", "previous");
+          "at_least_once",
+          "previous");
 
   PollRequest {
     Errors.require(
@@ -61,7 +63,8 @@ record PollRequest(
         body.keys(),
         (int) Scalars.integer("limit", body.text("limit").orElse("100"), 0, Limits.SCAN_ROWS_MAX),
         body.duration("wait", Duration.ofSeconds(2)),
-        body.flag("at_least_once", false), body.flag("previous", false));
+        body.flag("at_least_once", false),
+        body.flag("previous", false));
   }
 
   private static WatchRequest.Start start(String from) {

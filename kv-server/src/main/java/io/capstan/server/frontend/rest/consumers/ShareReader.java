@@ -139,6 +139,7 @@ record ShareReader(
   }
 
   private CompletionStage<ChangePage> fetch(FeedBookmark from, int limit, boolean keysOnly) {
-    return new ConsumerPages(poll, record, feed, store).fetch(from, limit, keysOnly);
+    return new ConsumerPages(poll.id(), record, feed, store, poll.previous())
+        .fetch(from, limit, keysOnly);
   }
 }

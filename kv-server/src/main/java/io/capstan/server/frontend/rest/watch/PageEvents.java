@@ -43,7 +43,9 @@ record PageEvents(KeyspaceWatch watch, KeyForm keyForm, Backend backend) {
   }
 
   private long encodedSize(Change change) {
-    return keyForm.encodedSize(change.getKey()) + Json.encodedSize(change.getAfter().getValue()) + Json.encodedSize(change.getBefore().getValue());
+    return keyForm.encodedSize(change.getKey())
+        + Json.encodedSize(change.getAfter().getValue())
+        + Json.encodedSize(change.getBefore().getValue());
   }
 
   /** Advances the watch past a page, and returns its events. Calls must not overlap. */

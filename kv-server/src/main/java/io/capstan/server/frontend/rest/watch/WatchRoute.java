@@ -69,7 +69,8 @@ public final class WatchRoute {
             .setKeys(keys(call.query))
             .setBookmark(eventId(call).map(WatchRoute::bookmark).orElse(""))
             .setRevision(call.query.integer("revision", 1, Long.MAX_VALUE, 0))
-            .setStart(start(call.query)).setWantBefore(call.query.flag("previous"))
+            .setStart(start(call.query))
+            .setWantBefore(call.query.flag("previous"))
             .build();
     var options = new KeyspaceWatch.EventualOptions(call.region(), this::rememberedBytesMax);
     return call.backend.gateway().watch(call.caller, request, call.timeout, options);

@@ -24,7 +24,8 @@ public record ConsumerSettings(
     StartPosition start,
     Duration timeout,
     Consumer<? super Throwable> listener,
-    Optional<DeadLetters> deadLetters, boolean previous) {
+    Optional<DeadLetters> deadLetters,
+    boolean previous) {
   /** The keyspace in which a change is set aside after a number of failed attempts. */
   public record DeadLetters(String keyspace, int attempts) {}
 
@@ -37,27 +38,33 @@ public record ConsumerSettings(
         StartPosition.NOW,
         Duration.ofSeconds(10),
         failure -> {},
-        Optional.empty(), /* previous= */ false);
+        Optional.empty(),
+        /* previous= */ false);
   }
 
   public ConsumerSettings withStore(ConsumerStore store) {
-    return new ConsumerSettings(client, id, store, keys, start, timeout, listener, deadLetters, previous);
+    return new ConsumerSettings(
+        client, id, store, keys, start, timeout, listener, deadLetters, previous);
   }
 
   public ConsumerSettings withKeys(KeyRange keys) {
-    return new ConsumerSettings(client, id, store, keys, start, timeout, listener, deadLetters, previous);
+    return new ConsumerSettings(
+        client, id, store, keys, start, timeout, listener, deadLetters, previous);
   }
 
   public ConsumerSettings withStart(StartPosition start) {
-    return new ConsumerSettings(client, id, store, keys, start, timeout, listener, deadLetters, previous);
+    return new ConsumerSettings(
+        client, id, store, keys, start, timeout, listener, deadLetters, previous);
   }
 
   public ConsumerSettings withTimeout(Duration timeout) {
-    return new ConsumerSettings(client, id, store, keys, start, timeout, listener, deadLetters, previous);
+    return new ConsumerSettings(
+        client, id, store, keys, start, timeout, listener, deadLetters, previous);
   }
 
   public ConsumerSettings withListener(Consumer<? super Throwable> listener) {
-    return new ConsumerSettings(client, id, store, keys, start, timeout, listener, deadLetters, previous);
+    return new ConsumerSettings(
+        client, id, store, keys, start, timeout, listener, deadLetters, previous);
   }
 
   public ConsumerSettings withDeadLetters(DeadLetters letters) {
@@ -66,7 +73,8 @@ public record ConsumerSettings(
   }
 
   public ConsumerSettings withPrevious() {
-    return new ConsumerSettings(client, id, store, keys, start, timeout, listener, deadLetters, /* previous= */ true);
+    return new ConsumerSettings(
+        client, id, store, keys, start, timeout, listener, deadLetters, /* previous= */ true);
   }
 
   FailureStore failures() {

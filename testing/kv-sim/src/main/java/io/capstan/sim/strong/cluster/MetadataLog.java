@@ -137,7 +137,7 @@ public final class MetadataLog {
   }
 
   /** Changes a keyspace's feed, unless the upgrade is unfinished. A retention of 0 turns it off. */
-  public void alterFeed(String keyspace, long retentionMillis, long maxBytes) {
+  public void alterFeed(String keyspace, long retentionMillis, long maxBytes, boolean previous) {
     if (state.supports(Feature.CHANGE_FEEDS)) {
       if (retentionMillis > 0 && feed(keyspace).getRetentionMillis() == 0) {
         cluster.verdict.count(Count.FEED_STARTS);
@@ -149,6 +149,9 @@ public final class MetadataLog {
           .setName(keyspace)
           .setFeedRetentionMillis(retentionMillis)
           .setFeedMaxBytes(maxBytes);
+      if (state.supports(Feature.PREVIOUS_VALUES)) {
+        alter.getAlterKeyspaceBuilder().setFeedPrevious(previous);
+      }
       MetadataResult result = apply(alter.build());
       cluster.verdict.require(!result.hasError(), () -> StrongCluster.print(result.getError()));
     }

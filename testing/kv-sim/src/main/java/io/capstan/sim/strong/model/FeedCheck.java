@@ -7,14 +7,17 @@ import com.google.protobuf.TextFormat;
 import io.capstan.v1.Change;
 import io.capstan.v1.FeedEvent;
 import io.capstan.v1.FeedEvent.Cause;
+import io.capstan.v1.FeedSettings;
 import io.capstan.v1.FeedTransaction;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Objects;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
@@ -36,6 +39,9 @@ public final class FeedCheck {
   private final Map<KeyInFeed, NavigableMap<Long, Change>> events = new HashMap<>();
   private final Map<Call, FeedEvent> firstEvents = new LinkedHashMap<>();
   private final Map<ByteString, Call> transactions = new HashMap<>();
+
+  /** By feed id, the values that the option of previous values has had. */
+  private final Map<Long, Set<Boolean>> previousOptions = new HashMap<>();
 
   private record KeyInFeed(Key key, long feed) {}
 
@@ -65,12 +71,20 @@ public final class FeedCheck {
     return mirror;
   }
 
+  /** Records new settings of a feed. */
+  public void configured(FeedSettings feed) {
+    previousOptions.computeIfAbsent(feed.getId(), id -> new HashSet<>()).add(feed.getPrevious());
+  }
+
   /** Returns the events that any reader has received, by position. */
   NavigableMap<Long, Change> events(Key key, long feed) {
     return events.computeIfAbsent(new KeyInFeed(key, feed), unused -> new TreeMap<>());
   }
 
   void received(Key key, long feed, Change change) {
+    if (!previousOptions.getOrDefault(feed, Set.of(false)).contains(change.getBeforeKnown())) {
+      violated(key, "ignored its option of previous values", change);
+    }
     Change first = events(key, feed).putIfAbsent(change.getEvent().getPosition(), change);
     if (first == null) {
       count(change.getEvent());

@@ -87,6 +87,7 @@ final class MirroredRow {
   void accept(Change change) {
     require(isFollowed(), "reported a change before its row", change);
     checkOrder(change);
+    checkPrevious(change);
     if (!change.hasAfter()) {
       checkRemoval(change);
     }
@@ -109,6 +110,27 @@ final class MirroredRow {
         require(earlier.hasDelta() && event.hasDelta(), "went back in time", change);
       }
     }
+  }
+
+  /** Compares the previous value with the last event, whose value the model has confirmed. */
+  private void checkPrevious(Change change) {
+    Change old = latest();
+    if (!change.getBeforeKnown()) {
+      require(!change.hasBefore(), "has a previous value that it calls unknown", change);
+    } else if (old == null
+        || (!old.hasAfter() && change.getEvent().getCause() == Cause.CAUSE_EXPIRY)) {
+      require(change.hasAfter() || change.hasBefore(), "removed a row without a value", change);
+    } else {
+      check.verdict.count(Count.PREVIOUS_VALUES);
+      require(
+          Objects.equals(value(old), previous(change)),
+          "reported the wrong previous value",
+          change);
+    }
+  }
+
+  private static @Nullable String previous(Change change) {
+    return change.hasBefore() ? change.getBefore().getValue().toStringUtf8() : null;
   }
 
   private void checkRemoval(Change change) {
