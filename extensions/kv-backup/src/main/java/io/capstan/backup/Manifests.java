@@ -43,7 +43,9 @@ final class Manifests {
   private Manifests() {}
 
   static int formatOf(ClusterView cluster) {
-    if (cluster.keyspaces().stream().anyMatch(each -> each.getIndexes().getIndexesCount() > 0)) {
+    if (cluster.keyspaces().stream()
+        .anyMatch(
+            each -> each.getIndexes().getIndexesCount() > 0 || each.getFeed().getPrevious())) {
       return LATEST_FORMAT;
     }
     if (!cluster.regions().isEmpty()

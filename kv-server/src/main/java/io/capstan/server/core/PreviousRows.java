@@ -64,6 +64,7 @@ final class PreviousRows {
   void beginEntry() {
     writtenBytes = 0;
     expiredBytes = 0;
+    expiring.clear(); // An index may have postponed an admitted expiry.
   }
 
   boolean areRecorded(int keyspace) {
