@@ -65,6 +65,9 @@ final class MigrationDriver {
     /** Returns metadata that reflects every change committed before the call. */
     ClusterState latest();
 
+    /** Returns this node's metadata, without waiting. */
+    ClusterState known();
+
     /** Returns true if every member is known to have this epoch or a later one. */
     boolean allKnow(ClusterState state);
 
@@ -139,13 +142,11 @@ final class MigrationDriver {
         return;
       }
       bookmarked = hasBookmarks(known) ? export : null;
-      var unused = prepareIndexes(known); // saves a new target the builds
+      var unused = prepareIndexes(); // saves a new target the builds
       copy(export);
-      ClusterState latest;
       do {
-        latest = environment.latest(); // do not freeze unless the routing can be switched
         catchUp(export);
-      } while (!prepareIndexes(latest) || !tryFreeze());
+      } while (!prepareIndexes() || !tryFreeze());
       AppliedRecord frozen = export.exportRest();
       flush();
       window.drain();
@@ -168,9 +169,9 @@ final class MigrationDriver {
    * Gives the target the definitions of indexes, and returns true if it will serve their queries
    * after the switch (protocols/indexes.md R35).
    */
-  private boolean prepareIndexes(ClusterState known) {
+  private boolean prepareIndexes() {
     boolean ready = true;
-    for (Keyspace keyspace : migratingKeyspaces(known).toList()) {
+    for (Keyspace keyspace : migratingKeyspaces(environment.known()).toList()) {
       if (keyspace.getIndexes().getIndexesCount() > 0) {
         environment.checkRunning();
         ready &= environment.configureIndexes(migration.getTarget(), keyspace);
@@ -190,6 +191,7 @@ final class MigrationDriver {
   }
 
   private void catchUp(SliceExport export) {
+    var unused = environment.latest(); // do not freeze unless the routing can be switched
     long previous = Long.MAX_VALUE;
     int growing = 0;
     for (int round = 0; round < CATCH_UP_ROUNDS_MAX; round++) {

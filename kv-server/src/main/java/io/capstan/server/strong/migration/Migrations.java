@@ -292,6 +292,11 @@ public final class Migrations {
     }
 
     @Override
+    public ClusterState known() {
+      return cluster.get();
+    }
+
+    @Override
     public boolean allKnow(ClusterState state) {
       // Only the floors of removed shards can be dropped, so there is no need to ask without any.
       return state.nextShard() > state.shards().size()

@@ -14,8 +14,10 @@ import io.capstan.log.v1.LoadStep;
 import io.capstan.log.v1.ShardEntry;
 import io.capstan.log.v1.WriteOutcome;
 import io.capstan.ring.ShardLayout;
+import io.capstan.server.core.Commands;
 import io.capstan.server.core.EntryCodec;
 import io.capstan.server.core.Row;
+import io.capstan.server.core.index.IndexCommands;
 import io.capstan.server.core.transaction.Plans;
 import io.capstan.server.log.Admission;
 import io.capstan.server.log.LogPosition;
@@ -35,6 +37,7 @@ import io.capstan.server.strong.apply.ReadView;
 import io.capstan.server.strong.apply.ShardApplier;
 import io.capstan.server.strong.apply.ShardRows;
 import io.capstan.server.strong.apply.SideloadedFiles;
+import io.capstan.server.strong.apply.StoredIndexes;
 import io.capstan.v1.Keyspace;
 import io.capstan.v1.LoadFile;
 import io.capstan.v1.LoadPosition;
@@ -150,6 +153,23 @@ class ShardIngestionTest {
       readView.window().end();
       assertTrue(readView.window().changedAny(row -> row.key().equals(copyFromUtf8("a"))));
     }
+  }
+
+  @Test
+  void aFileMakesTheIndexesBuildAgainFromItsFirstRow() throws IOException {
+    Replica replica = new Replica();
+    var indexes = new StoredIndexes(replica.store, KEYS, KEYSPACE);
+    replica.apply(1, StoredIndexes.configure(KEYSPACE, 1, StoredIndexes.index(1, "/n")), put("a"));
+    replica.apply(1, Commands.in(KEYSPACE, Commands.withTtl(Commands.put("c", "{\"n\":1}"), 1)));
+    indexes.assertExact();
+
+    replica.apply(2, file("", 0, "b", "c"));
+    replica.apply(2, file("c", 0, "d"));
+
+    assertEquals(copyFromUtf8("b"), indexes.head().getStates(0).getCursor());
+    assertEquals(indexes.head(), replica.applier.indexes().get(KEYSPACE));
+    replica.apply(3, IndexCommands.build(KEYSPACE, 10));
+    indexes.assertExact();
   }
 
   @Test

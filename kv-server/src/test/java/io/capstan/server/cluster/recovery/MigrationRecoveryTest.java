@@ -3,18 +3,21 @@ package io.capstan.server.cluster.recovery;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.protobuf.ByteString;
 import io.capstan.log.v1.AppliedRecord;
 import io.capstan.log.v1.ClusterMetadata;
 import io.capstan.log.v1.IdempotencyRecord;
+import io.capstan.log.v1.IndexHead;
 import io.capstan.log.v1.OwnershipRecord;
 import io.capstan.log.v1.OwnershipRecord.Phase;
 import io.capstan.log.v1.RowCursor;
 import io.capstan.ring.SliceRanges;
 import io.capstan.ring.Token;
 import io.capstan.server.core.Row;
+import io.capstan.server.core.index.IndexKeys;
 import io.capstan.server.metadata.ClusterState;
 import io.capstan.server.storage.MemoryRowStore;
 import io.capstan.server.storage.RecordCodec;
@@ -142,6 +145,19 @@ class MigrationRecoveryTest {
 
     byte[] moved = new RowKey(RowKey.Kind.IDEMPOTENCY, PINNED, 5, KEYS.get(0)).toBytes();
     assertArrayEquals(RecordCodec.encode(moved, copy), store.get(moved));
+  }
+
+  @Test
+  void aShardThatLosesRowsLosesItsIndexesSoThatItBuildsThemAgain() {
+    storeSource(Source.UNSWEPT);
+    replica(1, serving(HIGH).setAcquired(1), HIGH);
+    byte[] head = new ShardKeys(0).index(PLAIN, IndexKeys.HEAD).toBytes();
+    store.write(
+        new RowStore.Batch().put(head, RecordCodec.encode(head, IndexHead.getDefaultInstance())));
+
+    assertRows(recover(metadata(Metadata.SWITCHED, true)), PLAIN, slice -> slice < 128 ? "0" : "1");
+
+    assertNull(store.get(head));
   }
 
   @Test

@@ -26,6 +26,7 @@ import io.capstan.server.storage.ShardKeys;
 import io.capstan.server.strong.apply.DigestMarks;
 import io.capstan.server.strong.apply.ShardApplier;
 import io.capstan.server.strong.apply.ShardRows;
+import io.capstan.server.strong.apply.StoredIndexes;
 import io.capstan.v1.Keyspace;
 import io.capstan.v1.Migration;
 import io.capstan.v1.Node;
@@ -54,6 +55,9 @@ final class MemoryCluster implements MigrationDriver.Environment {
   final Map<Integer, Long> clocks = new HashMap<>();
 
   long roundTripNanos;
+
+  /** The number of times that the driver has waited for an index. */
+  int buildSteps;
 
   /** Selects the chunks that arrive only when the driver waits for them. */
   Predicate<MigrationStep> delayed = chunk -> false;
@@ -147,6 +151,10 @@ final class MemoryCluster implements MigrationDriver.Environment {
         .readFeed(KEYSPACE, snapshot -> reading.apply(snapshot.feed()));
   }
 
+  StoredIndexes indexes(int shard) {
+    return new StoredIndexes(store, new ShardKeys(shard), KEYSPACE);
+  }
+
   private ShardApplier shard(int id) {
     return shards.computeIfAbsent(
         id,
@@ -177,6 +185,7 @@ final class MemoryCluster implements MigrationDriver.Environment {
     if (apply(shard, IndexCommands.configure(keyspace)).getNumber() == 0) {
       return true;
     }
+    buildSteps++;
     var unused = apply(shard, IndexCommands.build(keyspace.getIncarnation(), 1));
     betweenSteps.run();
     return false;
@@ -204,6 +213,11 @@ final class MemoryCluster implements MigrationDriver.Environment {
 
   @Override
   public ClusterState latest() {
+    return latest;
+  }
+
+  @Override
+  public ClusterState known() {
     return latest;
   }
 

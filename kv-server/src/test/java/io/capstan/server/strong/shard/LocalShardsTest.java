@@ -12,6 +12,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.capstan.error.Failure;
 import io.capstan.log.v1.Bootstrap;
 import io.capstan.log.v1.ClusterMetadata;
+import io.capstan.log.v1.Command;
 import io.capstan.log.v1.MetadataCommand;
 import io.capstan.log.v1.Write;
 import io.capstan.log.v1.WriteOutcome;
@@ -27,9 +28,11 @@ import io.capstan.server.observability.progress.LongOperations;
 import io.capstan.server.scheduling.BackgroundScans;
 import io.capstan.server.storage.MemoryRowStore;
 import io.capstan.server.storage.RowStore;
+import io.capstan.server.storage.ShardKeys;
 import io.capstan.server.storage.files.FileOps;
 import io.capstan.server.strong.apply.DigestMarks;
 import io.capstan.server.strong.apply.SideloadedFiles;
+import io.capstan.server.strong.apply.StoredIndexes;
 import io.capstan.server.strong.log.RaftSettings;
 import io.capstan.server.strong.log.ReplicaEvents;
 import io.capstan.server.strong.log.ReplicaRuntime;
@@ -60,7 +63,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Drops of keyspaces and ticks in the log of a shard with one voter, which this node leads. */
+/** Drops of keyspaces, index builds and ticks in the log of a shard with one voter, which this node leads. */
 @Timeout(60)
 class LocalShardsTest {
   private static final String CLUSTER = "demo";
@@ -73,6 +76,8 @@ class LocalShardsTest {
   private final ExecutorService replies = Threads.fixed("test-replies", 2);
   private final AtomicInteger commands = new AtomicInteger();
   private final AtomicBoolean diskIsFull = new AtomicBoolean();
+  private final AtomicBoolean hasSpace = new AtomicBoolean(true);
+  private final LongOperations operations = new LongOperations(Ticker.system());
   private final AtomicLong clockAheadMillis = new AtomicLong();
   private final ReplicaRuntime runtime =
       new ReplicaRuntime(
@@ -170,7 +175,7 @@ class LocalShardsTest {
             runtime,
             UnaryOperator.identity());
     housekeeping =
-        new ShardHousekeeping(shards, runtime, () -> true, new LongOperations(runtime.ticker()));
+        new ShardHousekeeping(shards, runtime, hasSpace::get, operations);
     shardCommands = new ShardCommands(shards, runtime);
     shards.open(new ClusterState(formed));
     Await.until(
@@ -209,6 +214,40 @@ class LocalShardsTest {
     housekeeping.replicateKeyspaces(dropped(KEYSPACE));
     Await.until("the drop is applied", () -> hasDropped(KEYSPACE));
     assertEquals(0, rowCount());
+  }
+
+  @Test
+  void anIndexIsBuiltByALaterLeaderOnceTheDiskHasSpace() throws IOException {
+    for (int i = 0; i < 20; i++) {
+      Command put = in(KEYSPACE, put("k" + i, "{\"n\":" + i + "}"));
+      assertTrue(Await.result(submit(put)).outcome().getApplied());
+    }
+    var metadata = formed.toBuilder();
+    metadata
+        .addKeyspacesBuilder()
+        .setName("indexed")
+        .setIncarnation(KEYSPACE)
+        .getIndexesBuilder()
+        .setVersion(1)
+        .addIndexes(StoredIndexes.index(1, "/n"));
+    var state = new ClusterState(metadata.build());
+    var indexes = new StoredIndexes(rows, new ShardKeys(0), KEYSPACE);
+    hasSpace.set(false);
+    housekeeping.replicateKeyspaces(state);
+    Await.until("the index is defined", () -> indexes.head() != null);
+    stop();
+    start();
+    assertTrue(write(KEYSPACE + 1).getApplied());
+    housekeeping.replicateKeyspaces(state);
+    assertTrue(write(KEYSPACE + 1).getApplied());
+    assertEquals(0, indexes.head().getStates(0).getIndexedRows());
+
+    hasSpace.set(true);
+    housekeeping.replicateKeyspaces(state);
+
+    Await.until("the build has ended", () -> operations.list().isEmpty());
+    indexes.assertExact();
+    assertEquals(20, indexes.head().getStates(0).getIndexedRows());
   }
 
   @Test
@@ -354,8 +393,12 @@ class LocalShardsTest {
   }
 
   private CompletionStage<CommandResult> submit(int keyspace) {
+    return submit(in(keyspace, put("k", "v")));
+  }
+
+  private CompletionStage<CommandResult> submit(Command command) {
     long deadline = runtime.ticker().nanos() + Duration.ofSeconds(30).toNanos();
-    return shards.logs().iterator().next().write(in(keyspace, put("k", "v")), deadline);
+    return shards.logs().iterator().next().write(command, deadline);
   }
 
   private long rowCount() {
