@@ -63,7 +63,8 @@ class IndexModelTest {
       millis += random.nextInt(10);
       Command[] commands =
           Stream.generate(this::command).limit(1 + random.nextInt(5)).toArray(Command[]::new);
-      ShardEntry entry = Commands.entry(millis, commands).toBuilder().setRepeatsExpiry(true).build();
+      ShardEntry entry =
+          Commands.entry(millis, commands).toBuilder().setRepeatsExpiry(true).build();
       assertEquals(replica.apply(entry), new Replica(restarted).apply(entry));
       assertEquals(stored.head(), replica.applier.indexes().get(KEYSPACE));
       if (version > 0 && IndexHeads.building(stored.head()) == 0) {
@@ -99,7 +100,9 @@ class IndexModelTest {
     int id = 1 + random.nextInt(3);
     if (!indexes.removeIf(index -> index.getId() == id) || random.nextInt(3) == 0) {
       indexes.add(
-          random.nextBoolean() ? StoredIndexes.index(id, "/n") : StoredIndexes.index(id, "/n", "/s"));
+          random.nextBoolean()
+              ? StoredIndexes.index(id, "/n")
+              : StoredIndexes.index(id, "/n", "/s"));
     }
     version += 3;
     return StoredIndexes.configure(KEYSPACE, version, indexes.toArray(IndexDefinition[]::new));

@@ -120,7 +120,8 @@ class IndexesTest {
   void aCorruptEntryFailsItsQueryAndChangesTheDigest() {
     RowStore healthyStore = new MemoryRowStore();
     Replica healthy = new Replica(healthyStore);
-    List.of(replica, healthy).forEach(each -> each.apply(configure(KEYSPACE, 1, INDEX), put("a", 1)));
+    List.of(replica, healthy)
+        .forEach(each -> each.apply(configure(KEYSPACE, 1, INDEX), put("a", 1)));
     ByteString entry = IndexKeys.entries(1, null).concat(query().rows().get(0).sortKey());
     byte[] key = KEYS.index(KEYSPACE, entry).toBytes();
     byte[] value = store.get(key).clone();
@@ -243,8 +244,15 @@ class IndexesTest {
 
   private static Command transaction(Write write) {
     Command.Builder command = Command.newBuilder().setKeyspaceIncarnation(KEYSPACE);
-    command.getTransactionBuilder().addStepsBuilder().setKeyspaceIncarnation(KEYSPACE).setWrite(write);
-    command.getTransactionBuilder().getDecideBuilder().setPrepared(Steps.NONE_YET.toBuilder().addParts(Steps.NONE_YET));
+    command
+        .getTransactionBuilder()
+        .addStepsBuilder()
+        .setKeyspaceIncarnation(KEYSPACE)
+        .setWrite(write);
+    command
+        .getTransactionBuilder()
+        .getDecideBuilder()
+        .setPrepared(Steps.NONE_YET.toBuilder().addParts(Steps.NONE_YET));
     return command.build();
   }
 

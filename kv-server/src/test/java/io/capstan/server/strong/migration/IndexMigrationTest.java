@@ -73,7 +73,8 @@ class IndexMigrationTest {
   }
 
   private void createIndex(int... builtShards) {
-    var request = CreateIndexRequest.newBuilder().setKeyspace("strong").setName("n").addFields("/n");
+    var request =
+        CreateIndexRequest.newBuilder().setKeyspace("strong").setName("n").addFields("/n");
     cluster.change(MetadataCommand.newBuilder().setCreateIndex(request));
     for (int shard : builtShards) {
       cluster.apply(shard, IndexCommands.configure(cluster.latest().keyspace("strong", 0)));

@@ -63,7 +63,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Drops of keyspaces, index builds and ticks in the log of a shard with one voter, which this node leads. */
+/**
+ * Drops of keyspaces, index builds and ticks in the log of a shard with one voter, which this node
+ * leads.
+ */
 @Timeout(60)
 class LocalShardsTest {
   private static final String CLUSTER = "demo";
@@ -174,8 +177,7 @@ class LocalShardsTest {
             ShardSettings.defaults(),
             runtime,
             UnaryOperator.identity());
-    housekeeping =
-        new ShardHousekeeping(shards, runtime, hasSpace::get, operations);
+    housekeeping = new ShardHousekeeping(shards, runtime, hasSpace::get, operations);
     shardCommands = new ShardCommands(shards, runtime);
     shards.open(new ClusterState(formed));
     Await.until(
