@@ -91,9 +91,16 @@ public final class Scanner {
       long limit,
       @Nullable ScanPosition from,
       @Nullable Snapshot snapshot) {
-    // The prefix ties positions to the query.
+    // The prefix ties positions to the query. Its bounds may move, as "an hour ago" does.
     ByteString conditions =
-        query.toBuilder().clearLimit().clearKeysOnly().clearAfter().build().toByteString();
+        query.toBuilder()
+            .clearStart()
+            .clearEnd()
+            .clearLimit()
+            .clearKeysOnly()
+            .clearAfter()
+            .build()
+            .toByteString();
     int pageRows = query.getLimit() == 0 ? ScanRange.PAGE_ROWS : query.getLimit();
     ScanRange pages =
         new ScanRange(

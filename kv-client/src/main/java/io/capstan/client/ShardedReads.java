@@ -10,6 +10,7 @@ import io.capstan.client.session.HeldToken;
 import io.capstan.client.util.Stages;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
+import io.capstan.index.IndexDefinitions;
 import io.capstan.limits.Limits;
 import io.capstan.protocol.Feature;
 import io.capstan.protocol.SnapshotRequests;
@@ -304,7 +305,10 @@ final class ShardedReads {
   /** Reads one page of a query, which the receiving node merges from the shards. */
   CompletionStage<Completion> query(IndexQuery query) {
     return viewWhere(
-            view -> Feature.INDEXES.isIn(view.toProto()) && view.keyspace(keyspace()).isPresent())
+            view ->
+                view.keyspace(keyspace())
+                    .flatMap(known -> IndexDefinitions.find(known, query.getIndex()))
+                    .isPresent())
         .thenCompose(
             view -> {
               if (!Feature.INDEXES.isIn(view.toProto())) {

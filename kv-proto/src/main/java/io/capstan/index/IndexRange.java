@@ -32,7 +32,8 @@ public final class IndexRange {
     reverse = query.getReverse();
     id = ByteString.copyFrom(ByteBuffer.allocate(Integer.BYTES).putInt(index.getId()).array());
     whole = QueryBounds.of(index, query);
-    remaining = query.getAfter().isEmpty() ? whole : after(query);
+    KeyRange rest = query.getAfter().isEmpty() ? whole : after(query);
+    remaining = query.getUntil().isEmpty() ? rest : until(rest, sortKey(query.getUntil()));
   }
 
   /**
@@ -57,7 +58,7 @@ public final class IndexRange {
     return whole;
   }
 
-  /** Returns the part of the whole range that follows the query's {@code after}, in its order. */
+  /** Returns the part of the whole range between the query's {@code after} and {@code until}. */
   public KeyRange remaining() {
     return remaining;
   }
@@ -132,15 +133,25 @@ public final class IndexRange {
       throw invalid("the cursor is from a query for other values; start from the first page");
     }
     KeyRange.Builder rest = whole.toBuilder();
-    return (reverse ? rest.setEnd(clamp(last)) : rest.setStart(clamp(KeyRanges.successor(last))))
+    return (reverse
+            ? rest.setEnd(clamp(whole, last))
+            : rest.setStart(clamp(whole, KeyRanges.successor(last))))
         .build();
   }
 
-  private ByteString clamp(ByteString sortKey) {
-    if (KeyRanges.ORDER.compare(sortKey, whole.getStart()) < 0) {
-      return whole.getStart();
+  private KeyRange until(KeyRange range, ByteString last) {
+    KeyRange.Builder part = range.toBuilder();
+    return (reverse
+            ? part.setStart(clamp(range, last))
+            : part.setEnd(clamp(range, KeyRanges.successor(last))))
+        .build();
+  }
+
+  private static ByteString clamp(KeyRange range, ByteString sortKey) {
+    if (KeyRanges.ORDER.compare(sortKey, range.getStart()) < 0) {
+      return range.getStart();
     }
-    return KeyRanges.contains(whole, sortKey) ? sortKey : whole.getEnd();
+    return KeyRanges.contains(range, sortKey) ? sortKey : range.getEnd();
   }
 
   private static void checkTag(ByteString tag) {

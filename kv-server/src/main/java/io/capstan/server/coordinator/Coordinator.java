@@ -20,6 +20,7 @@ import io.capstan.server.coordinator.request.PackedGetsResponse;
 import io.capstan.server.coordinator.request.PackedPutsResponse;
 import io.capstan.server.coordinator.request.PackedPutsResponse.Answered;
 import io.capstan.server.coordinator.request.PackedPutsResponse.Deferred;
+import io.capstan.server.coordinator.request.Queries;
 import io.capstan.server.coordinator.request.Routing;
 import io.capstan.server.coordinator.request.Subpack;
 import io.capstan.server.coordinator.strong.HistoryWrites;
@@ -102,7 +103,7 @@ public final class Coordinator {
     Routing.checkKnown(cluster.get(), context);
   }
 
-  /** Returns true if the request was routed before a migration, and needs the gateway. */
+  /** Returns true if the request needs the gateway, as after a migration or for a query. */
   public boolean needsRelay(OperationRequest request) {
     return ShardAddress.ifStale(cluster.get(), request) != null;
   }
@@ -252,13 +253,43 @@ public final class Coordinator {
 
   private CompletionStage<OperationResponse> route(ClusterState state, OperationRequest request) {
     Routing.checkEpoch(state, request);
+    return Queries.areIn(request.operation())
+        ? query(state, request).exceptionallyCompose(failure -> queryAgain(state, request, failure))
+        : dispatch(state, request);
+  }
+
+  private CompletionStage<OperationResponse> query(ClusterState state, OperationRequest request) {
+    return CompletableFuture.completedFuture(request)
+        .thenCompose(
+            query -> {
+              Queries.check(state, query);
+              return dispatch(state, query);
+            });
+  }
+
+  /** Repeats a query whose index is unknown, if the other members have newer metadata. */
+  private CompletionStage<OperationResponse> queryAgain(
+      ClusterState tried, OperationRequest request, Throwable failure) {
+    if (!(Futures.unwrap(failure) instanceof CapstanException refusal)
+        || refusal.failure() != Failure.INDEX_UNKNOWN) {
+      return CompletableFuture.failedFuture(failure);
+    }
+    return placements
+        .fetched(tried.epoch() + 1)
+        .thenCompose(
+            latest -> {
+              Routing.checkKnown(latest, request.context());
+              return latest.epoch() > tried.epoch()
+                  ? query(latest, request)
+                  : CompletableFuture.failedFuture(failure);
+            });
+  }
+
+  private CompletionStage<OperationResponse> dispatch(
+      ClusterState state, OperationRequest request) {
     Operation operation = request.operation();
     if (OperationTraits.isOnSession(operation)) {
       return strong.execute(state, Keyspace.getDefaultInstance(), request);
-    }
-    if (operation.hasQuery()
-        || operation.getTransact().getStepsList().stream().anyMatch(Transact.Step::hasQuery)) {
-      throw CapstanException.of(Failure.OPERATION_UNSUPPORTED, "this node does not serve queries");
     }
     boolean isWrite = OperationTraits.mutates(operation);
     if (isWrite && IdempotencyKeys.isKeyed(request)) {

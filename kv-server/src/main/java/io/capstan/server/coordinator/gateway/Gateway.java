@@ -174,7 +174,13 @@ public final class Gateway {
           KeyspaceScan page = KeyspaceScan.of(state, keyspace, scan, reverse);
           // The relay takes the snapshot if a single initial shard has split.
           return page.subrequests() > 1 && SnapshotScans.areRequired(state, request.header())
-              ? inSession(state, caller, SnapshotScans.latest(request, reverse))
+              ? inSession(
+                      state,
+                      caller,
+                      SnapshotScans.latest(
+                          reverse
+                              ? request.with(Operation.newBuilder().setReverseScan(scan).build())
+                              : request))
                   .thenApply(response -> SnapshotScans.asPage(request, response))
               : split(state, caller, request, page);
         });

@@ -8,6 +8,7 @@ import io.capstan.ring.ShardLayout;
 import io.capstan.ring.Token;
 import io.capstan.server.coordinator.request.Scans;
 import io.capstan.server.metadata.ClusterState;
+import io.capstan.v1.IndexQuery;
 import io.capstan.v1.Keyspace;
 import io.capstan.v1.Operation;
 import io.capstan.v1.Outcome;
@@ -19,9 +20,11 @@ import java.util.List;
 import java.util.NavigableMap;
 import java.util.TreeMap;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
- * One page of a whole keyspace, merged from one page per shard or set of replicas.
+ * One page of a scan or query of a whole keyspace, merged from one page per shard or set of
+ * replicas.
  *
  * <p>The page ends at a boundary up to which every subrequest is complete, so that key is the only
  * state between pages. Each subrequest moves the boundary closer, and later subrequests read only
@@ -33,19 +36,35 @@ final class KeyspaceScan implements SplitRead {
       ByteString.unsignedLexicographicalComparator();
 
   private final List<Scan> subrequests;
+  private final @Nullable IndexQuery query;
+  private final int count;
   private final boolean reverse;
   private final int limit;
   private final Comparator<ByteString> order;
   private final NavigableMap<ByteString, ScanResult.Row> rows;
 
-  /** The page's exclusive end, or its inclusive start in a reverse scan. Empty if unbounded. */
+  /**
+   * The page's exclusive end, its inclusive start in a reverse scan, or its last position in a
+   * query. Empty if unbounded.
+   */
   private ByteString boundary = ByteString.EMPTY;
 
   KeyspaceScan(List<Scan> subrequests, boolean reverse) {
+    this(subrequests, null, subrequests.size(), reverse, subrequests.get(0).getLimit());
+  }
+
+  /** Creates the page of a query, whose subrequests differ only in their headers. */
+  KeyspaceScan(IndexQuery query, int count) {
+    this(List.of(), query, count, query.getReverse(), query.getLimit());
+  }
+
+  private KeyspaceScan(
+      List<Scan> subrequests, @Nullable IndexQuery query, int count, boolean reverse, int limit) {
     this.subrequests = subrequests;
+    this.query = query;
+    this.count = count;
     this.reverse = reverse;
-    this.limit =
-        subrequests.get(0).getLimit() == 0 ? Limits.SCAN_ROWS_MAX : subrequests.get(0).getLimit();
+    this.limit = Scans.rowsMax(limit);
     this.order = reverse ? ASCENDING.reversed() : ASCENDING;
     this.rows = new TreeMap<>(order);
   }
@@ -80,11 +99,16 @@ final class KeyspaceScan implements SplitRead {
 
   @Override
   public int subrequests() {
-    return subrequests.size();
+    return count;
   }
 
   @Override
   public Operation subrequest(int index) {
+    if (query != null) {
+      return Operation.newBuilder()
+          .setQuery(boundary.isEmpty() ? query : query.toBuilder().setUntil(boundary).build())
+          .build();
+    }
     Scan.Builder subrequest = subrequests.get(index).toBuilder();
     if (reverse) {
       return Operation.newBuilder()
@@ -98,13 +122,17 @@ final class KeyspaceScan implements SplitRead {
 
   @Override
   public void add(int index, Outcome outcome) {
-    ScanResult page = reverse ? outcome.getReverseScan() : outcome.getScan();
-    page.getRowsList().forEach(row -> rows.put(row.getKey(), row));
+    ScanResult page = Scans.page(outcome);
+    page.getRowsList().forEach(row -> rows.put(Scans.sortKey(row), row));
     narrow(page.getNext());
     narrow(sizeBoundary());
     if (!boundary.isEmpty()) {
-      rows.tailMap(boundary, !reverse).clear();
+      rows.tailMap(boundary, !includesBoundary()).clear();
     }
+  }
+
+  private boolean includesBoundary() {
+    return reverse || query != null;
   }
 
   private void narrow(ByteString key) {
@@ -115,24 +143,24 @@ final class KeyspaceScan implements SplitRead {
 
   /** Returns the boundary that keeps the page within its limits, or empty if all rows fit. */
   private ByteString sizeBoundary() {
-    int count = 0;
+    int taken = 0;
     long bytes = 0;
     ByteString previous = ByteString.EMPTY;
     for (ScanResult.Row row : rows.values()) {
-      if (count == limit || bytes >= Limits.SCAN_BYTES_MAX) {
-        return reverse ? previous : row.getKey();
+      if (taken == limit || bytes >= Limits.SCAN_BYTES_MAX) {
+        return includesBoundary() ? previous : row.getKey();
       }
-      count++;
-      bytes += row.getKey().size() + row.getValue().size();
-      previous = row.getKey();
+      taken++;
+      bytes += Scans.bytes(row);
+      previous = Scans.sortKey(row);
     }
     return ByteString.EMPTY;
   }
 
   @Override
   public Outcome outcome() {
-    return Outcome.newBuilder()
-        .setScan(ScanResult.newBuilder().addAllRows(rows.values()).setNext(boundary))
-        .build();
+    var page = ScanResult.newBuilder().addAllRows(rows.values()).setNext(boundary);
+    Outcome.Builder outcome = Outcome.newBuilder();
+    return (query == null ? outcome.setScan(page) : outcome.setQuery(page)).build();
   }
 }

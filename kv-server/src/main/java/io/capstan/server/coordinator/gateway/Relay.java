@@ -1,18 +1,24 @@
 package io.capstan.server.coordinator.gateway;
 
+import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.log.v1.Command;
+import io.capstan.ring.ShardLayout.Part;
 import io.capstan.ring.SliceRanges;
 import io.capstan.ring.Token;
 import io.capstan.runtime.Timers;
 import io.capstan.server.coordinator.request.OperationRequest;
 import io.capstan.server.coordinator.request.OperationResponse;
+import io.capstan.server.coordinator.request.Queries;
+import io.capstan.server.coordinator.request.Routing;
 import io.capstan.server.coordinator.request.Scans;
 import io.capstan.server.coordinator.strong.ShardAddress;
 import io.capstan.server.metadata.ClusterState;
 import io.capstan.server.security.Caller;
 import io.capstan.server.strong.migration.ShardWriter;
 import io.capstan.session.SessionToken;
+import io.capstan.v1.IndexQuery;
+import io.capstan.v1.Keyspace;
 import io.capstan.v1.Operation;
 import io.capstan.v1.OperationHeader;
 import io.capstan.v1.Outcome;
@@ -26,8 +32,8 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.IntFunction;
 
 /**
- * The execution of a request in the shards that hold its rows now, which may be several if it was
- * routed before a migration (sharding.md R21). Thread-safe; never blocks.
+ * The execution of a request in the shards that hold its rows now, which may be several if it is a
+ * query, or was routed before a migration (sharding.md R21). Thread-safe; never blocks.
  */
 final class Relay {
   /** The wait for other shards to register a session. One that has not reports it as expired. */
@@ -50,7 +56,7 @@ final class Relay {
     if (address != null && request.operation().hasOpenSession()) {
       return openSession(caller, request, address);
     }
-    if (address != null && address.parts().size() > 1) {
+    if (address != null && address.parts().size() > 1 && isDivisible(state, request)) {
       return CompletableFuture.completedFuture(address)
           .thenCompose(parts -> divide(state, caller, request, parts))
           .exceptionally(Gateway::refused);
@@ -61,6 +67,21 @@ final class Relay {
                 wasDividedMeanwhile(request, response)
                     ? execute(caller, request)
                     : CompletableFuture.completedFuture(response));
+  }
+
+  /**
+   * Returns false for a query that does not fit this node's metadata. The local coordinator then
+   * either refuses it, or learns of its index and returns EPOCH_STALE.
+   */
+  private static boolean isDivisible(ClusterState state, OperationRequest request) {
+    try {
+      if (request.operation().hasQuery()) {
+        Queries.check(state, request);
+      }
+      return true;
+    } catch (CapstanException refusal) {
+      return false;
+    }
   }
 
   private boolean wasDividedMeanwhile(OperationRequest request, OperationResponse response) {
@@ -92,11 +113,14 @@ final class Relay {
   private CompletionStage<OperationResponse> divide(
       ClusterState state, Caller caller, OperationRequest request, ShardAddress address) {
     Operation operation = request.operation();
-    if (Scans.isScan(operation)
+    if (Scans.readsPage(operation)
         && coversAllSlices(address)
         && SnapshotScans.areRequired(state, request.header())) {
-      return execute(caller, SnapshotScans.latest(request, operation.hasReverseScan()))
+      return execute(caller, SnapshotScans.latest(request))
           .thenApply(response -> SnapshotScans.asPage(request, response));
+    }
+    if (operation.hasQuery()) {
+      return query(state, caller, request, address.parts());
     }
     List<OperationHeader> headers =
         address.parts().stream().map(part -> narrow(request, address, part.slices())).toList();
@@ -119,6 +143,25 @@ final class Relay {
             done ->
                 DividedWrites.combine(
                     state, operation, parts.stream().map(CompletableFuture::join).toList()));
+  }
+
+  /** Merges the pages of all parts, which must come from the same keyspace and index. */
+  private CompletionStage<OperationResponse> query(
+      ClusterState state, Caller caller, OperationRequest request, List<Part> parts) {
+    Keyspace keyspace = Routing.namedKeyspace(state, request);
+    IndexQuery query = request.operation().getQuery();
+    IndexQuery bound = query.toBuilder().setIndexId(Queries.index(keyspace, query).getId()).build();
+    return read(
+        state,
+        caller,
+        request,
+        new KeyspaceScan(bound, parts.size()),
+        i ->
+            request.header().toBuilder()
+                .setKeyspaceIncarnation(keyspace.getIncarnation())
+                .setShard(parts.get(i).shard().getId())
+                .setSlices(parts.get(i).slices())
+                .build());
   }
 
   private static boolean coversAllSlices(ShardAddress address) {

@@ -16,13 +16,12 @@ import io.capstan.v1.Operation;
 import io.capstan.v1.OperationHeader;
 import io.capstan.v1.Outcome;
 import io.capstan.v1.QueryRequest;
-import io.capstan.v1.Scan;
 import io.capstan.v1.ScanKeyspaceRequest;
 import io.capstan.v1.Transact;
 
 /**
- * The conversion of scans of a whole keyspace into transactions, which read one snapshot of all
- * shards.
+ * The conversion of scans and queries of a whole keyspace into transactions, which read one
+ * snapshot of all shards.
  */
 public final class SnapshotScans {
   private SnapshotScans() {}
@@ -81,11 +80,10 @@ public final class SnapshotScans {
     return returned.isEmpty() ? sent : returned;
   }
 
-  /** Returns the transaction that reads a scan's page from a new snapshot. */
-  static OperationRequest latest(OperationRequest request, boolean reverse) {
+  /** Returns the transaction that reads the page of a scan or query from a new snapshot. */
+  static OperationRequest latest(OperationRequest request) {
     Routing.checkStrong(request.header(), request.operation());
-    Scan scan = Scans.of(request.operation()).toBuilder().clearShard().build();
-    return replace(request, SnapshotRequests.operation(SnapshotRequests.scan(scan, reverse)));
+    return replace(request, SnapshotRequests.operation(Scans.asTransaction(request.operation())));
   }
 
   /** Replaces a scan with a transaction, which is routed by its first step instead. */
@@ -100,7 +98,6 @@ public final class SnapshotScans {
         ? response
         : new OperationResponse(
             response.header(),
-            Scans.outcome(
-                SnapshotRequests.page(response.outcome()), Scans.order(scan.operation())));
+            Scans.outcome(SnapshotRequests.page(response.outcome()), scan.operation()));
   }
 }

@@ -1,6 +1,8 @@
 package io.capstan.server.coordinator.request;
 
 import com.google.protobuf.ByteString;
+import io.capstan.limits.Limits;
+import io.capstan.protocol.SnapshotRequests;
 import io.capstan.ring.KeyRanges;
 import io.capstan.server.storage.RowKey;
 import io.capstan.server.storage.ScanOrder;
@@ -9,8 +11,11 @@ import io.capstan.v1.Operation;
 import io.capstan.v1.Outcome;
 import io.capstan.v1.Scan;
 import io.capstan.v1.ScanResult;
+import io.capstan.v1.Transact;
 
-/** Helpers that treat forward and reverse scans, which are distinct operation kinds, uniformly. */
+/**
+ * Functions that treat scans in both directions and queries, which are distinct kinds, uniformly.
+ */
 public final class Scans {
   private Scans() {}
 
@@ -41,6 +46,37 @@ public final class Scans {
       return outcome.getQuery();
     }
     return outcome.hasReverseScan() ? outcome.getReverseScan() : outcome.getScan();
+  }
+
+  /** Returns the number of rows in a full page with the given {@code limit} field. */
+  public static int rowsMax(int limit) {
+    return limit == 0 ? Limits.SCAN_ROWS_MAX : limit;
+  }
+
+  /** Returns the size of a row that counts against the limit of a merged page. */
+  public static int bytes(ScanResult.RowOrBuilder row) {
+    return row.getKey().size() + row.getValue().size() + row.getPosition().size();
+  }
+
+  /**
+   * Returns the value by which a row is ordered: its position in a query, and otherwise its key.
+   */
+  public static ByteString sortKey(ScanResult.Row row) {
+    return row.getPosition().isEmpty() ? row.getKey() : row.getPosition();
+  }
+
+  /** Returns the transaction that reads the page of a scan or query from a snapshot. */
+  public static Transact.Builder asTransaction(Operation read) {
+    return read.hasQuery()
+        ? SnapshotRequests.query(read.getQuery())
+        : SnapshotRequests.scan(of(read).toBuilder().clearShard().build(), read.hasReverseScan());
+  }
+
+  /** Returns a page as the outcome of a scan or query. */
+  public static Outcome outcome(ScanResult page, Operation read) {
+    return read.hasQuery()
+        ? Outcome.newBuilder().setQuery(page).build()
+        : outcome(page, order(read));
   }
 
   public static Outcome outcome(ScanResult page, ScanOrder order) {

@@ -4,7 +4,7 @@ import com.google.protobuf.ByteString;
 import io.capstan.limits.Limits;
 import io.capstan.log.v1.SnapshotCommand;
 import io.capstan.ring.KeyRanges;
-import io.capstan.v1.KeyRange;
+import io.capstan.server.coordinator.request.Scans;
 import io.capstan.v1.ScanResult;
 import io.capstan.v1.SliceRange;
 import java.util.Comparator;
@@ -15,8 +15,8 @@ import java.util.concurrent.PriorityBlockingQueue;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One page of a range, merged from the views of its shards. Each shard first sends a little more
- * than its share, and is asked again when the merge reaches the end of that.
+ * One page of a range or an index query, merged from the views of its shards. Each shard first
+ * sends a little more than its share, and is asked again when the merge reaches the end of that.
  */
 final class MergedScan {
   private static final int SPARE_ROWS = 8;
@@ -31,18 +31,20 @@ final class MergedScan {
   private final ScanResult.Builder page = ScanResult.newBuilder();
   private int bytes;
 
-  /** A row, or without one, the key at which a shard continues. */
+  /** A row and its sort key, or without a row, the {@code next} of a shard's page. */
   private record Item(int shard, ByteString key, ScanResult.@Nullable Row row) {}
 
   MergedScan(ViewReader readViews, SnapshotCommand.Range range, Map<Integer, SliceRange> shards) {
     this.readViews = readViews;
     this.range = range;
     this.shards = shards;
-    // A shard can continue at a key that it has not yet deleted after a migration.
+    // A scan can continue at a key that its shard has not yet deleted after a migration. A query
+    // continues after a position, and so after the row that has it.
     this.items =
         new PriorityBlockingQueue<>(
             SPARE_ROWS,
-            Comparator.comparing(Item::key, order(range)).thenComparing(item -> item.row != null));
+            Comparator.comparing(Item::key, order(range))
+                .thenComparing(item -> (item.row == null) == range.hasQuery()));
   }
 
   static Comparator<ByteString> order(SnapshotCommand.Range range) {
@@ -54,15 +56,14 @@ final class MergedScan {
     int rows =
         Math.min(range.getRowsMax(), range.getRowsMax() * 5 / 4 / shards.size() + SPARE_ROWS);
     int share = Math.max(SHARE_BYTES_MIN, range.getBytesMax() * 5 / 4 / shards.size());
-    return ViewCalls.each(shards.keySet(), shard -> fetch(shard, range.getKeys(), rows, share))
+    return ViewCalls.each(shards.keySet(), shard -> fetch(shard, range.toBuilder(), rows, share))
         .thenCompose(done -> merge(refillsMax));
   }
 
-  private CompletionStage<?> fetch(int shard, KeyRange keys, int rowsMax, int bytesMax) {
+  private CompletionStage<?> fetch(
+      int shard, SnapshotCommand.Range.Builder rest, int rowsMax, int bytesMax) {
     var part =
-        range.toBuilder()
-            .setSlices(shards.get(shard))
-            .setKeys(keys)
+        rest.setSlices(shards.get(shard))
             .setRowsMax(rowsMax)
             .setBytesMax(Math.min(bytesMax, Limits.SCAN_BYTES_MAX));
     return readViews
@@ -72,7 +73,7 @@ final class MergedScan {
               reply
                   .getPage()
                   .getRowsList()
-                  .forEach(row -> items.add(new Item(shard, row.getKey(), row)));
+                  .forEach(row -> items.add(new Item(shard, Scans.sortKey(row), row)));
               if (!reply.getPage().getNext().isEmpty()) {
                 items.add(new Item(shard, reply.getPage().getNext(), null));
               }
@@ -85,7 +86,7 @@ final class MergedScan {
       int bytesLeft = range.getBytesMax() - bytes;
       ScanResult.Row row = item.row;
       if (rowsLeft == 0 || bytesLeft <= 0 || (row == null && refillsLeft == 0)) {
-        page.setNext(range.getReverse() ? KeyRanges.successor(item.key) : item.key);
+        page.setNext(next(item));
         break;
       }
       if (row == null) {
@@ -93,14 +94,28 @@ final class MergedScan {
             .thenCompose(done -> merge(refillsLeft - 1));
       }
       page.addRows(row);
-      bytes += row.getKey().size() + row.getValue().size();
+      bytes += Scans.bytes(row);
     }
     return CompletableFuture.completedFuture(page.build());
   }
 
-  private KeyRange from(ByteString key) {
-    KeyRange.Builder rest = range.getKeys().toBuilder();
-    return (range.getReverse() ? rest.setEnd(KeyRanges.successor(key)) : rest.setStart(key))
-        .build();
+  /** Returns the cursor of a page that ends before an item. */
+  private ByteString next(Item item) {
+    if (!range.hasQuery()) {
+      return range.getReverse() ? KeyRanges.successor(item.key) : item.key;
+    }
+    return item.row == null ? item.key : page.getRows(page.getRowsCount() - 1).getPosition();
+  }
+
+  private SnapshotCommand.Range.Builder from(ByteString next) {
+    SnapshotCommand.Range.Builder rest = range.toBuilder();
+    if (range.hasQuery()) {
+      rest.getQueryBuilder().setAfter(next);
+    } else if (range.getReverse()) {
+      rest.getKeysBuilder().setEnd(KeyRanges.successor(next));
+    } else {
+      rest.getKeysBuilder().setStart(next);
+    }
+    return rest;
   }
 }

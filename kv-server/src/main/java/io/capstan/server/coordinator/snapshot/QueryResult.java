@@ -4,6 +4,7 @@ import io.capstan.limits.Limits;
 import io.capstan.log.v1.LogFloor;
 import io.capstan.log.v1.SnapshotCommand;
 import io.capstan.log.v1.SnapshotReply;
+import io.capstan.protocol.TransactSteps;
 import io.capstan.v1.Check;
 import io.capstan.v1.GetResult;
 import io.capstan.v1.RangeCheck;
@@ -63,7 +64,10 @@ final class QueryResult {
 
   private CompletionStage<?> readRange(int position, Map<Integer, SliceRange> shards) {
     // A shard needs a second refill only if it skips many rows. A check must reach the end anyway.
-    int refillsMax = query.steps().get(position).hasScan() ? 2 * shards.size() : Integer.MAX_VALUE;
+    int refillsMax =
+        TransactSteps.readsPage(query.steps().get(position))
+            ? 2 * shards.size()
+            : Integer.MAX_VALUE;
     return new MergedScan(readViews, query.range(position), shards)
         .read(refillsMax)
         .thenAccept(page -> addPage(position, page));
@@ -91,7 +95,7 @@ final class QueryResult {
     Transact.Step step = query.steps().get(position);
     var result = TransactResult.StepResult.newBuilder();
     page.getRowsList().forEach(row -> addExpiry(row.getExpiresAtMillis()));
-    if (step.hasScan()) {
+    if (TransactSteps.readsPage(step)) {
       addBytes(page.getSerializedSize());
       result.setPage(page);
     } else if (!holds(step.getCheckRange(), page)) {

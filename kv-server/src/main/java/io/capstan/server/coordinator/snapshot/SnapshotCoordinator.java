@@ -67,7 +67,7 @@ public final class SnapshotCoordinator implements SnapshotRunner {
       return useHeld(state, request, deadline);
     }
     SnapshotQuery query =
-        Scans.isScan(operation)
+        Scans.readsPage(operation)
             ? SnapshotQuery.ofScan(state, request.header(), operation, first)
             : SnapshotQuery.of(
                 state, request.header(), steps(operation), SnapshotHandles.parts(state.layout()));
@@ -203,10 +203,9 @@ public final class SnapshotCoordinator implements SnapshotRunner {
     if (operation.hasTransact()) {
       return result(rows.toProto(), rows.floors());
     }
-    if (Scans.isScan(operation)) {
+    if (Scans.readsPage(operation)) {
       return new Result(
-          Scans.outcome(rows.toProto().getResults(0).getPage(), Scans.order(operation)),
-          rows.floors());
+          Scans.outcome(rows.toProto().getResults(0).getPage(), operation), rows.floors());
     }
     BatchGetResult.Builder batch = BatchGetResult.newBuilder();
     rows.toProto().getResultsList().forEach(step -> batch.addResults(step.getRow()));

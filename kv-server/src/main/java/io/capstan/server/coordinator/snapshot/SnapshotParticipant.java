@@ -274,6 +274,13 @@ public final class SnapshotParticipant implements ShardCalls {
     } catch (StoreClosedException reopened) {
       readViews.release(id);
       throw ReadViewTable.expired(id);
+    } catch (CapstanException refusal) {
+      throw entry.held() != null && refusal.failure() == Failure.INDEX_BUILDING
+          ? CapstanException.of(
+              Failure.INDEX_BUILDING,
+              "the index %s was not ready when the snapshot was taken; take a new snapshot once kv index list shows that it is ready"
+                  .formatted(message.getScan().getIndex().getName()))
+          : refusal;
     }
   }
 

@@ -3,16 +3,17 @@ package io.capstan.server.coordinator.snapshot;
 import io.capstan.limits.Limits;
 import io.capstan.log.v1.SnapshotCommand;
 import io.capstan.log.v1.SnapshotHandle;
-import io.capstan.protocol.SnapshotRequests;
 import io.capstan.protocol.TransactSteps;
 import io.capstan.ring.KeyRanges;
 import io.capstan.ring.ShardLayout;
 import io.capstan.ring.ShardLayout.Part;
 import io.capstan.ring.SliceRanges;
+import io.capstan.server.coordinator.request.Queries;
 import io.capstan.server.coordinator.request.Scans;
 import io.capstan.server.coordinator.strong.TransactionRequests;
 import io.capstan.server.core.transaction.Steps;
 import io.capstan.server.metadata.ClusterState;
+import io.capstan.v1.IndexQuery;
 import io.capstan.v1.Keyspace;
 import io.capstan.v1.Operation;
 import io.capstan.v1.OperationHeader;
@@ -56,10 +57,10 @@ record SnapshotQuery(
     return query;
   }
 
-  /** Returns the query of a plain scan, which covers only the given part. */
+  /** Returns the query of a plain scan or index query, which covers only the given part. */
   static SnapshotQuery ofScan(
       ClusterState state, OperationHeader header, Operation scan, Part part) {
-    Transact.Step step = SnapshotRequests.scan(Scans.of(scan), scan.hasReverseScan()).getSteps(0);
+    Transact.Step step = Scans.asTransaction(scan).getSteps(0);
     return new SnapshotQuery(
         List.of(step),
         List.of(TransactionRequests.resolve(state, header, step)),
@@ -68,8 +69,12 @@ record SnapshotQuery(
   }
 
   private void place(int position, List<SnapshotHandle.Part> parts) {
-    if (TransactSteps.isRange(steps.get(position))) {
-      SliceRange slices = ShardLayout.slicesOf(keyspaces.get(position), range(position).getKeys());
+    Transact.Step step = steps.get(position);
+    if (TransactSteps.isRange(step)) {
+      SliceRange slices =
+          step.hasQuery()
+              ? ShardLayout.slicesOf(step.getQuery())
+              : ShardLayout.slicesOf(keyspaces.get(position), range(position).getKeys());
       for (SnapshotHandle.Part part : parts) {
         SliceRange own = SliceRanges.intersection(part.getSlices(), slices);
         if (own.getCount() > 0) {
@@ -109,7 +114,7 @@ record SnapshotQuery(
         .build();
   }
 
-  /** Returns the read of a scan, or of a range check, which needs one row more than it expects. */
+  /** Returns the read of a range step. A check needs one row more than it expects. */
   SnapshotCommand.Range range(int position) {
     Transact.Step step = steps.get(position);
     Keyspace keyspace = keyspaces.get(position);
@@ -127,12 +132,23 @@ record SnapshotQuery(
           .setBytesMax(check.getSerializedSize() + 1)
           .build();
     }
+    if (step.hasQuery()) {
+      IndexQuery query = step.getQuery();
+      return range
+          .setQuery(query)
+          .setIndex(Queries.index(keyspace, query))
+          .setReverse(query.getReverse())
+          .setKeysOnly(query.getKeysOnly())
+          .setRowsMax(Scans.rowsMax(query.getLimit()))
+          .setBytesMax(Limits.SCAN_BYTES_MAX)
+          .build();
+    }
     Scan scan = step.getScan().getScan();
     return range
         .setKeys(Scans.keys(scan))
         .setReverse(step.getScan().getReverse())
         .setKeysOnly(scan.getKeysOnly())
-        .setRowsMax(scan.getLimit() == 0 ? Limits.SCAN_ROWS_MAX : scan.getLimit())
+        .setRowsMax(Scans.rowsMax(scan.getLimit()))
         .setBytesMax(Limits.SCAN_BYTES_MAX)
         .build();
   }

@@ -3,6 +3,7 @@ package io.capstan.server.coordinator.snapshot;
 import com.google.protobuf.ByteString;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
+import io.capstan.index.IndexRange;
 import io.capstan.limits.Limits;
 import io.capstan.log.v1.AppliedRecord;
 import io.capstan.log.v1.AttemptId;
@@ -23,7 +24,10 @@ import io.capstan.server.core.transaction.Steps;
 import io.capstan.server.storage.ScanOrder;
 import io.capstan.server.strong.apply.ReadView;
 import io.capstan.server.strong.apply.RowReader;
+import io.capstan.server.strong.apply.RowReader.KeyedRow;
+import io.capstan.server.strong.apply.ViewWindow;
 import io.capstan.v1.GetResult;
+import io.capstan.v1.IndexQuery;
 import io.capstan.v1.ScanResult;
 import io.capstan.v1.Shard;
 import io.capstan.v1.SliceRange;
@@ -100,6 +104,14 @@ final class ViewRows {
     requireServed(range.getPinned() || SliceRanges.contains(served, range.getSlices()));
     int keyspace = range.getKeyspaceIncarnation();
     Predicate<ByteString> inSlices = SliceRanges.keyFilter(range.getSlices(), range.getHashTags());
+    var limit =
+        new RowReader.ScanLimit(range.getRowsMax(), range.getBytesMax(), range.getKeysOnly());
+    if (range.hasQuery()) {
+      IndexQuery query = range.getQuery();
+      IndexRange sortKeys = IndexRange.of(range.getIndex(), query);
+      ByteString tag = query.hasTag() ? query.getTag() : null;
+      return query(range, new RowReader.IndexScan(keyspace, sortKeys, tag, inSlices), limit);
+    }
     RowReader.Page stored =
         readView.scan(
             new RowReader.ScanRange(
@@ -109,7 +121,7 @@ final class ViewRows {
                 range.getKeys().getEnd(),
                 range.getReverse() ? ScanOrder.REVERSE : ScanOrder.FORWARD,
                 inSlices),
-            new RowReader.ScanLimit(range.getRowsMax(), range.getBytesMax(), range.getKeysOnly()));
+            limit);
     Comparator<ByteString> order = MergedScan.order(range);
     ByteString next = stored.next();
     validate(
@@ -119,10 +131,48 @@ final class ViewRows {
                 && (next == null || order.compare(row.key(), next) < 0)
                 && inSlices.test(row.key()));
     if (isValid(reply)) {
-      SortedMap<ByteString, Row> rows = new TreeMap<>(order);
-      stored.rows().forEach(row -> rows.put(row.key(), row.row()));
-      committed.keySet().forEach(row -> rows.compute(row.key(), (key, old) -> current(row)));
+      SortedMap<ByteString, KeyedRow> rows = new TreeMap<>(order);
+      stored.rows().forEach(row -> rows.put(row.key(), row));
+      committed.keySet().forEach(row -> rows.remove(row.key()));
+      committedRows().forEach(row -> rows.put(row.key(), row));
       reply.setPage(page(range, rows, next == null ? ByteString.EMPTY : next));
+    }
+    return reply.build();
+  }
+
+  /** Reads a page of an index, in which committed intents have no entries yet (indexes.md R36). */
+  private SnapshotReply query(
+      SnapshotCommand.Range range, RowReader.IndexScan scan, RowReader.ScanLimit limit) {
+    RowReader.IndexPage stored = readView.query(scan, limit);
+    ByteString last = stored.last();
+    IndexMatches matches = new IndexMatches(scan, last);
+    Map<Claim.Key, RowReader.IndexedRow> found = new HashMap<>();
+    stored
+        .rows()
+        .forEach(row -> found.put(new Claim.Key(scan.keyspaceIncarnation(), row.key()), row));
+    Predicate<Intent.Lock> matters =
+        lock -> found.containsKey(keyOf(lock)) || matches.mayAdd(lock, time.millis());
+    examineIntents(matters);
+    ViewWindow window = readView.window();
+    markChanged(
+        window.changedAny(row -> found.containsKey(row) || committed.containsKey(row))
+            || window.changedAnyEntry(matches::covers)
+            || window.hasNewIntent(matters));
+    if (isValid(reply)) {
+      IndexRange sortKeys = scan.range();
+      SortedMap<ByteString, KeyedRow> rows = new TreeMap<>(sortKeys.order());
+      found.keySet().removeAll(committed.keySet());
+      found
+          .values()
+          .forEach(
+              row ->
+                  rows.put(sortKeys.position(row.sortKey()), new KeyedRow(row.key(), row.row())));
+      for (KeyedRow row : committedRows()) {
+        matches
+            .sortKey(row.key(), row.row().payload())
+            .ifPresent(sortKey -> rows.put(sortKeys.position(sortKey), row));
+      }
+      reply.setPage(page(range, rows, last == null ? ByteString.EMPTY : sortKeys.position(last)));
     }
     return reply.build();
   }
@@ -135,22 +185,27 @@ final class ViewRows {
     return reply.build();
   }
 
+  /** Returns the first of the rows, which are sorted by key, or by position in a query. */
   private ScanResult page(
-      SnapshotCommand.Range range, SortedMap<ByteString, Row> rows, ByteString next) {
+      SnapshotCommand.Range range, SortedMap<ByteString, KeyedRow> rows, ByteString next) {
     ScanResult.Builder page = ScanResult.newBuilder();
     long bytes = 0;
-    for (Map.Entry<ByteString, Row> row : rows.entrySet()) {
+    ByteString position = ByteString.EMPTY;
+    for (Map.Entry<ByteString, KeyedRow> row : rows.entrySet()) {
       if (page.getRowsCount() == range.getRowsMax() || bytes >= range.getBytesMax()) {
-        return page.setNext(row.getKey()).build();
+        return page.setNext(range.hasQuery() ? position : row.getKey()).build();
       }
-      GetResult found = found(row.getValue(), range.getKeysOnly());
+      position = range.hasQuery() ? row.getKey() : ByteString.EMPTY;
+      ByteString key = row.getValue().key();
+      GetResult found = found(row.getValue().row(), range.getKeysOnly());
       page.addRows(
           ScanResult.Row.newBuilder()
-              .setKey(row.getKey())
+              .setKey(key)
+              .setPosition(position)
               .setValue(found.getValue())
               .setVersion(found.getVersion())
               .setExpiresAtMillis(found.getExpiresAtMillis()));
-      bytes += row.getKey().size() + found.getValue().size();
+      bytes += key.size() + found.getValue().size();
     }
     return page.setNext(next).build();
   }
@@ -158,13 +213,17 @@ final class ViewRows {
   /** Checks the window and the intents for the given rows, and collects their committed writes. */
   private void validate(Predicate<Claim.Key> rows) {
     markChanged(readView.window().changedAny(rows));
+    examineIntents(lock -> rows.test(keyOf(lock)));
+  }
+
+  private void examineIntents(Predicate<Intent.Lock> locks) {
     Set<AttemptId> unknown = new HashSet<>(decisions.getUnknownList());
     Map<AttemptId, CommitRecord> commits = new HashMap<>();
     decisions.getCommitsList().forEach(commit -> commits.put(commit.getAttempt(), commit));
     for (Intent intent : readView.intents()) {
       AttemptId attempt = intent.getAttempt();
       for (Intent.Lock lock : intent.getLocksList()) {
-        if (rows.test(keyOf(lock))) {
+        if (locks.test(lock)) {
           examine(intent, lock, commits.get(attempt), unknown.contains(attempt));
         }
       }
@@ -193,6 +252,18 @@ final class ViewRows {
 
   private static Claim.Key keyOf(Intent.Lock lock) {
     return new Claim.Key(lock.getKeyspaceIncarnation(), lock.getKey());
+  }
+
+  /** Returns the live rows that the committed writes leave. */
+  private List<KeyedRow> committedRows() {
+    List<KeyedRow> rows = new ArrayList<>();
+    for (Claim.Key key : committed.keySet()) {
+      Row row = current(key);
+      if (row != null) {
+        rows.add(new KeyedRow(key.key(), row));
+      }
+    }
+    return rows;
   }
 
   private @Nullable Row current(Claim.Key key) {

@@ -9,16 +9,16 @@ import java.util.List;
 import java.util.concurrent.CompletionStage;
 
 /**
- * The executor of multi-gets, scans and read-only transactions on a snapshot of their shards.
- * Thread-safe.
+ * The executor of multi-gets, scans, queries and read-only transactions on a snapshot of their
+ * shards. Thread-safe.
  */
 public interface SnapshotRunner {
   /** A read's outcome, and the log indexes that its session has observed. */
   record Result(Outcome outcome, List<LogFloor> floors) {}
 
   /**
-   * Executes a validated request on the leader of its first key's shard. A plain scan covers only
-   * the slices of {@code first}.
+   * Executes a validated request on the leader of its first key's shard. A plain scan or query
+   * covers only the slices of {@code first}.
    */
   CompletionStage<Result> read(ClusterState state, Part first, OperationRequest request);
 

@@ -5,11 +5,13 @@ import com.google.protobuf.UnsafeByteOperations;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.history.RecentChanges;
+import io.capstan.index.IndexRange;
 import io.capstan.limits.Limits;
 import io.capstan.log.v1.OwnershipRecord;
 import io.capstan.protocol.Feature;
 import io.capstan.protocol.OperationTraits;
 import io.capstan.ring.ShardLayout.Part;
+import io.capstan.runtime.Futures;
 import io.capstan.runtime.Threads;
 import io.capstan.runtime.Ticker;
 import io.capstan.runtime.Timers;
@@ -17,6 +19,7 @@ import io.capstan.server.coordinator.admission.InboundQueue;
 import io.capstan.server.coordinator.request.OperationRequest;
 import io.capstan.server.coordinator.request.OperationResponse;
 import io.capstan.server.coordinator.request.PackedGetsResponse;
+import io.capstan.server.coordinator.request.Queries;
 import io.capstan.server.coordinator.request.RequestSpans;
 import io.capstan.server.coordinator.request.Routing;
 import io.capstan.server.coordinator.request.Scans;
@@ -34,6 +37,7 @@ import io.capstan.session.SessionToken;
 import io.capstan.v1.BatchGetResult;
 import io.capstan.v1.ChangesResult;
 import io.capstan.v1.GetResult;
+import io.capstan.v1.IndexQuery;
 import io.capstan.v1.Keyspace;
 import io.capstan.v1.Level;
 import io.capstan.v1.Operation;
@@ -164,6 +168,20 @@ final class StrongLookup {
           "the read waited until its deadline behind others of its keyspace; send fewer large reads at once");
     }
     return at(point);
+  }
+
+  /**
+   * Repeats a query that found its index unfinished, once this replica is confirmed as the leader.
+   * A follower, which may only be behind, thus redirects the query.
+   */
+  CompletionStage<OperationResponse> confirmIfBuilding(Throwable failure) {
+    return Futures.unwrap(failure) instanceof CapstanException refusal
+            && refusal.failure() == Failure.INDEX_BUILDING
+        ? replica
+            .log()
+            .readPoint(Level.LEVEL_STRONG, 0, 0, request.deadlineNanos(), incarnation)
+            .thenComposeAsync(this::at, node.readers())
+        : CompletableFuture.failedFuture(failure);
   }
 
   private CompletionStage<ReadPoint> readPoint() {
@@ -332,8 +350,8 @@ final class StrongLookup {
 
   private Claim claim() {
     Operation read = request.operation();
-    Scan scan = range();
-    return Scans.isScan(read)
+    Scan scan = range(); // all keys for a query, since any intent can move a row into its range
+    return Scans.readsPage(read)
         ? Claim.range(incarnation, scan.getPrefix(), scan.getStart(), scan.getEnd(), false)
         : Claim.reading(incarnation, OperationTraits.keys(read));
   }
@@ -387,6 +405,7 @@ final class StrongLookup {
       case BATCH_GET -> outcome.setBatchGet(batch(request.operation().getBatchGet().getKeysList()));
       case SCAN -> outcome.setScan(scan(range(), ScanOrder.FORWARD));
       case REVERSE_SCAN -> outcome.setReverseScan(scan(range(), ScanOrder.REVERSE));
+      case QUERY -> outcome.setQuery(query(request.operation().getQuery()));
       case HISTORY_READ ->
           outcome.setHistoryRead(
               node.history(replica, incarnation)
@@ -404,7 +423,6 @@ final class StrongLookup {
           FIND_OUTCOME,
           TRANSACT,
           READ_CHANGES,
-          QUERY,
           KIND_NOT_SET ->
           throw new AssertionError(request.operation().getKindCase());
     }
@@ -433,23 +451,46 @@ final class StrongLookup {
             scan.getEnd(),
             order,
             served.keyFilter());
-    int limit = scan.getLimit() == 0 ? Limits.SCAN_ROWS_MAX : scan.getLimit();
-    var bounds = new RowReader.ScanLimit(limit, Limits.SCAN_BYTES_MAX, scan.getKeysOnly());
-    RowReader.Page page = replica.rows().scan(range, bounds).rows();
+    RowReader.Page page =
+        replica.rows().scan(range, limit(scan.getLimit(), scan.getKeysOnly())).rows();
     var result = ScanResult.newBuilder().setNext(pageEnd);
     for (RowReader.KeyedRow found : page.rows()) {
-      noteExpiry(found.row());
-      result.addRows(
-          ScanResult.Row.newBuilder()
-              .setKey(found.key())
-              .setValue(found.row().payload())
-              .setExpiresAtMillis(found.row().expiryMillis())
-              .setVersion(versionOf(found.row())));
+      result.addRows(pageRow(found.key(), found.row()));
     }
     if (page.next() != null) {
       result.setNext(Scans.next(page.next(), order));
     }
     return result.build();
+  }
+
+  private ScanResult query(IndexQuery query) {
+    IndexRange range = Queries.range(served.keyspace(), query);
+    ByteString tag = query.hasTag() ? query.getTag() : null;
+    var scan = new RowReader.IndexScan(incarnation, range, tag, served.keyFilter());
+    RowReader.IndexPage page =
+        replica.rows().query(scan, limit(query.getLimit(), query.getKeysOnly())).rows();
+    var result = ScanResult.newBuilder();
+    for (RowReader.IndexedRow found : page.rows()) {
+      result.addRows(
+          pageRow(found.key(), found.row()).setPosition(range.position(found.sortKey())));
+    }
+    if (page.last() != null) {
+      result.setNext(range.position(page.last()));
+    }
+    return result.build();
+  }
+
+  private static RowReader.ScanLimit limit(int rows, boolean keysOnly) {
+    return new RowReader.ScanLimit(Scans.rowsMax(rows), Limits.SCAN_BYTES_MAX, keysOnly);
+  }
+
+  private ScanResult.Row.Builder pageRow(ByteString key, Row row) {
+    noteExpiry(row);
+    return ScanResult.Row.newBuilder()
+        .setKey(key)
+        .setValue(row.payload())
+        .setExpiresAtMillis(row.expiryMillis())
+        .setVersion(versionOf(row));
   }
 
   private GetResult result(@Nullable Row row) {

@@ -112,9 +112,13 @@ public final class StrongReads {
       }
       CompletionStage<ReadPoint> point = lookup.begin();
       lookup.suspend();
-      return point.thenComposeAsync(
-          at -> lookup.unlessLate(lookup.resume(at), ticker),
-          scheduler.of(keyspace.getIncarnation()));
+      CompletionStage<OperationResponse> response =
+          point.thenComposeAsync(
+              at -> lookup.unlessLate(lookup.resume(at), ticker),
+              scheduler.of(keyspace.getIncarnation()));
+      return request.operation().hasQuery()
+          ? response.exceptionallyCompose(lookup::confirmIfBuilding)
+          : response;
     }
     return lookup.afterReadPoint(
         request.operation().hasReadChanges() ? at -> lookup.changes(at, ticker) : lookup::at);

@@ -17,7 +17,6 @@ import io.capstan.v1.CompareAndSet;
 import io.capstan.v1.DeleteRange;
 import io.capstan.v1.FindOutcome;
 import io.capstan.v1.GetAndSet;
-import io.capstan.v1.IndexQuery;
 import io.capstan.v1.KeyRange;
 import io.capstan.v1.Level;
 import io.capstan.v1.Operation;
@@ -87,7 +86,8 @@ final class Validation {
       case DELETE_RANGE -> deleteRange(operation.getDeleteRange());
       case SCAN -> scan(operation.getScan());
       case REVERSE_SCAN -> scan(operation.getReverseScan());
-      case QUERY -> query(operation.getQuery());
+      // The coordinator checks the rest against the index.
+      case QUERY -> checkName("index name", operation.getQuery().getIndex());
       case HISTORY_WRITE -> HistoryValidation.check(operation.getHistoryWrite());
       case HISTORY_READ -> HistoryValidation.check(operation.getHistoryRead());
       case READ_CHANGES -> HistoryValidation.check(operation.getReadChanges());
@@ -291,18 +291,6 @@ final class Validation {
   private static void scan(Scan scan) {
     Limits.checkScanRows(scan.getLimit());
     range(scan.getPrefix(), scan.getStart(), scan.getEnd());
-  }
-
-  /** Validates the parts of a query that do not depend on its index. */
-  private static void query(IndexQuery query) {
-    checkName("index name", query.getIndex());
-    Limits.checkScanRows(query.getLimit());
-    if (query.hasTag()) {
-      if (query.getTag().isEmpty() || query.getTag().toStringUtf8().contains("}")) {
-        throw invalid("a query's hash tag must not be empty, and is given without its braces");
-      }
-      key(query.getTag());
-    }
   }
 
   private static void findOutcome(RequestId id, FindOutcome lookup) {

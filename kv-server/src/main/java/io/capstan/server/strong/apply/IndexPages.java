@@ -61,8 +61,15 @@ final class IndexPages {
     if (found == null || found.hasCursor()) {
       throw CapstanException.of(
           Failure.INDEX_BUILDING,
-          "the index %s is still being built in shard %d; kv index list shows its progress"
-              .formatted(index.getName(), keys.shard()));
+          "the index %s is still being built, and shard %d has done %d rows; kv index list shows the progress of all shards"
+              .formatted(
+                  index.getName(),
+                  keys.shard(),
+                  found == null
+                      ? 0
+                      : found.getIndexedRows()
+                          + found.getSkippedRows()
+                          + found.getOversizedRows()));
     }
     return found;
   }

@@ -25,7 +25,7 @@ public final class ViewWindow {
 
   private final ReadViews readViews;
   private final List<Set<Claim.Key>> keys = new ArrayList<>();
-  private final List<Set<Claim.Key>> intents = new ArrayList<>();
+  private final List<List<Intent.Lock>> intents = new ArrayList<>();
   private final List<List<Entry>> entries = new ArrayList<>();
   private final List<AttemptId> decided = new ArrayList<>();
   private int keyCount;
@@ -47,7 +47,7 @@ public final class ViewWindow {
    * The effects of one log entry.
    *
    * @param keys the rows that it changed
-   * @param intents the rows that it gave an intent that readers depend on
+   * @param intents the locks of its new intents that write a row
    * @param entries the old and the new index entries of the changed rows
    * @param decided the attempts that it committed
    * @param allRows whether any row may have changed, because it moved slices, ingested a file or
@@ -56,26 +56,25 @@ public final class ViewWindow {
    */
   record Changes(
       Set<Claim.Key> keys,
-      Set<Claim.Key> intents,
+      List<Intent.Lock> intents,
       List<Entry> entries,
       List<AttemptId> decided,
       boolean allRows,
       long timeMillis) {
     static Changes ofAllRows(long timeMillis) {
-      return new Changes(Set.of(), Set.of(), List.of(), List.of(), true, timeMillis);
+      return new Changes(Set.of(), List.of(), List.of(), List.of(), true, timeMillis);
     }
 
     static Changes of(
         PendingRows rows, TransactionTable.Changes records, boolean allRows, long timeMillis) {
       Set<Claim.Key> keys = new HashSet<>();
       rows.forEachChanged(key -> keys.add(new Claim.Key(key.keyspaceIncarnation(), key.rest())));
-      Set<Claim.Key> intents = new HashSet<>();
-      records.intents().values().stream()
-          .flatMap(Optional::stream)
-          .flatMap(intent -> intent.getLocksList().stream())
-          .filter(lock -> lock.getEffectCase() != Intent.Lock.EffectCase.EFFECT_NOT_SET)
-          .forEach(
-              lock -> intents.add(new Claim.Key(lock.getKeyspaceIncarnation(), lock.getKey())));
+      List<Intent.Lock> intents =
+          records.intents().values().stream()
+              .flatMap(Optional::stream)
+              .flatMap(intent -> intent.getLocksList().stream())
+              .filter(lock -> lock.getEffectCase() != Intent.Lock.EffectCase.EFFECT_NOT_SET)
+              .toList();
       List<AttemptId> decided =
           records.commits().values().stream()
               .flatMap(Optional::stream)
@@ -137,12 +136,13 @@ public final class ViewWindow {
   }
 
   public boolean changedAny(Predicate<Claim.Key> rows) {
-    return hasNewIntent(rows) || keys.stream().flatMap(Set::stream).anyMatch(rows);
+    return hasNewIntent(lock -> rows.test(Claim.Key.of(lock)))
+        || keys.stream().flatMap(Set::stream).anyMatch(rows);
   }
 
-  /** Returns true if one of the rows may have received an intent that writes it. */
-  public boolean hasNewIntent(Predicate<Claim.Key> rows) {
-    return allChanged || intents.stream().flatMap(Set::stream).anyMatch(rows);
+  /** Returns true if a new intent may have one of these locks, with which it writes a row. */
+  public boolean hasNewIntent(Predicate<Intent.Lock> locks) {
+    return allChanged || intents.stream().flatMap(List::stream).anyMatch(locks);
   }
 
   /** Returns true if a row may have changed that had or has one of these index entries. */

@@ -223,10 +223,13 @@ final class FaultyNode implements Substitutes, AutoCloseable {
                 .allMatch(pending -> pending.locks().count() == 0 && pending.commits().isEmpty()));
   }
 
+  String metrics() {
+    return node.page("/metrics").body();
+  }
+
   double metric(String name) {
     String prefix = "capstan_transaction_" + name + " ";
-    return node.page("/metrics")
-        .body()
+    return metrics()
         .lines()
         .filter(line -> line.startsWith(prefix))
         .mapToDouble(line -> Double.parseDouble(line.substring(prefix.length())))
