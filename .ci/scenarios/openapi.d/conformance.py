@@ -57,7 +57,7 @@ def mix(valid: Any, generated: Any, random: Random) -> Any:
 
 
 def parts_of(sample: Sample, operation: APIOperation) -> dict[str, Any]:
-    path = {"keyspace": sample.keyspace, "key": KEY, "consumer": sample.consumer}
+    path = {"keyspace": sample.keyspace, "key": KEY, "consumer": sample.consumer, "index": sample.index}
     return {
         "path_parameters": {k: v for k, v in path.items() if f"{{{k}}}" in operation.path},
         "query": sample.query,

@@ -3,11 +3,13 @@
 from dataclasses import dataclass, field
 from typing import Any
 
+INDEXES = [{"name": "by-value", "fields": [""]}]
+
 KEYSPACES: dict[str, dict[str, Any]] = {
-    "strong": {"mode": "strong"},
+    "strong": {"mode": "strong", "indexes": INDEXES},
     "eventual": {"mode": "eventual"},
     "carts": {"mode": "eventual", "siblings": True},
-    "feed": {"mode": "strong", "hash_tags": True, "feed_millis": 3_600_000},
+    "feed": {"mode": "strong", "hash_tags": True, "feed_millis": 3_600_000, "indexes": INDEXES},
     "history": {"mode": "strong", "history": True},
 }
 
@@ -33,6 +35,7 @@ class Sample:
     headers: dict[str, str] = field(default_factory=dict)
     body: Any = None
     consumer: str = "mailer"
+    index: str = "by-value"
 
 
 def everywhere(body: bytes | None = None, **query: str) -> list[Sample]:
@@ -81,6 +84,13 @@ SAMPLES: dict[str, list[Sample]] = {
         transaction(POSITIONED["advancing"], PUT),
     ],
     "scan": [*everywhere(tuples="true"), Sample(query={"limit": 1, "snapshot": "1s"})],
+    "listIndexes": everywhere(),
+    "getIndex": [Sample()],
+    "queryIndex": [
+        Sample(query={"equal": "[1]"}),
+        Sample(query={"start": "0", "limit": 1, "snapshot": "1s"}),
+        Sample("feed", {"starts_with": "a", "tag": "t"}),
+    ],
     "watch": [Sample("feed", {"from": "scan"}), Sample("history"), Sample("eventual")],
     "pollConsumer": [Sample("feed", body=POLL), Sample("feed", body={**POLL, "limit": 0})],
     "reportConsumerFailure": [Sample("feed", body=POSITIONED["failing"], consumer="failing")],
@@ -96,6 +106,8 @@ SAMPLES: dict[str, list[Sample]] = {
     "putField": crdt(b"1", field="f", ttl="1h"),
     "getMap": crdt() + crdt(field="f"),
     "removeField": crdt(field="f"),
+    "createIndex": [Sample(body={"fields": ["/a", "/b"]}, index="new")],
+    "dropIndex": [Sample(index="new")],
     "ensureKeyspace": [Sample("new", body={"mode": "eventual"}), Sample(body={"mode": "strong"})],
     "dropKeyspace": [Sample("new", {"confirm": "new"})],
 }

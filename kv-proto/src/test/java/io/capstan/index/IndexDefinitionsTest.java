@@ -25,7 +25,8 @@ class IndexDefinitionsTest {
 
   @Test
   void aDefinitionHasANameAndDistinctPointers() {
-    IndexDefinitions.check("by-status_2", List.of("", "/", "/a/0", "/~0~1", "/é b", "/5", "/6", "/7"));
+    IndexDefinitions.check(
+        "by-status_2", List.of("", "/", "/a/0", "/~0~1", "/é b", "/5", "/6", "/7"));
     refused(INVALID_ARGUMENT, "must start with a-z", check("By", "/a"));
     refused(LIMIT_EXCEEDED, "INDEX_NAME_MAX", check("a".repeat(65), "/a"));
     refused(INVALID_ARGUMENT, "at least one field", check("a"));
@@ -42,7 +43,8 @@ class IndexDefinitionsTest {
     IndexDefinitions.requireSupported(ORDERS);
     Keyspace eventual = ORDERS.toBuilder().setMode(Mode.MODE_EVENTUAL).build();
     Keyspace history = ORDERS.toBuilder().setHistory(Retention.getDefaultInstance()).build();
-    refused(OPERATION_UNSUPPORTED, "is EVENTUAL", () -> IndexDefinitions.requireSupported(eventual));
+    refused(
+        OPERATION_UNSUPPORTED, "is EVENTUAL", () -> IndexDefinitions.requireSupported(eventual));
     refused(OPERATION_UNSUPPORTED, "has history", () -> IndexDefinitions.requireSupported(history));
   }
 

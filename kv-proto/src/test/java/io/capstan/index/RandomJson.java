@@ -75,7 +75,8 @@ record RandomJson(Random random) {
   String number() {
     String whole = random.nextInt(3) == 0 ? "0" : (1 + random.nextInt(9)) + digits(4);
     String exponent =
-        pick(List.of("e", "E", "e+", "e-", "E-0")) + pick(List.of("0", "1", "2", "125", "127", "999"));
+        pick(List.of("e", "E", "e+", "e-", "E-0"))
+            + pick(List.of("0", "1", "2", "125", "127", "999"));
     return pick(List.of("", "-"))
         + whole
         + (random.nextBoolean() ? "." + digits(random.nextInt(9) == 0 ? 40 : 3) + digit() : "")

@@ -11,6 +11,7 @@ import io.capstan.v1.ShardIndexes;
 import io.capstan.v1.ShardStatus;
 import java.time.Duration;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
@@ -38,6 +39,13 @@ public record IndexSurvey(
    * @param leaders the report of the highest term, by shard
    */
   public record Result(ClusterState state, Map<Integer, ShardStatus> leaders) {
+    /** Collects the reports from statuses that were requested with {@code indexes_of}. */
+    public static Result from(ClusterState state, List<GetNodeStatusResponse> statuses) {
+      Map<Integer, ShardStatus> leaders = new HashMap<>();
+      statuses.forEach(status -> note(status, leaders));
+      return new Result(state, leaders);
+    }
+
     /** Returns the states of a keyspace's indexes, in the order of their ids. */
     public List<IndexStatus> of(Keyspace keyspace) {
       return keyspace.getIndexes().getIndexesList().stream()

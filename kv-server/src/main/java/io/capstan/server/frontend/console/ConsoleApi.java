@@ -26,7 +26,7 @@ import java.util.function.Supplier;
  *   <li>{@code /api/cluster}: members, shards, slices and alarms
  *   <li>{@code /api/overview}: problems with remedies, events, and samples of resources
  *   <li>{@code /api/requests}: request counts sampled over the last few minutes
- *   <li>{@code /api/keyspaces}: options, sizes and latencies, which cost more to collect
+ *   <li>{@code /api/keyspaces}: options, sizes, indexes and latencies, which cost more to collect
  * </ul>
  *
  * <p>Thread safety: safe for concurrent use.
@@ -68,7 +68,12 @@ public final class ConsoleApi {
     this.workers = workers;
     var resources = GetNodeStatusRequest.newBuilder().setResources(true).build();
     var requests = GetNodeStatusRequest.newBuilder().setRecentRequests(true).build();
-    var keyspaces = GetNodeStatusRequest.newBuilder().setSpace(true).setLatencies(true).build();
+    var keyspaces =
+        GetNodeStatusRequest.newBuilder()
+            .setSpace(true)
+            .setLatencies(true)
+            .setIndexesOf("")
+            .build();
     this.answers = new CachedResponse<>(() -> ask(resources), ticker);
     this.routes =
         Map.of(

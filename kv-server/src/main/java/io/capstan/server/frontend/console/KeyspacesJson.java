@@ -7,7 +7,9 @@ import io.capstan.diagnosis.LatencyRow;
 import io.capstan.protocol.FeedOptions;
 import io.capstan.protocol.SizeLimits;
 import io.capstan.ring.KeyspaceSize;
+import io.capstan.server.frontend.rest.keyspaces.IndexJson;
 import io.capstan.server.frontend.rest.keyspaces.KeyspaceJson;
+import io.capstan.server.metadata.IndexSurvey;
 import io.capstan.util.JsonWriter;
 import io.capstan.v1.GetNodeStatusResponse;
 import io.capstan.v1.Keyspace;
@@ -20,12 +22,16 @@ import java.util.Objects;
 import java.util.OptionalLong;
 import org.jspecify.annotations.Nullable;
 
-/** The JSON writer for each keyspace's options, size and latencies. Unknown figures are null. */
+/**
+ * The JSON writer for each keyspace's options, size, indexes and latencies. Unknown figures are
+ * null.
+ */
 final class KeyspacesJson {
   private final List<Keyspace> keyspaces;
   private final List<SpaceReport> spaces;
   private final List<GetNodeStatusResponse> timed;
   private final Map<String, KeyspaceSize> sizes;
+  private final IndexSurvey.Result indexes;
   private final Map<String, List<LatencyRow>> latencies;
   private final Map<String, List<ReadStaleness>> staleness;
 
@@ -42,6 +48,7 @@ final class KeyspacesJson {
             .toList();
     timed = statuses.stream().filter(GetNodeStatusResponse::hasLatencies).toList();
     sizes = KeyspaceSize.of(keyspaces, spaces);
+    indexes = IndexSurvey.Result.from(answers.state(), statuses);
     latencies = LatencyRow.of(timed).stream().collect(groupingBy(LatencyRow::keyspace));
     staleness =
         statuses.stream()
@@ -64,7 +71,8 @@ final class KeyspacesJson {
   }
 
   private void keyspace(JsonWriter json, Keyspace keyspace) {
-    KeyspaceJson.write(json, keyspace);
+    KeyspaceJson.writeOptions(json, keyspace);
+    json.objects("indexes", indexes.of(keyspace), IndexJson::status);
     OptionNotes.write(json, keyspace);
     size(json, keyspace, Objects.requireNonNull(sizes.get(keyspace.getName())));
     json.object(

@@ -12,6 +12,7 @@ import io.capstan.server.frontend.rest.call.SessionRoute;
 import io.capstan.server.frontend.rest.consumers.ConsumerRoutes;
 import io.capstan.server.frontend.rest.crdt.CollectionRoutes;
 import io.capstan.server.frontend.rest.crdt.CounterRoutes;
+import io.capstan.server.frontend.rest.keyspaces.IndexRoutes;
 import io.capstan.server.frontend.rest.keyspaces.KeyspaceRoutes;
 import io.capstan.server.frontend.rest.rows.BatchRoute;
 import io.capstan.server.frontend.rest.rows.KeyRoutes;
@@ -27,6 +28,7 @@ final class Handlers implements AutoCloseable {
   private final BulkWork work;
   private final WatchRoute watches;
   private final KeyspaceRoutes keyspaces;
+  private final IndexRoutes indexes;
   private final ConsumerRoutes consumers;
   private final CounterRoutes counters = new CounterRoutes();
   private final CollectionRoutes sets;
@@ -36,6 +38,7 @@ final class Handlers implements AutoCloseable {
     this.work = new BulkWork(config);
     this.watches = new WatchRoute(config, work);
     this.keyspaces = new KeyspaceRoutes(administration);
+    this.indexes = new IndexRoutes(administration);
     this.consumers = new ConsumerRoutes(administration, work);
     EntryIds ids = new EntryIds();
     this.sets = new CollectionRoutes(PartKey.Kind.ELEMENT, ids, work);
@@ -60,7 +63,12 @@ final class Handlers implements AutoCloseable {
       case GET_KEYSPACE -> completedFuture(keyspaces.get(call));
       case ENSURE_KEYSPACE -> keyspaces.ensure(call);
       case DROP_KEYSPACE -> keyspaces.drop(call);
-      case SCAN -> ScanRoute.serve(call, work);
+      case SCAN -> new ScanRoute(call, work).scan();
+      case QUERY -> new ScanRoute(call, work).query();
+      case INDEXES -> indexes.list(call);
+      case GET_INDEX -> indexes.get(call);
+      case CREATE_INDEX -> indexes.create(call);
+      case DROP_INDEX -> indexes.drop(call);
       case GET, HEAD -> KeyRoutes.get(call);
       case PUT -> KeyRoutes.put(call);
       case DELETE -> KeyRoutes.delete(call);

@@ -180,7 +180,9 @@ public final class RestApi implements AutoCloseable {
             route.operation(), OperationHeader.newBuilder().setKeyspace(target.keyspace()).build());
     Caller caller = authorize(head, route, target);
     Query query = Query.parse(head.query(), route.parameters());
-    TruncatedKeys.checkEnd(target, head.rawPath(), head.query());
+    if (route != Route.QUERY) {
+      TruncatedKeys.checkEnd(target, head.rawPath(), head.query());
+    }
     checkHeaders(head, route);
     if (route.bodyBytesMax() > 0 && head.hasOtherValue("Content-Encoding", "identity")) {
       return refused(

@@ -23,7 +23,12 @@ enum Route {
   GET_KEYSPACE("GET", Target.KEYSPACE),
   ENSURE_KEYSPACE("PUT", Target.KEYSPACE),
   DROP_KEYSPACE("DELETE", Target.KEYSPACE),
+  INDEXES("GET", Target.KEYSPACE + "/indexes"),
+  GET_INDEX("GET", Target.INDEX),
+  CREATE_INDEX("PUT", Target.INDEX),
+  DROP_INDEX("DELETE", Target.INDEX),
   SCAN("GET", Target.KEYSPACE + "/keys"),
+  QUERY("GET", Target.INDEX + "/rows"),
   GET("GET", Target.KEYSPACE + "/keys/{key}"),
   HEAD("HEAD", Target.KEYSPACE + "/keys/{key}"),
   PUT("PUT", Target.KEYSPACE + "/keys/{key}"),
@@ -47,7 +52,7 @@ enum Route {
   PUT_FIELD("PUT", Target.KEYSPACE + "/maps/{key}"),
   REMOVE_FIELD("DELETE", Target.KEYSPACE + "/maps/{key}");
 
-  private static final int SPECIFICATION_BYTES_MAX = 4 << 10;
+  private static final int SPECIFICATION_BYTES_MAX = 32 << 10;
   private static final Map<String, List<Route>> BY_TEMPLATE =
       Stream.of(values()).collect(Collectors.groupingBy(route -> route.template));
 
@@ -68,7 +73,12 @@ enum Route {
   List<String> parameters() {
     return PARAMETERS.computeIfAbsent(
         this,
-        route -> route.listParameters().stream().map(Query::forms).flatMap(List::stream).toList());
+        route -> route.listParameters().stream().map(route::forms).flatMap(List::stream).toList());
+  }
+
+  /** Returns the names of a parameter. The bounds of a query are JSON values instead of keys. */
+  private List<String> forms(String name) {
+    return this == QUERY && !name.equals("tag") ? List.of(name) : Query.forms(name);
   }
 
   private List<String> listParameters() {
@@ -76,18 +86,9 @@ enum Route {
       case OPENAPI, KEYSPACES, GET_KEYSPACE -> List.of();
       case SESSION -> List.of("max_length", "in_doubt");
       case DROP_KEYSPACE -> List.of("confirm", "timeout");
-      case SCAN ->
-          ofRead(
-              "prefix",
-              "start",
-              "end",
-              "limit",
-              "reverse",
-              "keys_only",
-              "cursor",
-              "snapshot",
-              "tuples",
-              "provisional");
+      case SCAN -> ofPage("prefix", "start", "end");
+      case QUERY -> ofPage("equal", "start", "end", "starts_with", "tag");
+      case INDEXES, GET_INDEX, CREATE_INDEX, DROP_INDEX -> List.of("timeout");
       case GET, HEAD, GET_COUNTER, DELETE_COUNTER -> ofRead("key");
       case PUT -> List.of("key", "ttl", "keep_expiry", "quorum", "region", "timeout");
       case DELETE -> List.of("key", "quorum", "region", "timeout");
@@ -118,6 +119,12 @@ enum Route {
     };
   }
 
+  private static List<String> ofPage(String... own) {
+    Stream<String> paging =
+        Stream.of("limit", "reverse", "keys_only", "cursor", "snapshot", "tuples", "provisional");
+    return ofRead(Stream.concat(Stream.of(own), paging).toArray(String[]::new));
+  }
+
   private static List<String> ofRead(String... own) {
     return Stream.concat(
             Stream.of(own), Stream.of("level", "max_staleness", "quorum", "region", "timeout"))
@@ -127,14 +134,14 @@ enum Route {
   /** Returns the headers that would change the request's meaning, but are not supported. */
   List<String> refusedHeaders() {
     return switch (this) {
-      case OPENAPI, KEYSPACES, GET_KEYSPACE, GET, HEAD -> List.of();
+      case OPENAPI, KEYSPACES, GET_KEYSPACE, INDEXES, GET_INDEX, GET, HEAD -> List.of();
       case PUT, DELETE -> List.of("Content-Range", "If-Unmodified-Since");
       case WATCH -> List.of("Capstan-Forward");
       case POLL_CONSUMER, FAIL_CONSUMER, LEAVE_CONSUMER -> conditionsAnd("Capstan-Forward");
-      case SCAN, GET_COUNTER, GET_SET, GET_MAP -> List.of("If-Match", "If-Unmodified-Since");
+      case SCAN, QUERY, GET_COUNTER, GET_SET, GET_MAP -> List.of("If-Match", "If-Unmodified-Since");
       case PUT_FIELD -> conditionsAnd("Content-Range");
       // A retry would also delete what was added or created after the first attempt.
-      case DELETE_COUNTER -> conditionsAnd("Idempotency-Key");
+      case DELETE_COUNTER, DROP_INDEX -> conditionsAnd("Idempotency-Key");
       case DROP_KEYSPACE -> conditionsAnd("Idempotency-Key", Incarnations.HEADER);
       case SESSION -> conditionsAnd("Capstan-Session");
       default -> List.of("If-Match", "If-None-Match", "If-Unmodified-Since");
@@ -143,7 +150,11 @@ enum Route {
 
   /** Returns true for the reads of rows that have no ETag, and so match no listed tag. */
   boolean isUntaggedRead() {
-    return this == SCAN || this == GET_COUNTER || this == GET_SET || this == GET_MAP;
+    return this == SCAN
+        || this == QUERY
+        || this == GET_COUNTER
+        || this == GET_SET
+        || this == GET_MAP;
   }
 
   private static List<String> conditionsAnd(String... headers) {
@@ -159,6 +170,8 @@ enum Route {
   Need need(String keyspace) {
     return switch (this) {
       case OPENAPI, SESSION, KEYSPACES, GET_KEYSPACE, ENSURE_KEYSPACE, DROP_KEYSPACE -> Need.KNOWN;
+      case CREATE_INDEX, DROP_INDEX -> Need.KNOWN;
+      case INDEXES, GET_INDEX, QUERY -> Need.of(Role.ROLE_READ, keyspace);
       case SCAN, GET, HEAD, BATCH, TRANSACT, WATCH, GET_COUNTER, GET_SET, GET_MAP ->
           Need.of(Role.ROLE_READ, keyspace);
       case POLL_CONSUMER, FAIL_CONSUMER, LEAVE_CONSUMER -> Need.of(Role.ROLE_READ, keyspace);
@@ -171,7 +184,9 @@ enum Route {
     return switch (this) {
       case OPENAPI, SESSION, KEYSPACES, GET_KEYSPACE, ENSURE_KEYSPACE, DROP_KEYSPACE, BATCH ->
           KindCase.KIND_NOT_SET;
+      case INDEXES, GET_INDEX, CREATE_INDEX, DROP_INDEX -> KindCase.KIND_NOT_SET;
       case SCAN -> KindCase.SCAN;
+      case QUERY -> KindCase.QUERY;
       case GET, HEAD, GET_COUNTER, GET_SET, GET_MAP -> KindCase.GET;
       case PUT, ADD_TO_COUNTER, ADD_ELEMENT, PUT_FIELD -> KindCase.PUT;
       case DELETE, DELETE_COUNTER, REMOVE_ELEMENT, REMOVE_FIELD -> KindCase.DELETE;
@@ -189,7 +204,7 @@ enum Route {
       case BATCH, TRANSACT -> RestApi.BODY_BYTES_MAX;
       case SESSION -> SessionRoute.BODY_BYTES_MAX;
       case POLL_CONSUMER, FAIL_CONSUMER, LEAVE_CONSUMER -> ConsumerRoutes.BODY_BYTES_MAX;
-      case ENSURE_KEYSPACE -> SPECIFICATION_BYTES_MAX;
+      case ENSURE_KEYSPACE, CREATE_INDEX -> SPECIFICATION_BYTES_MAX;
       default -> 0;
     };
   }
@@ -201,6 +216,7 @@ enum Route {
   boolean resolvesKeyspace() {
     return switch (this) {
       case OPENAPI, SESSION, KEYSPACES, ENSURE_KEYSPACE, DROP_KEYSPACE -> false;
+      case INDEXES, GET_INDEX, CREATE_INDEX, DROP_INDEX -> false;
       case GET, HEAD, PUT, DELETE, INCREMENT, TOUCH -> false;
       default -> true;
     };
@@ -208,7 +224,7 @@ enum Route {
 
   boolean isInPlayground() {
     return switch (this) {
-      case OPENAPI, KEYSPACES, SCAN, GET, HEAD, PUT, DELETE -> true;
+      case OPENAPI, KEYSPACES, SCAN, QUERY, GET, HEAD, PUT, DELETE -> true;
       default -> false;
     };
   }

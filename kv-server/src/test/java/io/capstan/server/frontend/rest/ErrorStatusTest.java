@@ -77,6 +77,8 @@ class ErrorStatusTest implements LocalOperations {
     "UNAUTHENTICATED,401,refused",
     "PERMISSION_DENIED,403,refused",
     "KEYSPACE_GONE,404,refused",
+    "INDEX_UNKNOWN,404,refused",
+    "INDEX_BUILDING,409,refused",
     "VERSION_UNSUPPORTED,409,refused",
     "LIMIT_EXCEEDED,413,refused",
     "OPERATION_UNSUPPORTED,422,refused",

@@ -36,6 +36,7 @@ class IncarnationHeaderTest {
     oldStrong = recreate("strong", "{'mode':'strong'}");
     oldCarts = recreate("carts", "{'mode':'eventual','siblings':true}");
     api.ensure("other", "{'mode':'strong'}").expect(201);
+    OpenApiTest.createIndex(api);
   }
 
   @AfterAll

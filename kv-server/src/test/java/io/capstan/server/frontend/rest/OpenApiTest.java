@@ -40,6 +40,13 @@ class OpenApiTest {
     node.start("--http-api=true", "--http-watchers=1");
     api = ApiClient.of(node);
     api.ensure("carts", "{'mode':'eventual','siblings':true}").expect(201);
+    createIndex(api);
+  }
+
+  /** Creates the index that {@link #line} names, and waits for its build. */
+  static void createIndex(ApiClient api) {
+    api.send(line(Route.CREATE_INDEX), body(Route.CREATE_INDEX)).expect(200);
+    Await.until("the index is ready", () -> api.send(line(Route.QUERY), "").status() == 200);
   }
 
   @AfterAll
@@ -110,7 +117,7 @@ class OpenApiTest {
   }
 
   @ParameterizedTest
-  @EnumSource(names = {"SCAN", "GET_COUNTER", "GET_SET", "GET_MAP"})
+  @EnumSource(names = {"SCAN", "QUERY", "GET_COUNTER", "GET_SET", "GET_MAP"})
   void aReadWithoutAnETagMatchesNoTag(Route route) {
     api.send(line(route), "", "If-None-Match", "\"00\"").expect(200);
     api.send(line(route), "", "If-None-Match", "*").expect(400);
@@ -138,6 +145,7 @@ class OpenApiTest {
         + " "
         + switch (route) {
           case DROP_KEYSPACE -> "absent?confirm=absent";
+          case DROP_INDEX -> path + "-absent";
           case DELETE_RANGE -> path + "?prefix=k";
           case TOUCH -> path + "?ttl=1h";
           case ADD_ELEMENT, REMOVE_ELEMENT -> path + "?element=e";
@@ -151,6 +159,7 @@ class OpenApiTest {
       case BATCH -> "{\"writes\":[{\"op\":\"delete\",\"key\":\"k\"}]}";
       case TRANSACT -> "{\"steps\":[{\"op\":\"delete\",\"key\":\"k\"}]}";
       case ENSURE_KEYSPACE -> "{\"mode\":\"strong\"}";
+      case CREATE_INDEX -> "{\"fields\":[\"\"]}";
       case LEAVE_CONSUMER -> "{\"instance\":\"" + "0".repeat(32) + "\"}";
       default -> "";
     };
@@ -161,6 +170,7 @@ class OpenApiTest {
     return template
         .replace("{keyspace}", keyspace)
         .replace("{key}", "k")
+        .replace("{index}", "i")
         .replace("{consumer}", "c");
   }
 }

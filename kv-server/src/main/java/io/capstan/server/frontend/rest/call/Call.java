@@ -5,9 +5,9 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import com.google.protobuf.ByteString;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
+import io.capstan.index.IndexDefinitions;
 import io.capstan.limits.Limits;
 import io.capstan.protocol.Feature;
-import io.capstan.server.coordinator.gateway.SnapshotScans;
 import io.capstan.server.coordinator.request.IdempotencyKeys;
 import io.capstan.server.frontend.http.WebRequest;
 import io.capstan.server.frontend.http.WebResponse;
@@ -24,7 +24,6 @@ import io.capstan.v1.OutcomeHeader;
 import io.capstan.v1.Quorum;
 import io.capstan.v1.Receipt;
 import io.capstan.v1.Scan;
-import io.capstan.v1.ScanKeyspaceRequest;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.EnumSet;
@@ -35,6 +34,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.BiConsumer;
+import java.util.function.Function;
 
 /**
  * One authenticated request. It passes the request's options to the gateway, and collects the
@@ -211,6 +211,13 @@ public final class Call {
     return target.keyspace();
   }
 
+  /** Returns the name of the index in the path, or throws if no index can have it. */
+  public String indexName() {
+    String name = target.key().toStringUtf8();
+    IndexDefinitions.checkName(name);
+    return name;
+  }
+
   /** Returns the keyspace, and keeps the following operations out of a later one of that name. */
   public Keyspace bindKeyspace() {
     Keyspace keyspace = keyspace();
@@ -264,9 +271,16 @@ public final class Call {
   }
 
   public CompletionStage<Outcome> execute(Operation operation) {
+    return execute(operation.getKindCase(), sent -> operation);
+  }
+
+  /** Executes an operation that depends on its header, and counts it as the given kind. */
+  public CompletionStage<Outcome> execute(
+      KindCase kind, Function<OperationHeader, Operation> operation) {
+    OperationHeader sent = headerFor(kind);
     return backend
         .gateway()
-        .execute(caller, headerFor(operation.getKindCase()), operation, operationTimeout())
+        .execute(caller, sent, operation.apply(sent), operationTimeout())
         .thenApply(done -> note(done.header(), done.outcome()));
   }
 
@@ -274,16 +288,6 @@ public final class Call {
     return backend
         .gateway()
         .scan(caller, headerFor(KindCase.SCAN), scan, reverse, operationTimeout())
-        .thenApply(done -> note(done.header(), done.outcome()));
-  }
-
-  /** Reads a page of a held snapshot. The outcome is that of {@link SnapshotScans#held}. */
-  public CompletionStage<Outcome> scanHeld(ScanKeyspaceRequest page) {
-    OperationHeader sent = headerFor(KindCase.SCAN);
-    Operation read = SnapshotScans.held(backend.state(), page.toBuilder().setHeader(sent).build());
-    return backend
-        .gateway()
-        .execute(caller, sent, read, operationTimeout())
         .thenApply(done -> note(done.header(), done.outcome()));
   }
 

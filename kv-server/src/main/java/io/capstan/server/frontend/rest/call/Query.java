@@ -19,7 +19,7 @@ import java.util.Set;
  */
 public record Query(Map<String, Optional<ByteString>> values, Set<String> given) {
   /** The parameters that hold a key, and therefore have several {@link #forms}. */
-  static final List<String> KEYS = List.of("key", "prefix", "start", "end");
+  static final List<String> KEYS = List.of("key", "prefix", "start", "end", "tag");
 
   private static final String TUPLE = "_tuple";
   private static final String BASE64 = "_base64";

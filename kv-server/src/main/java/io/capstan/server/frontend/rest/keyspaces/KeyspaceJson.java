@@ -25,6 +25,14 @@ public final class KeyspaceJson {
   private KeyspaceJson() {}
 
   public static void write(JsonWriter json, Keyspace keyspace) {
+    writeOptions(json, keyspace);
+    if (keyspace.getIndexes().getIndexesCount() > 0) {
+      json.objects("indexes", keyspace.getIndexes().getIndexesList(), IndexJson::definition);
+    }
+  }
+
+  /** Writes the name and the options, but not the indexes. */
+  public static void writeOptions(JsonWriter json, Keyspace keyspace) {
     KeyspaceDefinition definition = KeyspaceDefinition.of(keyspace);
     Retention history = keyspace.getHistory();
     json.field("name", keyspace.getName());

@@ -8,6 +8,7 @@ import static io.capstan.protocol.KeyspaceOption.PINNED;
 import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonToken;
 import com.google.protobuf.ByteString;
+import io.capstan.index.IndexDefinitions;
 import io.capstan.limits.Limits;
 import io.capstan.protocol.KeyspaceDefinition;
 import io.capstan.protocol.KeyspaceOption;
@@ -19,6 +20,8 @@ import io.capstan.server.frontend.rest.call.Scalars;
 import io.capstan.util.JsonWriter;
 import io.capstan.v1.AlterKeyspaceRequest;
 import io.capstan.v1.CreateKeyspaceRequest;
+import io.capstan.v1.IndexDefinition;
+import io.capstan.v1.Keyspace;
 import io.capstan.v1.Retention;
 import java.io.IOException;
 import java.util.HashSet;
@@ -26,11 +29,18 @@ import java.util.List;
 import java.util.Set;
 import java.util.stream.Stream;
 
-/** The parser of a keyspace's specification: a JSON object of scalars. */
+/** The parser of a keyspace's specification: a JSON object of scalars, and its indexes. */
 public final class KeyspaceParser {
+  record Specification(KeyspaceDefinition definition, List<IndexDefinition> indexes) {
+    String name() {
+      return definition.name();
+    }
+  }
+
   public static final List<String> FIELDS =
       Stream.concat(
-              Stream.of("name", "mode", "history", "history_millis", "history_revisions"),
+              Stream.of(
+                  "name", "mode", "history", "history_millis", "history_revisions", "indexes"),
               KeyspaceOption.startingWith(FEED, FEED_BYTES, HASH_TAGS, PINNED).stream()
                   .map(KeyspaceOption::jsonName))
           .distinct()
@@ -44,6 +54,7 @@ public final class KeyspaceParser {
   private final AlterKeyspaceRequest.Builder options = AlterKeyspaceRequest.newBuilder();
   private final Retention.Builder retention = Retention.newBuilder();
   private final Set<String> given = new HashSet<>();
+  private List<IndexDefinition> indexes = List.of();
   private boolean history;
 
   private KeyspaceParser(String name, JsonParser json) {
@@ -52,7 +63,7 @@ public final class KeyspaceParser {
   }
 
   /** Parses a body, or throws INVALID_ARGUMENT. */
-  static KeyspaceDefinition parse(String name, ByteString body) {
+  static Specification parse(String name, ByteString body) {
     try (JsonParser json = JsonWriter.FACTORY.createParser(body.newInput())) {
       return new KeyspaceParser(name, json).read();
     } catch (IOException e) {
@@ -60,7 +71,7 @@ public final class KeyspaceParser {
     }
   }
 
-  private KeyspaceDefinition read() throws IOException {
+  private Specification read() throws IOException {
     Errors.require(json.nextToken() == JsonToken.START_OBJECT, SHAPE);
     while (json.nextToken() == JsonToken.FIELD_NAME) {
       String field = json.currentName();
@@ -78,13 +89,19 @@ public final class KeyspaceParser {
           "history_millis and history_revisions exclude each other");
       permanent.setHistory(retention);
     }
-    return new KeyspaceDefinition(permanent.build(), options.build());
+    if (!indexes.isEmpty()) {
+      var kind = Keyspace.newBuilder().setName(permanent.getName()).setMode(permanent.getMode());
+      IndexDefinitions.requireSupported(
+          (permanent.hasHistory() ? kind.setHistory(retention) : kind).build());
+    }
+    return new Specification(new KeyspaceDefinition(permanent.build(), options.build()), indexes);
   }
 
   private void readValue(String field) throws IOException {
     switch (field) {
       case "name" ->
           Errors.require(text().equals(permanent.getName()), "name differs from the path");
+      case "indexes" -> indexes = IndexJson.readAll(json);
       case "history" -> history = flag();
       case "history_millis" -> retention.setMillis(integer(1, Limits.TTL_MILLIS_MAX));
       case "history_revisions" -> retention.setRevisions(integer(1, Long.MAX_VALUE));

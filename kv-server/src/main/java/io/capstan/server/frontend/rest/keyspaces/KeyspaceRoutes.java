@@ -5,14 +5,14 @@ import static java.util.concurrent.CompletableFuture.failedFuture;
 
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
+import io.capstan.protocol.Feature;
 import io.capstan.protocol.KeyspaceComparison;
-import io.capstan.protocol.KeyspaceDefinition;
 import io.capstan.protocol.OptionValues;
-import io.capstan.runtime.Timers;
 import io.capstan.server.frontend.http.WebResponse;
 import io.capstan.server.frontend.rest.call.Call;
 import io.capstan.server.frontend.rest.call.Errors;
 import io.capstan.server.frontend.rest.call.Json;
+import io.capstan.server.frontend.rest.keyspaces.KeyspaceParser.Specification;
 import io.capstan.server.metadata.ClusterState;
 import io.capstan.server.security.KeyspaceAdministration;
 import io.capstan.v1.AlterKeyspaceRequest;
@@ -21,7 +21,7 @@ import io.capstan.v1.Keyspace;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.List;
-import java.util.concurrent.CompletableFuture;
+import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
 import java.util.function.Supplier;
@@ -43,9 +43,12 @@ public record KeyspaceRoutes(KeyspaceAdministration administration) {
 
   /** Creates a keyspace unless it exists. Only a change needs the role admin and a majority. */
   public CompletionStage<WebResponse> ensure(Call call) {
-    KeyspaceDefinition wanted = KeyspaceParser.parse(call.keyspaceName(), call.request.body());
+    Specification wanted = KeyspaceParser.parse(call.keyspaceName(), call.request.body());
+    if (!wanted.indexes().isEmpty()) {
+      call.backend.state().require(Feature.INDEXES);
+    }
     int expected = call.incarnationOf(wanted.name());
-    return withinTimeout(
+    return Deadlines.ofChange(
         call,
         recentState(call)
             .thenCompose(
@@ -64,8 +67,9 @@ public record KeyspaceRoutes(KeyspaceAdministration administration) {
         .exceptionally(failure -> call.backend.state());
   }
 
-  private CompletionStage<WebResponse> create(Call call, KeyspaceDefinition wanted) {
-    return awaitingMembers(call, () -> administration.create(call.caller, wanted.creation()))
+  private CompletionStage<WebResponse> create(Call call, Specification wanted) {
+    return awaitingMembers(
+            call, () -> administration.create(call.caller, wanted.definition().creation()))
         .handle(
             (created, failure) ->
                 failure == null
@@ -95,7 +99,7 @@ public record KeyspaceRoutes(KeyspaceAdministration administration) {
   }
 
   private CompletionStage<WebResponse> afterRace(
-      Call call, KeyspaceDefinition wanted, Throwable failure) {
+      Call call, Specification wanted, Throwable failure) {
     if (CapstanException.from(failure).failure() != Failure.KEYSPACE_EXISTS) {
       return failedFuture(failure);
     }
@@ -111,22 +115,36 @@ public record KeyspaceRoutes(KeyspaceAdministration administration) {
             });
   }
 
-  /** Sets the options that need a second change, and compares the result. */
+  /** Sets the options that need a second change, compares the result, and adds missing indexes. */
   private CompletionStage<WebResponse> complete(
-      Call call, KeyspaceDefinition wanted, Keyspace existing, int status) {
-    return KeyspaceComparison.completion(wanted, existing)
+      Call call, Specification wanted, Keyspace existing, int status) {
+    return KeyspaceComparison.completion(wanted.definition(), existing)
         .map(
             rest ->
                 awaitingMembers(call, () -> administration.alter(call.caller, rest))
                     .exceptionally(failure -> incomplete(existing, rest, status == 201, failure)))
         .orElseGet(() -> completedFuture(existing))
-        .thenApply(
-            keyspace ->
-                KeyspaceComparison.mismatch(wanted, keyspace)
-                    .map(
-                        message ->
-                            call.failed(CapstanException.of(Failure.KEYSPACE_EXISTS, message)))
-                    .orElseGet(() -> describe(call, status, keyspace)));
+        .thenCompose(keyspace -> withIndexes(call, wanted, keyspace, status == 201))
+        .thenApply(keyspace -> describe(call, status, keyspace));
+  }
+
+  private CompletionStage<Keyspace> withIndexes(
+      Call call, Specification wanted, Keyspace keyspace, boolean created) {
+    Optional<String> mismatch = KeyspaceComparison.mismatch(wanted.definition(), keyspace);
+    if (mismatch.isPresent()) {
+      throw CapstanException.of(Failure.KEYSPACE_EXISTS, mismatch.get());
+    }
+    return new IndexRoutes(administration)
+        .provide(call, keyspace, wanted.indexes())
+        .exceptionallyCompose(
+            failure -> failedFuture(created ? mayLack("indexes", failure) : failure));
+  }
+
+  private static CapstanException mayLack(String parts, Throwable failure) {
+    return CapstanException.of(
+        Failure.OUTCOME_UNKNOWN,
+        "the keyspace was created, but may lack its %s; repeat the request: %s"
+            .formatted(parts, CapstanException.from(failure).error().getMessage()));
   }
 
   /** Returns the unchanged keyspace if the user may not alter it, and otherwise throws. */
@@ -134,10 +152,7 @@ public record KeyspaceRoutes(KeyspaceAdministration administration) {
       Keyspace keyspace, AlterKeyspaceRequest rest, boolean created, Throwable failure) {
     CapstanException cause = CapstanException.from(failure);
     if (created) {
-      throw CapstanException.of(
-          Failure.OUTCOME_UNKNOWN,
-          "the keyspace was created, but may lack its %s; repeat the request: %s"
-              .formatted(OptionValues.nouns(OptionValues.setIn(rest)), cause.error().getMessage()));
+      throw mayLack(OptionValues.nouns(OptionValues.setIn(rest)), cause);
     }
     if (cause.failure() != Failure.PERMISSION_DENIED) {
       throw cause;
@@ -152,25 +167,13 @@ public record KeyspaceRoutes(KeyspaceAdministration administration) {
         call.query.text("confirm").equals(name),
         "dropping a keyspace deletes all its rows; to proceed, add ?confirm=" + name);
     var request = DropKeyspaceRequest.newBuilder().setName(name).build();
-    return withinTimeout(call, administration.drop(call.caller, request))
+    return Deadlines.ofChange(call, administration.drop(call.caller, request))
         .handle(
             (done, failure) ->
                 failure == null
                         || CapstanException.from(failure).failure() == Failure.KEYSPACE_UNKNOWN
                     ? Json.response(200, json -> json.field("existed", failure == null))
                     : Errors.of(failure, false));
-  }
-
-  private static <T> CompletionStage<T> withinTimeout(Call call, CompletionStage<T> change) {
-    CompletableFuture<T> result = change.toCompletableFuture().copy();
-    Runnable expire =
-        () ->
-            result.completeExceptionally(
-                CapstanException.of(
-                    Failure.OUTCOME_UNKNOWN,
-                    "the change did not finish within the timeout, and may still take effect"));
-    Timers.Timer timer = call.backend.timers().schedule(call.remaining(), expire);
-    return result.whenComplete((value, failure) -> timer.cancel());
   }
 
   private static WebResponse describe(Call call, int status, Keyspace keyspace) {

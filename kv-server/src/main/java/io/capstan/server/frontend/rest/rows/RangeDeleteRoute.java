@@ -48,7 +48,7 @@ public record RangeDeleteRoute(Call call, BulkWork work) {
     if (keyspace.getHashTags()) {
       DeletionBounds.requireTags(call.query);
     }
-    PagedRange range = PagedRange.of(call, PagedRange.Purpose.DELETION);
+    PagedRange range = PagedRange.of(call, Cursors.Purpose.DELETION);
     Scan rest = range.resume(call.query.text("cursor")).build();
     DeletionBounds bounds = new DeletionBounds(call, work);
     CompletionStage<DeletionProgress> step =
@@ -66,7 +66,7 @@ public record RangeDeleteRoute(Call call, BulkWork work) {
         200,
         json -> {
           json.field("deleted", progress.deleted()).field("superseded", progress.superseded());
-          range.writeCursor(json, progress.next());
+          range.cursors().write(json, progress.next());
         });
   }
 

@@ -11,81 +11,125 @@ import io.capstan.server.frontend.rest.call.BulkWork;
 import io.capstan.server.frontend.rest.call.Call;
 import io.capstan.server.frontend.rest.call.Json;
 import io.capstan.server.frontend.rest.call.KeyForm;
-import io.capstan.server.frontend.rest.call.Query;
+import io.capstan.server.frontend.rest.rows.Cursors.Purpose;
 import io.capstan.util.JsonWriter;
+import io.capstan.v1.IndexQuery;
+import io.capstan.v1.Operation;
+import io.capstan.v1.Operation.KindCase;
+import io.capstan.v1.OperationHeader;
 import io.capstan.v1.Outcome;
+import io.capstan.v1.QueryRequest;
 import io.capstan.v1.Scan;
 import io.capstan.v1.ScanKeyspaceRequest;
 import io.capstan.v1.ScanResult;
 import java.time.Duration;
 import java.util.concurrent.CompletionStage;
+import java.util.function.Function;
+import java.util.function.Supplier;
 
-/** A page of a scan of a whole keyspace. */
+/** A page of a scan of a whole keyspace, or of a query of an index. */
 public final class ScanRoute {
   /** The time for which a client that has lost the last page can still use its cursor. */
   private static final Duration RETRY_PERIOD = Duration.ofSeconds(30);
 
-  private ScanRoute() {}
+  private final Call call;
+  private final BulkWork work;
+  private final int limit;
+  private final boolean keysOnly;
+  private final int holdMillis;
 
-  public static CompletionStage<WebResponse> serve(Call call, BulkWork work) {
-    Query query = call.query;
-    boolean reverse = query.flag("reverse");
-    PagedRange range =
-        PagedRange.of(call, reverse ? PagedRange.Purpose.REVERSE_SCAN : PagedRange.Purpose.SCAN);
+  public ScanRoute(Call call, BulkWork work) {
+    this.call = call;
+    this.work = work;
+    limit = (int) call.query.integer("limit", 1, Limits.SCAN_ROWS_MAX, Limits.SCAN_ROWS_MAX);
+    keysOnly = call.query.flag("keys_only");
+    holdMillis = (int) call.query.millis("snapshot", Limits.SNAPSHOT_MILLIS_MAX);
+  }
+
+  public CompletionStage<WebResponse> scan() {
+    boolean reverse = call.query.flag("reverse");
+    PagedRange range = PagedRange.of(call, reverse ? Purpose.REVERSE_SCAN : Purpose.SCAN);
+    Cursors cursors = range.cursors();
     Scan scan =
-        range
-            .resume(query.text("cursor"))
-            .setLimit((int) query.integer("limit", 1, Limits.SCAN_ROWS_MAX, Limits.SCAN_ROWS_MAX))
-            .setKeysOnly(query.flag("keys_only"))
-            .build();
-    int holdMillis = (int) query.millis("snapshot", Limits.SNAPSHOT_MILLIS_MAX);
-    if (holdMillis != 0 || !range.snapshot().isEmpty()) {
-      var request =
-          ScanKeyspaceRequest.newBuilder()
-              .setScan(scan)
-              .setReverse(reverse)
-              .setHoldMillis(holdMillis)
-              .setProvisional(query.flag("provisional"))
-              .setSnapshot(range.snapshot())
-              .build();
-      return work.readStrong(
-          call,
-          () ->
-              call.scanHeld(request)
-                  .thenApply(outcome -> body -> heldPage(call, range, request, outcome, body)));
+        range.resume(call.query.text("cursor")).setLimit(limit).setKeysOnly(keysOnly).build();
+    if (!isHeld(cursors)) {
+      return latest(cursors, () -> call.scan(scan, reverse).thenApply(Outcome::getScan));
     }
-    return work.read(
+    var request =
+        ScanKeyspaceRequest.newBuilder()
+            .setScan(scan)
+            .setReverse(reverse)
+            .setHoldMillis(holdMillis)
+            .setProvisional(call.query.flag("provisional"))
+            .setSnapshot(cursors.snapshot());
+    return held(
+        cursors,
+        KindCase.SCAN,
+        header -> SnapshotScans.held(call.backend.state(), request.setHeader(header).build()));
+  }
+
+  public CompletionStage<WebResponse> query() {
+    IndexQuery selection = QueryParser.parse(call);
+    // The bounds may move between pages, as "an hour ago" does.
+    ByteString fixed = selection.toBuilder().clearStart().clearEnd().build().toByteString();
+    Cursors cursors = Cursors.of(call, Purpose.QUERY, fixed);
+    String cursor = call.query.text("cursor");
+    ByteString after = cursor.isEmpty() ? ByteString.EMPTY : cursors.bound(cursor);
+    IndexQuery query =
+        selection.toBuilder().setAfter(after).setLimit(limit).setKeysOnly(keysOnly).build();
+    if (!isHeld(cursors)) {
+      Operation read = Operation.newBuilder().setQuery(query).build();
+      return latest(cursors, () -> call.execute(read).thenApply(Outcome::getQuery));
+    }
+    var request =
+        QueryRequest.newBuilder()
+            .setQuery(query)
+            .setHoldMillis(holdMillis)
+            .setProvisional(call.query.flag("provisional"))
+            .setSnapshot(cursors.snapshot());
+    return held(
+        cursors,
+        KindCase.QUERY,
+        header -> SnapshotScans.held(call.backend.state(), request.setHeader(header).build()));
+  }
+
+  private boolean isHeld(Cursors cursors) {
+    return holdMillis != 0 || !cursors.snapshot().isEmpty();
+  }
+
+  private CompletionStage<WebResponse> latest(
+      Cursors cursors, Supplier<CompletionStage<ScanResult>> read) {
+    return work.read(call, () -> read.get().thenApply(page -> page(cursors, page)));
+  }
+
+  private CompletionStage<WebResponse> held(
+      Cursors cursors, KindCase kind, Function<OperationHeader, Operation> read) {
+    return work.readStrong(
         call,
-        () ->
-            call.scan(scan, reverse)
-                .thenApply(outcome -> page(call, range, outcome.getScan(), scan.getKeysOnly())));
+        () -> call.execute(kind, read).thenApply(done -> body -> heldPage(cursors, done, body)));
   }
 
   /**
    * Encodes a page, and releases its snapshot unless the client has a cursor with which to continue
    * or retry.
    */
-  private static WebResponse heldPage(
-      Call call, PagedRange range, ScanKeyspaceRequest request, Outcome outcome, BodyBuffer body) {
-    ByteString snapshot = SnapshotScans.snapshot(request, outcome);
+  private WebResponse heldPage(Cursors cursors, Outcome outcome, BodyBuffer body) {
+    ByteString snapshot = SnapshotScans.snapshot(cursors.snapshot(), outcome);
     ScanResult page = SnapshotRequests.page(outcome);
-    boolean needed = !request.getSnapshot().isEmpty();
+    boolean needed = !cursors.snapshot().isEmpty();
     try {
-      WebResponse response =
-          Json.response(
-              200, page(call, range.in(snapshot), page, request.getScan().getKeysOnly()), body);
+      WebResponse response = Json.response(200, page(cursors.in(snapshot), page), body);
       needed = !page.getNext().isEmpty();
       return response;
     } finally {
       if (!needed) {
-        Duration delay = request.getSnapshot().isEmpty() ? Duration.ZERO : RETRY_PERIOD;
-        call.backend.gateway().releaseAfter(delay, call.caller, range.keyspace(), snapshot);
+        Duration delay = cursors.snapshot().isEmpty() ? Duration.ZERO : RETRY_PERIOD;
+        call.backend.gateway().releaseAfter(delay, call.caller, cursors.keyspace(), snapshot);
       }
     }
   }
 
-  private static JsonWriter.Fields page(
-      Call call, PagedRange range, ScanResult page, boolean keysOnly) {
+  private JsonWriter.Fields page(Cursors cursors, ScanResult page) {
     boolean siblings = call.keyspace().getSiblings();
     return json -> {
       json.objects(
@@ -99,7 +143,7 @@ public final class ScanRoute {
                       part -> out.object("part_of", owner -> part(owner, call.keyForm, part)));
             }
           });
-      range.writeCursor(json, page.getNext());
+      cursors.write(json, page.getNext());
     };
   }
 
