@@ -6,6 +6,8 @@ import io.capstan.KeyspaceSpec;
 import io.capstan.Level;
 import io.capstan.OutcomeUnknownException;
 import io.capstan.TransactionContext;
+import io.capstan.Unique;
+import io.capstan.ValueTakenException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -31,7 +33,7 @@ public class UniqueValue {
   private final Capstan client;
   private final Keyspace<String, String> names;
   private final Keyspace<String, String> users;
-  private final Keyspace<String, String> emails;
+  private final Unique<String, String> emails;
 
   UniqueValue(Capstan client) {
     this.client = client;
@@ -40,7 +42,7 @@ public class UniqueValue {
     }
     names = client.keyspace("names"); // name -> user ID
     users = client.keyspace("users"); // user ID -> e-mail address
-    emails = client.keyspace("emails"); // e-mail address -> user ID
+    emails = client.keyspace("emails").unique(); // e-mail address -> user ID
   }
 
   /** Returns true if the user now owns the name. */
@@ -57,23 +59,17 @@ public class UniqueValue {
     return settled(() -> names.deleteValue(name, user).applied());
   }
 
-  /** Creates a user, and returns true if the user now has this address. */
+  /** Creates a user. Returns false if the address is taken, or the user has another one. */
   boolean register(String user, String address) {
     return transact(
         tx -> {
-          Optional<String> current = tx.get(users, user);
-          return current.isPresent() ? current.get().equals(address) : assign(tx, user, address);
+          if (tx.get(users, user).filter(current -> !current.equals(address)).isPresent()) {
+            return false;
+          }
+          emails.claim(tx, address, user);
+          tx.put(users, user, address);
+          return true;
         });
-  }
-
-  /** Gives an address to a user, unless the address is taken. */
-  private boolean assign(TransactionContext tx, String user, String address) {
-    if (tx.get(emails, address).isPresent()) {
-      return false;
-    }
-    tx.put(emails, address, user);
-    tx.put(users, user, address);
-    return true;
   }
 
   /** Returns true if the user now has this address, and false if it is taken or the user gone. */
@@ -81,11 +77,11 @@ public class UniqueValue {
     return transact(
         tx -> {
           Optional<String> old = tx.get(users, user);
-          if (old.isPresent() && assign(tx, user, address)) {
-            tx.delete(emails, old.get());
-            return true;
+          if (old.isPresent()) {
+            emails.move(tx, old.get(), address, user);
+            tx.put(users, user, address);
           }
-          return old.equals(Optional.of(address));
+          return old.isPresent();
         });
   }
 
@@ -95,7 +91,7 @@ public class UniqueValue {
         tx -> {
           Optional<String> address = tx.get(users, user);
           if (address.isPresent()) {
-            tx.delete(emails, address.get());
+            emails.release(tx, address.get(), user);
             tx.delete(users, user);
           }
           return address.isPresent();
@@ -103,7 +99,11 @@ public class UniqueValue {
   }
 
   private boolean transact(Predicate<TransactionContext> body) {
-    return settled(() -> client.transactAndGet(body::test));
+    try {
+      return settled(() -> client.transactAndGet(body::test));
+    } catch (ValueTakenException e) {
+      return false; // nothing was written
+    }
   }
 
   /** Runs an action that returns true whenever it writes, and settles an unknown outcome. */
@@ -143,6 +143,7 @@ public class UniqueValue {
   private void checkAddresses(String run) {
     List<String> winners = race(run, user -> register(user, run + "ann@example.com"));
     require(winners.size() == 1, "the address went to " + winners);
+    require(emails.owner(run + "ann@example.com").equals(Optional.of(winners.get(0))), "no claim");
     require(users.scan(run).count() == 1, "a loser has a user row");
     System.out.println(CALLERS + " callers registered one address, and exactly one user exists.");
     race(run, unused -> IntStream.range(0, 20).filter(i -> changeAtRandom(run)).count() > 0);
@@ -166,7 +167,7 @@ public class UniqueValue {
         tx -> {
           Map<String, String> addressByUser =
               tx.scan(users, run).stream().collect(Collectors.toMap(Entry::key, Entry::value));
-          List<Entry<String, String>> owners = tx.scan(emails, run);
+          List<Entry<String, String>> owners = tx.scan(client.keyspace("emails"), run);
           return owners.size() == addressByUser.size()
               && owners.stream().allMatch(row -> row.key().equals(addressByUser.get(row.value())));
         });

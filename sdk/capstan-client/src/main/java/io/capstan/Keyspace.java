@@ -125,6 +125,14 @@ public final class Keyspace<K, V> {
     return new Counters<>(async.counters());
   }
 
+  /**
+   * Returns a view in which each row claims its key, a unique value, for an owner. Requires a STRONG
+   * keyspace without history.
+   */
+  public Unique<K, V> unique() {
+    return new Unique<>(this);
+  }
+
   /** Returns a watch of all keys. A STRONG keyspace needs a change feed or history. */
   public Watch<K, V> watch() {
     return async.watch();
