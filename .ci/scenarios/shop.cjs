@@ -102,4 +102,12 @@ run(async shop => {
   await shop.press('Log out');
   await logIn('<i>Ann</i> {#%}');
   assert.equal(await page.locator('#orders li').count(), 0);
+
+  await shop.press('Log out');
+  await logIn('warehouse');
+  await shop.sees('#warehouse li:first-child', "3 × Ship's bell");
+  await page.locator('#warehouse button').first().click();
+  await shop.sees('#warehouse li:first-child', '1 × Compass');
+  await page.selectOption('#status', 'SHIPPED');
+  await shop.sees('#warehouse li:first-child', "3 × Ship's bell");
 });

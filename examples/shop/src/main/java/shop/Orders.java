@@ -22,6 +22,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
+import org.jspecify.annotations.Nullable;
 import org.springframework.web.bind.annotation.GetMapping;
 import org.springframework.web.bind.annotation.PathVariable;
 import org.springframework.web.bind.annotation.PutMapping;
@@ -38,7 +39,17 @@ import shop.Catalog.Product;
 class Orders {
   record Line(Product product, long quantity) {}
 
-  record Order(UUID id, String customer, Instant placed, List<Line> lines) {}
+  enum Status {
+    OPEN,
+    SHIPPED
+  }
+
+  record Order(
+      UUID id, String customer, Instant placed, List<Line> lines, @Nullable Status status) {
+    Order with(Status next) {
+      return new Order(id, customer, placed, lines, next);
+    }
+  }
 
   static final int ORDERS_PER_DAY_MAX = 25;
 
@@ -46,7 +57,10 @@ class Orders {
   private final Catalog catalog;
   private final Stock stock;
 
-  /** Each order under its id and under its time. All keys of a customer are in one shard. */
+  /**
+   * Each order under its id, where it never changes, and under its time, where it has a status. An
+   * index on the status therefore lists it once. All keys of a customer are in one shard.
+   */
   private final Keyspace<Key, Order> orders;
 
   Orders(Capstan capstan, CapstanJson json, Catalog catalog, Stock stock) {
@@ -76,8 +90,8 @@ class Orders {
       @RequestBody Map<String, Long> quantities,
       Session session,
       HttpServletRequest request) {
-    return place(
-        new Order(id, Logins.customer(request), Instant.now(), lines(quantities)), session);
+    String customer = Logins.customer(request);
+    return place(new Order(id, customer, Instant.now(), lines(quantities), null), session);
   }
 
   Order place(Order order, Session session) {
@@ -97,12 +111,24 @@ class Orders {
     checkDailyLimit(tx, order);
     order.lines().forEach(line -> stock.take(tx, line.product(), line.quantity()));
     tx.put(orders, byId(order), order);
-    tx.put(orders, Key.of(order.customer(), "by-time", order.placed(), order.id()), order);
+    tx.put(orders, byTime(order), order.with(Status.OPEN));
     return order;
   }
 
   static Key byId(Order order) {
-    return Key.of(order.customer(), "by-id", order.id());
+    return byId(order.customer(), order.id());
+  }
+
+  static Key byId(String customer, UUID id) {
+    return Key.of(customer, "by-id", id);
+  }
+
+  static Key byTime(Order order) {
+    return Key.of(order.customer(), "by-time", order.placed(), order.id());
+  }
+
+  Keyspace<Key, Order> in(Session session) {
+    return orders.in(session);
   }
 
   Watch<Key, Order> watch() {

@@ -48,9 +48,16 @@ public class Shop {
     return KeyspaceSpec.strong("shop-stock").defaultLevel(Level.STRONG).feed(FEED);
   }
 
-  /** Customers must see their own orders, which any replica that has caught up can serve. */
+  /**
+   * Customers must see their own orders, which any replica that has caught up can serve. The index
+   * serves the {@link Warehouse}.
+   */
   @Bean
   KeyspaceSpec ordersKeyspace() {
-    return KeyspaceSpec.strong("shop-orders").hashTags().defaultLevel(Level.SESSION).feed(FEED);
+    return KeyspaceSpec.strong("shop-orders")
+        .hashTags()
+        .defaultLevel(Level.SESSION)
+        .feed(FEED)
+        .index("by-status", "/status", "/placed");
   }
 }

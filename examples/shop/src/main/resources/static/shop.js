@@ -1,10 +1,11 @@
 // Each part of the page loads on its own, so that one that is unavailable does not hold up the rest.
-const state = {products: [], stock: {}, cart: {}, orders: [], customer: undefined};
+const state = {products: [], stock: {}, cart: {}, orders: [], warehouse: [], customer: undefined};
 const cartPath = `carts/${localStorage.cart ??= crypto.randomUUID()}`;
 const $ = id => document.getElementById(id);
 const price = cents => (cents / 100).toLocaleString('en', {style: 'currency', currency: 'EUR'});
 const total = lines => price(lines.reduce((sum, line) => sum + line.quantity * line.product.cents, 0));
 const isCartEmpty = () => Object.keys(state.cart).length === 0;
+const isStaff = () => state.customer === 'warehouse';
 const describe = line => `${line.quantity} × ${line.product.name}`;
 
 async function api(method, path, body) {
@@ -29,6 +30,12 @@ async function loadCustomer() {
   state.customer = await api('GET', 'login').then(login => login.customer, () => null);
   render();
   if (state.customer) await load('orders');
+  if (isStaff()) await loadWarehouse();
+}
+
+async function loadWarehouse() {
+  state.warehouse = [];
+  await load('warehouse', `warehouse?status=${$('status').value}`);
 }
 
 // The browser reconnects automatically, and resumes after the last event.
@@ -83,7 +90,16 @@ function element(tag, ...children) {
 
 const cell = (text, note = '') => element('div', text, element('small', note));
 const orderItem = order => element('li',
-  cell(order.lines.map(describe).join(', '), new Date(order.placed).toLocaleString()), cell(total(order.lines)));
+  cell(order.lines.map(describe).join(', '), new Date(order.placed).toLocaleString()),
+  cell(total(order.lines), order.status?.toLowerCase()));
+
+function warehouseItem({customer, id, lines, status}) {
+  const ship = Object.assign(element('button', 'Ship'), {
+    hidden: status !== 'OPEN',
+    onclick: handler(() => api('POST', `warehouse/shipments?${new URLSearchParams({customer, id})}`).then(loadWarehouse)),
+  });
+  return element('li', cell(lines.map(describe).join(', '), customer), ship);
+}
 
 function cartButton(verb, product, change) {
   return Object.assign(element('button', verb), {
@@ -104,6 +120,8 @@ function render() {
   $('cart').replaceChildren(...lines.map(line => element('li',
     cell(describe(line)), cell(total([line])), cartButton('Remove', line.product, -1))));
   $('orders').replaceChildren(...state.orders.map(orderItem));
+  $('warehouse').replaceChildren(...state.warehouse.map(warehouseItem));
+  $('staff').hidden = !isStaff();
   Object.assign($('checkout'), {disabled: !lines.length, textContent: `Check out ${lines.length ? total(lines) : ''}`});
   $('customer').textContent = state.customer;
   $('login').hidden = state.customer !== null;
@@ -113,6 +131,7 @@ function render() {
 
 $('login').onsubmit = handler(() => api('PUT', 'login', {customer: $('name').value}).then(loadCustomer));
 $('logout').onsubmit = handler(() => api('DELETE', 'login').then(loadCustomer));
+$('status').onchange = handler(loadWarehouse);
 $('checkout').onclick = handler(checkOut);
 
 let actions = load('cart', cartPath);

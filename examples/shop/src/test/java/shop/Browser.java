@@ -53,6 +53,10 @@ final class Browser {
     return send(shop, "PUT", path, json);
   }
 
+  Response post(ApplicationContext shop, String path) {
+    return send(shop, "POST", path, "");
+  }
+
   Response delete(ApplicationContext shop, String path) {
     return send(shop, "DELETE", path, "");
   }

@@ -12,14 +12,19 @@ import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Phaser;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.MethodOrderer;
+import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestMethodOrder;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.springframework.boot.SpringApplication;
 import org.springframework.context.ConfigurableApplicationContext;
 
 /** Simultaneous checkouts, whose stock and orders are spread over three shards. */
+@TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 class CheckoutTest {
   @RegisterExtension static final TestCluster CLUSTER = TestCluster.start(1).reshard(3);
 
@@ -58,6 +63,24 @@ class CheckoutTest {
 
     assertThat(buyAtOnce(Collections.nCopies(10, ann), "{\"shackle\": 1}"))
         .isEqualTo(Map.of(200, 3L, 429, 7L));
+  }
+
+  /** Runs first, because the list shows only the oldest open orders. */
+  @Test
+  @Order(1)
+  void theWarehouseListsEachOpenOrderOnceAndTheOldestFirst() {
+    Browser staff = logIn(Warehouse.LOGIN);
+    List<Object> ids =
+        Stream.of("zoe", "kim", "al").map(c -> buy(logIn(c), "{\"compass\": 1}").json("id")).toList();
+    assertThat(staff.get(shop, "/api/warehouse?status=OPEN").json("data[*].id")).isEqualTo(ids);
+
+    staff.post(shop, "/api/warehouse/shipments?customer=kim&id=" + ids.get(1)).expect(200);
+
+    assertThat(staff.get(shop, "/api/warehouse?status=OPEN").json("data[*].customer"))
+        .isEqualTo(List.of("zoe", "al"));
+    assertThat(logIn("kim").get(shop, "/api/orders").json("data[*].status"))
+        .isEqualTo(List.of("SHIPPED"));
+    logIn("kim").get(shop, "/api/warehouse?status=OPEN").expect(403);
   }
 
   private static Browser logIn(String name) {

@@ -152,6 +152,22 @@ class ShopTest {
   }
 
   @Test
+  void aShippedOrderMovesToTheOtherListOnTheOtherInstanceAtOnce() {
+    Browser kim = logIn(east, "kim");
+    Object id = buy(kim, east, "rope").json("id");
+    Browser staff = logIn(west, Warehouse.LOGIN);
+    String shipment = "/api/warehouse/shipments?customer=kim&id=";
+    kim.post(east, shipment + id).expect(403);
+    staff.post(east, shipment + UUID.randomUUID()).expect(404);
+
+    await().untilAsserted(() -> staff.post(east, shipment + id).expect(200));
+
+    Response shipped = staff.get(west, "/api/warehouse?status=SHIPPED");
+    assertThat(shipped.json("data[*].id")).isEqualTo(List.of(id));
+    assertThat(shipped.json("receipts[0].level")).isEqualTo("SESSION");
+  }
+
+  @Test
   void theActuatorReportsCapstansHealthAndRequests() {
     Browser operator = new Browser();
     assertThat(operator.get(east, "/actuator/health").json("components.capstan.status"))
@@ -178,7 +194,7 @@ class ShopTest {
   /** Runs only the transaction, as if the login had been checked just before the partition. */
   private static void buyWithoutLogin(ApplicationContext shop, String product) {
     Line line = new Line(shop.getBean(Catalog.class).get(product), 1);
-    Order order = new Order(UUID.randomUUID(), "ann", Instant.now(), List.of(line));
+    Order order = new Order(UUID.randomUUID(), "ann", Instant.now(), List.of(line), null);
     shop.getBean(Orders.class).place(order, shop.getBean(Capstan.class).newSession());
   }
 
