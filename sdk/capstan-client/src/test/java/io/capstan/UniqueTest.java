@@ -72,8 +72,9 @@ class UniqueTest {
         () ->
             client.transact(
                 tx -> {
+                  attempts.incrementAndGet();
                   emails.claim(tx, "raced@example.com", "slow");
-                  if (attempts.incrementAndGet() == 1) {
+                  if (attempts.get() == 1) {
                     CompletableFuture.runAsync(
                             () -> register("fast", "raced@example.com"),
                             task -> new Thread(task).start())
