@@ -19,55 +19,23 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/** The connection, session and request options shared by all data commands. */
-public final class RequestFlags {
-  /** The {@code --session} value that disables session tracking. */
-  public static final String NO_SESSION = "none";
-
-  @Mixin private ConnectionFlags connection = new ConnectionFlags();
+/** The options of the data commands that take their keyspace as an option. */
+final class RequestFlags extends ClientFlags {
   @Mixin private KeyspaceFlag keyspace = new KeyspaceFlag();
-  @Mixin private LevelFlag level = new LevelFlag();
   @Mixin private QuorumFlag quorum = new QuorumFlag();
-
-  @Option(names = "--receipt", description = "Shows how the request was served.")
-  private boolean receipt;
-
-  @Option(names = "--json", description = "Prints JSON, one object per line.")
-  private boolean json;
-
-  @Option(
-      names = "--session",
-      paramLabel = "none|FILE",
-      description =
-          "The file that stores the session token between runs; default: one per cluster in"
-              + " $$XDG_STATE_HOME/capstan.")
-  private @Nullable String session;
-
-  RequestFlags() {}
 
   String keyspace() {
     return keyspace.keyspace();
   }
 
-  boolean json() {
-    return json;
-  }
-
-  boolean receipt() {
-    return receipt;
-  }
-
-  /**
-   * Connects, runs {@code work} in the session saved by earlier runs, and saves the updated session
-   * token. Inside the kv shell, uses the shell's session by default.
-   */
+  /** Like {@link #withClient}, but runs {@code work} on the chosen keyspace. */
   int run(Terminal terminal, ToIntFunction<Keyspace> work) {
     return withClient(terminal, client -> work.applyAsInt(rows(client)));
   }
 
   /** Like {@link #run}, but commits {@code body} as a transaction, which has no receipts. */
   int transact(Terminal terminal, Consumer<TransactionContext> body) {
-    if (receipt) {
+    if (receipt()) {
       terminal.warn("this command runs as a transaction, which has no receipt");
     }
     return withClient(
@@ -78,50 +46,7 @@ public final class RequestFlags {
         });
   }
 
-  private int withClient(Terminal terminal, ToIntFunction<CapstanClient> work) {
-    Optional<SharedClient> shell = terminal.shared().filter(shared -> session == null);
-    if (shell.isPresent() && !connection.namesNode()) {
-      return shell.get().use(work::applyAsInt);
-    }
-    try (CapstanClient client = connection.open(terminal)) {
-      Optional<SessionStore> store =
-          shell.isPresent() && !connection.namesCluster()
-              ? shell.get().session()
-              : file(terminal, client);
-      store.ifPresent(stored -> client.session().merge(stored.read()));
-      try {
-        return work.applyAsInt(client);
-      } finally {
-        store.ifPresent(stored -> remember(stored, client.session().token(), terminal));
-      }
-    }
-  }
-
   private Keyspace rows(CapstanClient client) {
-    RequestOptions options =
-        RequestOptions.DEFAULT
-            .withLevel(level.level())
-            .withReceipt(receipt)
-            .withQuorum(quorum.quorum());
-    return client
-        .keyspace(keyspace.keyspace())
-        .with(connection.timeout().map(options::withDeadline).orElse(options));
-  }
-
-  private Optional<SessionStore> file(Terminal terminal, CapstanClient client) {
-    if (NO_SESSION.equals(session)) {
-      return Optional.empty();
-    }
-    ClusterView cluster = client.cluster().toCompletableFuture().join();
-    return Optional.of(SessionFile.of(terminal, cluster, session));
-  }
-
-  /** Saves the session token. Only warns on failure, because the request has already run. */
-  public static void remember(SessionStore store, SessionToken seen, Terminal terminal) {
-    try {
-      store.merge(seen);
-    } catch (IOException | CommandFailed | CapstanException e) {
-      terminal.warn("cannot save the session token for later runs: " + FileErrors.reason(e));
-    }
+    return client.keyspace(keyspace()).with(options().withQuorum(quorum.quorum()));
   }
 }

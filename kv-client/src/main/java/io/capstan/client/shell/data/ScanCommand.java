@@ -1,20 +1,12 @@
 package io.capstan.client.shell.data;
 
 import io.capstan.client.Keyspace;
-import io.capstan.client.Receipt;
-import io.capstan.client.Row;
-import io.capstan.client.ScanPage;
 import io.capstan.client.ScanPosition;
 import io.capstan.client.ScanRange;
-import io.capstan.client.Scanner;
 import io.capstan.client.TransactionContext;
 import io.capstan.client.shell.CommandFailed;
 import io.capstan.client.shell.Exit;
 import io.capstan.client.shell.Terminal;
-import io.capstan.client.shell.output.TuplesFlag;
-import io.capstan.limits.Limits;
-import io.capstan.util.JsonWriter;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
@@ -53,7 +45,7 @@ import picocli.CommandLine.Parameters;
 public final class ScanCommand implements Callable<Integer>, TransactionStep {
   @Mixin private RequestFlags request = new RequestFlags();
   @Mixin private KeyForm form = new KeyForm();
-  @Mixin private TuplesFlag tuples = new TuplesFlag();
+  @Mixin private PagedOutput output = new PagedOutput();
   @Mixin private SnapshotFlags snapshot = new SnapshotFlags();
 
   @Parameters(
@@ -73,34 +65,12 @@ public final class ScanCommand implements Callable<Integer>, TransactionStep {
   private boolean reverse;
 
   @Option(
-      names = "--limit",
-      paramLabel = "N",
-      description = "Maximum number of rows; default: no limit.")
-  private long limit;
-
-  @Option(
-      names = "--page-size",
-      paramLabel = "N",
-      defaultValue = "256",
-      description = "Maximum rows per page, up to 1000; default: ${DEFAULT-VALUE}.")
-  private int pageSize = 256;
-
-  @Option(
       names = "--continue",
       paramLabel = "POSITION",
       description =
           "Resumes a scan that reached its --limit. Give the same PREFIX and --end, or with"
               + " --reverse the same PREFIX and --start.")
   private @Nullable String position;
-
-  @Option(names = "--keys-only", description = "Prints keys only.")
-  private boolean keysOnly;
-
-  @Option(names = "--values-only", description = "Prints values only, one per line.")
-  private boolean valuesOnly;
-
-  @Option(names = "--count", description = "Prints the number of rows only.")
-  private boolean count;
 
   private final Terminal terminal;
 
@@ -131,30 +101,12 @@ public final class ScanCommand implements Callable<Integer>, TransactionStep {
   @Override
   public int runIn(TransactionContext transaction) {
     checkOptions();
-    List<Row> rows = transaction.scan(request.keyspace(), range());
-    if (count) {
-      printCount(new Answers(terminal, request.json()), rows.size(), List.of());
-    } else {
-      var printer = new RowPrinter(terminal, request.json(), keysOnly, valuesOnly, tuples);
-      rows.forEach(printer::print);
-      printer.finish();
-    }
+    output.print(terminal, request.json(), transaction.scan(request.keyspace(), range()));
     return Exit.OK.code();
   }
 
   private void checkOptions() {
-    if ((keysOnly ? 1 : 0) + (valuesOnly ? 1 : 0) + (count ? 1 : 0) > 1) {
-      throw CommandFailed.usage(
-          "--keys-only, --values-only and --count are mutually exclusive", "leave all but one out");
-    }
-    if (limit < 0) {
-      throw CommandFailed.usage("--limit " + limit + " is negative", "use 0 for no limit");
-    }
-    if (pageSize < 1 || pageSize > Limits.SCAN_ROWS_MAX) {
-      throw CommandFailed.usage(
-          "--page-size " + pageSize + " is not between 1 and " + Limits.SCAN_ROWS_MAX,
-          "choose a page size in that range");
-    }
+    output.check();
     if (position != null && (reverse ? end : start) != null) {
       throw CommandFailed.usage(
           (reverse ? "--end" : "--start") + " and --continue are mutually exclusive",
@@ -165,9 +117,9 @@ public final class ScanCommand implements Callable<Integer>, TransactionStep {
   private ScanRange range() {
     ScanRange range =
         ScanRange.prefix(form.bytes(prefix))
-            .limit(limit)
-            .pageRows(pageSize)
-            .keysOnly(keysOnly || count)
+            .limit(output.limit())
+            .pageRows(output.pageSize())
+            .keysOnly(output.omitsValues())
             .reverse(reverse);
     range = start == null ? range : range.from(form.bytes(start));
     range = end == null ? range : range.to(form.bytes(end));
@@ -176,50 +128,8 @@ public final class ScanCommand implements Callable<Integer>, TransactionStep {
 
   private int scan(Keyspace rows, ScanRange range) {
     try (var open = snapshot.open(rows.async(), range)) {
-      return print(rows, open.scanner());
+      output.print(terminal, request.json(), open.scanner(), SiblingValues.areIn(rows));
+      return Exit.OK.code();
     }
-  }
-
-  private int print(Keyspace rows, Scanner scanner) {
-    boolean siblings = SiblingValues.areIn(rows);
-    var printer = new RowPrinter(terminal, request.json(), keysOnly, valuesOnly, tuples);
-    var answers = new Answers(terminal, request.json());
-    List<Receipt> receipts = new ArrayList<>();
-    long total = 0;
-    ScanPage page;
-    do {
-      page = scanner.nextPage().toCompletableFuture().join();
-      total += page.rows().size();
-      if (!count) {
-        page.rows()
-            .forEach(siblings ? row -> SiblingValues.printScanned(printer, row) : printer::print);
-      }
-      receipts.addAll(page.receipts());
-    } while (!page.last()
-        && !terminal.out().checkError()
-        && !Thread.currentThread().isInterrupted());
-    printer.finish();
-    if (count) {
-      printCount(answers, total, receipts);
-    } else if (!receipts.isEmpty()) {
-      answers.print(receipts, json -> {}, () -> {});
-    }
-    if (page.last()) {
-      page.next().ifPresent(this::printContinuation);
-    }
-    return Exit.OK.code();
-  }
-
-  private void printContinuation(ScanPosition next) {
-    if (request.json()) {
-      JsonWriter.print(terminal.out(), json -> json.field("continue", next.toString()));
-    } else {
-      terminal.say("more rows may follow: --continue " + next);
-    }
-  }
-
-  private void printCount(Answers answers, long total, List<Receipt> receipts) {
-    answers.print(
-        receipts, json -> json.field("count", total), () -> answers.line(Long.toString(total)));
   }
 }

@@ -11,6 +11,7 @@ import io.capstan.runtime.Threads;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
@@ -44,8 +45,13 @@ public final class SnapshotFlags {
 
   /** Starts a scan, in a new snapshot if the options ask for one. */
   public OpenScan open(AsyncKeyspace rows, ScanRange range) {
+    return open(rows, rows.scan(range), held -> held.scanner(rows, range, null));
+  }
+
+  /** Returns {@code latest}, or its counterpart in a new snapshot if the options ask for one. */
+  OpenScan open(AsyncKeyspace rows, Scanner latest, Function<Snapshot, Scanner> inSnapshot) {
     if (!given()) {
-      return new OpenScan(rows.scan(range), () -> {});
+      return new OpenScan(latest, () -> {});
     }
     if (!List.of(Level.STRONG, Level.KEYSPACE_DEFAULT).contains(rows.options().level())) {
       throw CommandFailed.usage(
@@ -56,7 +62,7 @@ public final class SnapshotFlags {
         Snapshot.openAsync(Objects.requireNonNullElse(lifetime, LIFETIME), List.of(rows))
             .toCompletableFuture()
             .join();
-    return new OpenScan(held.scanner(rows, range, null), releasingOnExit(held));
+    return new OpenScan(inSnapshot.apply(held), releasingOnExit(held));
   }
 
   /**

@@ -7,7 +7,7 @@ import io.capstan.client.Session;
 import io.capstan.client.routing.ClusterView;
 import io.capstan.client.shell.Terminal;
 import io.capstan.client.shell.data.ConnectionFlags;
-import io.capstan.client.shell.data.RequestFlags;
+import io.capstan.client.shell.data.ClientFlags;
 import io.capstan.client.shell.data.SessionFile;
 import io.capstan.client.shell.data.SessionStore;
 import io.capstan.client.shell.data.SharedClient;
@@ -61,7 +61,7 @@ final class ShellConnection implements SharedClient, AutoCloseable {
     this.flags = flags;
     this.sessionChoice = sessionChoice;
     this.ticker = ticker;
-    this.sessionEnabled = !RequestFlags.NO_SESSION.equals(sessionChoice);
+    this.sessionEnabled = !ClientFlags.NO_SESSION.equals(sessionChoice);
   }
 
   @Override
@@ -72,7 +72,7 @@ final class ShellConnection implements SharedClient, AutoCloseable {
       }
     }
     CapstanClient shared = client();
-    if (file.isEmpty() && !RequestFlags.NO_SESSION.equals(sessionChoice)) {
+    if (file.isEmpty() && !ClientFlags.NO_SESSION.equals(sessionChoice)) {
       loadSession(shared.session());
     }
     return resetOnWrongCluster(() -> work.apply(shared));
@@ -115,7 +115,7 @@ final class ShellConnection implements SharedClient, AutoCloseable {
     }
     SessionToken seen = client().session().token();
     if (!seen.equals(savedToken)) {
-      RequestFlags.remember(sessionFile.get(), seen, terminal);
+      ClientFlags.remember(sessionFile.get(), seen, terminal);
       savedToken = seen;
     }
   }

@@ -2,6 +2,7 @@ package io.capstan.client.shell.admin.index;
 
 import io.capstan.client.shell.CommandGroup;
 import io.capstan.client.shell.Terminal;
+import io.capstan.client.shell.data.IndexQueryCommand;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
 
@@ -13,6 +14,7 @@ import picocli.CommandLine.Command;
     footer = {
       "%nExamples:",
       "  kv index create orders by-status --field /status --field /created",
+      "  kv index query orders by-status open",
       "  kv index list orders",
       "  kv index drop orders by-status --yes"
     })
@@ -22,6 +24,7 @@ public final class IndexCommand extends CommandGroup {
   public static CommandLine create(Terminal terminal) {
     return new CommandLine(new IndexCommand())
         .addSubcommand(new IndexCreateCommand(terminal))
+        .addSubcommand(new IndexQueryCommand(terminal))
         .addSubcommand(new IndexListCommand(terminal))
         .addSubcommand(new IndexDropCommand(terminal));
   }
