@@ -530,6 +530,19 @@ public final class AsyncKeyspace<K, V> {
     return new RowRange<>(this, range.reverse(reverse), null);
   }
 
+  /**
+   * Returns a query for all rows of an index, which {@link IndexQuery#pageAsync} reads.
+   *
+   * @see Keyspace#index
+   */
+  public IndexQuery<K, V> index(String name) {
+    return IndexQuery.of(this, Objects.requireNonNull(name, "the index name is null"), reverse);
+  }
+
+  Codec<K> keyCodec() {
+    return keys;
+  }
+
   Entry<K, V> decodedRow(Row row) {
     K key = decodedKey(row.key());
     V value = decodedValue(key, row.value());

@@ -625,4 +625,12 @@ public final class Keyspace<K, V> {
   public RowRange<K, V> range(K start, K end) {
     return async.range(start, end);
   }
+
+  /**
+   * Returns a query for all rows of an {@linkplain KeyspaceSpec#index index}, in this view's order.
+   * Its methods add conditions, and read the rows.
+   */
+  public IndexQuery<K, V> index(String name) {
+    return async.index(name);
+  }
 }

@@ -1,5 +1,6 @@
 package io.capstan;
 
+import io.capstan.internal.sdk.request.DeclaredIndexes;
 import io.capstan.limits.Limits;
 import io.capstan.protocol.FeedOptions;
 import io.capstan.protocol.KeyspaceComparison;
@@ -7,9 +8,12 @@ import io.capstan.protocol.KeyspaceDefinition;
 import io.capstan.protocol.KeyspaceOption;
 import io.capstan.v1.AlterKeyspaceRequest;
 import io.capstan.v1.CreateKeyspaceRequest;
+import io.capstan.v1.IndexDefinition;
 import io.capstan.v1.Mode;
 import io.capstan.v1.Retention;
 import java.time.Duration;
+import java.util.List;
+import java.util.Objects;
 
 /**
  * The specification of a keyspace, for {@link Keyspaces#ensure} and {@link Keyspaces#alter}.
@@ -23,7 +27,7 @@ import java.time.Duration;
  *
  * <p>The mode, hash tags, history, siblings and registers are permanent, and must match an existing
  * keyspace exactly. A keyspace that is specified as pinned must be pinned. The change feed, default
- * level, quorums, minimum of replicas and durability are minimums. The other options are initial
+ * level, quorums, minimum of replicas, durability and indexes are minimums. The other options are initial
  * values, which {@link Keyspaces#alter} and {@code kv keyspace alter} can change.
  *
  * <p>Methods throw {@link IllegalArgumentException} for an invalid value, or an option of the other
@@ -31,11 +35,18 @@ import java.time.Duration;
  */
 public final class KeyspaceSpec {
   private static final String FEED_OR_HISTORY = "feed and history are mutually exclusive";
+  private static final String INDEX_OR_HISTORY = "index and history are mutually exclusive";
 
   private final KeyspaceDefinition definition;
+  private final DeclaredIndexes indexes;
 
-  KeyspaceSpec(KeyspaceDefinition definition) {
+  private KeyspaceSpec(KeyspaceDefinition definition, DeclaredIndexes indexes) {
     this.definition = definition;
+    this.indexes = indexes;
+  }
+
+  static KeyspaceSpec of(io.capstan.v1.Keyspace existing) {
+    return new KeyspaceSpec(KeyspaceDefinition.of(existing), DeclaredIndexes.of(existing));
   }
 
   /**
@@ -61,7 +72,7 @@ public final class KeyspaceSpec {
     return new KeyspaceSpec(
         new KeyspaceDefinition(
             CreateKeyspaceRequest.newBuilder().setName(name).setMode(mode).build(),
-            AlterKeyspaceRequest.getDefaultInstance()));
+            AlterKeyspaceRequest.getDefaultInstance()), DeclaredIndexes.NONE);
   }
 
   /** Returns the keyspace's name. */
@@ -177,7 +188,26 @@ public final class KeyspaceSpec {
   private KeyspaceSpec withHistory(Retention.Builder retention) {
     requireStrong("history");
     require(!FeedOptions.areIn(definition.options()), FEED_OR_HISTORY);
+    require(indexes.isEmpty(), INDEX_OR_HISTORY);
     return with(permanent().setHistory(retention));
+  }
+
+  /**
+   * Adds an index, with which {@link Keyspace#index} finds rows by fields of their JSON values.
+   * STRONG without {@link #history} only. A keyspace can have 8 indexes of up to 8 fields each.
+   *
+   * @param name a name of the form that {@link #strong} describes
+   * @param fields JSON pointers, such as {@code /customer/name}. Rows sort by the first field, then
+   *     by the second, and so on.
+   */
+  public KeyspaceSpec index(String name, String... fields) {
+    requireStrong("index");
+    require(!definition.permanent().hasHistory(), INDEX_OR_HISTORY);
+    try {
+      return new KeyspaceSpec(definition, indexes.with(name, List.of(fields)));
+    } catch (io.capstan.error.CapstanException e) {
+      throw new IllegalArgumentException("keyspace '" + name() + "': " + e.error().getMessage(), e);
+    }
   }
 
   /**
@@ -258,6 +288,14 @@ public final class KeyspaceSpec {
     return definition;
   }
 
+  boolean setsOptions() {
+    return definition.permanent().getPinned() || definition.options().getSerializedSize() > 0;
+  }
+
+  List<IndexDefinition> indexes() {
+    return indexes.byName();
+  }
+
   private CreateKeyspaceRequest.Builder permanent() {
     return definition.permanent().toBuilder();
   }
@@ -270,11 +308,11 @@ public final class KeyspaceSpec {
     require(
         !permanent.getSiblings() || !permanent.getLinearizableRegister(),
         "siblings and linearizableRegister are mutually exclusive");
-    return new KeyspaceSpec(new KeyspaceDefinition(permanent.build(), definition.options()));
+    return new KeyspaceSpec(new KeyspaceDefinition(permanent.build(), definition.options()), indexes);
   }
 
   private KeyspaceSpec with(AlterKeyspaceRequest.Builder options) {
-    return new KeyspaceSpec(new KeyspaceDefinition(definition.permanent(), options.build()));
+    return new KeyspaceSpec(new KeyspaceDefinition(definition.permanent(), options.build()), indexes);
   }
 
   private void requireStrong(String option) {
@@ -310,16 +348,16 @@ public final class KeyspaceSpec {
 
   @Override
   public boolean equals(Object other) {
-    return other instanceof KeyspaceSpec that && definition.equals(that.definition);
+    return other instanceof KeyspaceSpec that && definition.equals(that.definition) && indexes.equals(that.indexes);
   }
 
   @Override
   public int hashCode() {
-    return definition.hashCode();
+    return Objects.hash(definition, indexes);
   }
 
   @Override
   public String toString() {
-    return KeyspaceComparison.describe(definition);
+    return KeyspaceComparison.describe(definition) + (indexes.isEmpty() ? "" : " with " + indexes);
   }
 }

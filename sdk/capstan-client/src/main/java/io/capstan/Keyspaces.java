@@ -3,12 +3,14 @@ package io.capstan;
 import io.capstan.client.Admin;
 import io.capstan.internal.sdk.callback.TransactionGuard;
 import io.capstan.internal.sdk.callback.WaitingThread;
+import io.capstan.internal.sdk.request.CallDeadline;
 import io.capstan.protocol.KeyspaceComparison;
 import io.capstan.protocol.KeyspaceDefinition;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.Collections;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Supplier;
 
@@ -51,12 +53,17 @@ public final class Keyspaces {
    * it. The same holds for its previous values. Other options of an existing keyspace stay as an
    * operator has set them. A warning is logged if one differs, or if a feed could not be extended.
    *
+   * <p>Missing indexes are created, and none is dropped. This call waits for their builds. If one
+   * outlasts the deadline, the call logs a warning and returns, and queries of that index fail with
+   * {@link Failure#INDEX_BUILDING} until the build ends.
+   *
    * <p>Only a change needs the admin role and a majority of the nodes. After a failure, some of the
    * keyspaces may have been created or changed, and the call can be repeated.
    *
    * @throws RefusedException with {@link Failure#KEYSPACE_EXISTS} if a permanent property differs,
    *     if an option gives less consistency or durability than specified, or if a specified feed is
-   *     off and the user may not turn it on; the message names each difference and the remedy
+   *     off and the user may not turn it on; the message names each difference and the remedy; or
+   *     with {@link Failure#INDEX_EXISTS} if an index has other fields than specified
    * @throws UnavailableException if the cluster is not available by the deadline
    */
   public void ensure(KeyspaceSpec... specs) {
@@ -69,18 +76,46 @@ public final class Keyspaces {
     if (required.isEmpty()) {
       return;
     }
+    CallDeadline end = CallDeadline.after(deadline);
     var found = await("ensure of keyspaces", () -> admin.provideKeyspaces(required, deadline));
     for (int i = 0; i < required.size(); i++) {
       KeyspaceComparison.mismatch(required.get(i), found.get(i))
           .ifPresent(
               text -> LOG.log(System.Logger.Level.WARNING, "Using a keyspace as it is: " + text));
     }
+    provideIndexes(specs, end);
+  }
+
+  /** Starts all builds before waiting for any, so that a long one delays no other's creation. */
+  private void provideIndexes(Collection<KeyspaceSpec> specs, CallDeadline end) {
+    var started =
+        specs.stream()
+            .filter(spec -> !spec.indexes().isEmpty())
+            .map(spec -> admin.provideIndexes(spec.name(), spec.indexes(), end.left()))
+            .toList();
+    for (var indexes : started) {
+      await("ensure of indexes", () -> indexes).stream()
+          .filter(index -> !index.getReady())
+          .forEach(Keyspaces::warnOfUnready);
+    }
+  }
+
+  private static void warnOfUnready(io.capstan.v1.IndexStatus index) {
+    LOG.log(
+        System.Logger.Level.WARNING,
+        "Index '%s' of keyspace '%s' is ready in %d of %d shards, and %d did not report. Queries fail until it is ready; see: kv index list %2$s"
+            .formatted(
+                index.getDefinition().getName(),
+                index.getKeyspace(),
+                index.getReadyShards(),
+                index.getShards(),
+                index.getSilentShardsCount()));
   }
 
   /**
    * Sets the options that {@code spec} sets in an existing keyspace, and leaves the others
    * unchanged, as {@code kv keyspace alter} does. Unlike {@link #ensure}, it can shorten a change
-   * feed or {@linkplain KeyspaceSpec#withoutFeed turn it off}.
+   * feed or {@linkplain KeyspaceSpec#withoutFeed turn it off}. It treats indexes as {@link #ensure} does.
    *
    * @throws RefusedException with {@link Failure#KEYSPACE_UNKNOWN} if there is no such keyspace,
    *     {@link Failure#KEYSPACE_EXISTS} if {@code spec} has another mode or sets a permanent
@@ -91,8 +126,29 @@ public final class Keyspaces {
    * @throws OutcomeUnknownException if the keyspace may have been altered; the call can be repeated
    */
   public void alter(KeyspaceSpec spec) {
-    var unused =
-        await("alter of keyspace " + spec.name(), () -> admin.alterKeyspace(spec.raw(), deadline));
+    CallDeadline end = CallDeadline.after(deadline);
+    await("alter of keyspace " + spec.name(), () -> alterOptions(spec));
+    provideIndexes(List.of(spec), end);
+  }
+
+  /** Only checks the permanent properties if the spec sets no option, which a node would refuse. */
+  private CompletionStage<Void> alterOptions(KeyspaceSpec spec) {
+    if (spec.indexes().isEmpty() || spec.setsOptions()) {
+      return admin.alterKeyspace(spec.raw(), deadline).thenAccept(altered -> {});
+    }
+    return admin.listKeyspaces(deadline).thenAccept(all -> requireAlterable(spec, all));
+  }
+
+  private static void requireAlterable(KeyspaceSpec spec, List<io.capstan.v1.Keyspace> all) {
+    Optional<String> problem =
+        all.stream()
+            .filter(existing -> existing.getName().equals(spec.name()))
+            .findAny()
+            .flatMap(existing -> KeyspaceComparison.unalterable(spec.raw(), existing));
+    if (problem.isPresent()) {
+      throw io.capstan.error.CapstanException.of(
+          io.capstan.error.Failure.KEYSPACE_EXISTS, problem.get());
+    }
   }
 
   /**
@@ -101,7 +157,7 @@ public final class Keyspaces {
    */
   public List<KeyspaceSpec> list() {
     return await("list of keyspaces", () -> admin.listKeyspaces(deadline)).stream()
-        .map(keyspace -> new KeyspaceSpec(KeyspaceDefinition.of(keyspace)))
+        .map(KeyspaceSpec::of)
         .toList();
   }
 
@@ -114,6 +170,43 @@ public final class Keyspaces {
    */
   public boolean drop(String name) {
     return await("drop of keyspace " + name, () -> admin.dropKeyspaceIfExists(name, deadline));
+  }
+
+  /**
+   * Returns the indexes of a keyspace with their states, oldest first.
+   *
+   * @throws RefusedException with {@link Failure#KEYSPACE_UNKNOWN} if there is no such keyspace
+   * @throws IllegalArgumentException if the name is empty
+   */
+  public List<IndexStatus> indexes(String keyspace) {
+    if (keyspace.isEmpty()) { // The request would list the indexes of all keyspaces.
+      throw new IllegalArgumentException("the name of the keyspace is empty");
+    }
+    return await("list of the indexes of " + keyspace, () -> admin.listIndexes(keyspace, deadline))
+        .stream()
+        .map(IndexStatus::of)
+        .toList();
+  }
+
+  /**
+   * Drops an index, and leaves the rows unchanged. First remove the index from the specification
+   * that {@link #ensure} gets, which would create it again.
+   *
+   * @return false if the keyspace had no such index
+   * @throws RefusedException with {@link Failure#KEYSPACE_UNKNOWN} if there is no such keyspace
+   * @throws OutcomeUnknownException if the index may have been dropped, or may still be
+   */
+  public boolean dropIndex(String keyspace, String name) {
+    try {
+      return await(
+          "drop of index " + name + " of " + keyspace,
+          () -> admin.dropIndex(keyspace, name, deadline).thenApply(done -> true));
+    } catch (RefusedException e) {
+      if (e.failure() == Failure.INDEX_UNKNOWN) {
+        return false;
+      }
+      throw e;
+    }
   }
 
   private <T> T await(String request, Supplier<CompletionStage<T>> work) {

@@ -1,8 +1,11 @@
 package io.capstan;
 
+import io.capstan.client.Answer;
 import io.capstan.client.Row;
 import io.capstan.client.ScanPage;
+import io.capstan.client.ScanPosition;
 import io.capstan.client.Scanner;
+import io.capstan.limits.Limits;
 import java.util.Collections;
 import java.util.Iterator;
 import java.util.List;
@@ -17,9 +20,10 @@ import java.util.stream.Stream;
 import java.util.stream.StreamSupport;
 import org.jspecify.annotations.Nullable;
 
-/** A reader of the decoded pages of one scan. Request only one page at a time. */
+/** A reader of the decoded pages of one scan or query. Request only one page at a time. */
 final class PageReader<T> {
   private final Caller caller;
+  private final String verb;
   private final Scanner scanner;
   private final Function<Row, T> decode;
 
@@ -28,10 +32,36 @@ final class PageReader<T> {
 
   private volatile boolean last;
 
-  PageReader(Caller caller, Scanner scanner, Function<Row, T> decode) {
+  PageReader(Caller caller, String verb, Scanner scanner, Function<Row, T> decode) {
     this.caller = caller;
+    this.verb = verb;
     this.scanner = scanner;
     this.decode = decode;
+  }
+
+  /** Checks the size of a {@link RowPage}, and returns the number of rows to request at once. */
+  static int rowsPerRequest(int size) {
+    if (size < 1) {
+      throw new IllegalArgumentException("a page must have at least 1 row, not " + size);
+    }
+    return Math.min(size, Limits.SCAN_ROWS_MAX);
+  }
+
+  /** Reads all rows up to a scanner's limit as one page. */
+  static <T> Call<RowPage<T>> readAll(
+      Caller caller, String verb, Function<Caller, Scanner> scanner, Function<Row, T> decode) {
+    return caller.read(
+        verb,
+        null,
+        sender ->
+            scanner
+                .apply(sender)
+                .remaining()
+                .thenApply(page -> sender.answered(new Answer<>(page, page.receipts()))),
+        page ->
+            new RowPage<>(
+                page.rows().stream().map(decode).toList(),
+                page.next().map(ScanPosition::toString)));
   }
 
   /** Returns the next page, which is empty at the end. A failed page can be requested again. */
@@ -43,9 +73,9 @@ final class PageReader<T> {
     if (last) {
       return caller
           .withoutListener()
-          .read("scan", null, sender -> CompletableFuture.completedStage(List.of()));
+          .read(verb, null, sender -> CompletableFuture.completedStage(List.of()));
     }
-    return through.read("scan", null, this::page, this::decoded);
+    return through.read(verb, null, this::page, this::decoded);
   }
 
   private CompletionStage<ScanPage> page(Caller sender) {

@@ -4,12 +4,12 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * One page of a {@link RowRange}.
+ * One page of a {@link RowRange} or an {@link IndexQuery}.
  *
  * @param items the entries or keys, in scan order
- * @param next the position to pass to {@link RowRange#from} for the next page, or empty at the end
- *     of the range. It is URL-safe text, and it contains the last key unencrypted. The next page
- *     may turn out to be empty.
+ * @param next the position to pass to {@link RowRange#from} or {@link IndexQuery#from} for the next
+ *     page, or empty at the end. It is URL-safe text, and it contains the last key unencrypted, with
+ *     that row's indexed fields. The next page may turn out to be empty.
  * @param <T> the type of entries or keys
  */
 public record RowPage<T>(List<T> items, Optional<String> next) {

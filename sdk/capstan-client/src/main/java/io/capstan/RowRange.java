@@ -1,7 +1,6 @@
 package io.capstan;
 
 import com.google.protobuf.ByteString;
-import io.capstan.client.Answer;
 import io.capstan.client.KeyFilter;
 import io.capstan.client.RangeDeletion;
 import io.capstan.client.Row;
@@ -161,7 +160,7 @@ public final class RowRange<K, V> {
   }
 
   private <T> PageReader<T> reader(ScanRange wanted, Function<Row, T> decode) {
-    return new PageReader<>(rows.caller(), scanner(rows.caller(), wanted), decode);
+    return new PageReader<>(rows.caller(), "scan", scanner(rows.caller(), wanted), decode);
   }
 
   private K key(Row row) {
@@ -170,21 +169,8 @@ public final class RowRange<K, V> {
 
   private <T> Call<RowPage<T>> read(
       Caller caller, ScanRange wanted, int size, Function<Row, T> decode) {
-    if (size < 1) {
-      throw new IllegalArgumentException("a page must have at least 1 row, not " + size);
-    }
-    ScanRange limited = wanted.limit(size).pageRows(Math.min(size, Limits.SCAN_ROWS_MAX));
-    return caller.read(
-        "scan",
-        null,
-        sender ->
-            scanner(sender, limited)
-                .remaining()
-                .thenApply(page -> sender.answered(new Answer<>(page, page.receipts()))),
-        page ->
-            new RowPage<>(
-                page.rows().stream().map(decode).toList(),
-                page.next().map(ScanPosition::toString)));
+    ScanRange limited = wanted.pageRows(PageReader.rowsPerRequest(size)).limit(size);
+    return PageReader.readAll(caller, "scan", sender -> scanner(sender, limited), decode);
   }
 
   private Scanner scanner(Caller sender, ScanRange wanted) {
