@@ -71,7 +71,9 @@ class CheckoutTest {
   void theWarehouseListsEachOpenOrderOnceAndTheOldestFirst() {
     Browser staff = logIn(Warehouse.LOGIN);
     List<Object> ids =
-        Stream.of("zoe", "kim", "al").map(c -> buy(logIn(c), "{\"compass\": 1}").json("id")).toList();
+        Stream.of("zoe", "kim", "al")
+            .map(c -> buy(logIn(c), "{\"compass\": 1}").json("id"))
+            .toList();
     assertThat(staff.get(shop, "/api/warehouse?status=OPEN").json("data[*].id")).isEqualTo(ids);
 
     staff.post(shop, "/api/warehouse/shipments?customer=kim&id=" + ids.get(1)).expect(200);

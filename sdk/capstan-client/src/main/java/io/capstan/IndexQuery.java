@@ -22,9 +22,9 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>A query gives the values of the index's first fields with {@link #equal}, and then optionally
  * a range or a prefix of the next field. Any other sequence of conditions throws {@link
- * IllegalStateException}. Values are converted as the JSON codec
- * writes them. One that is not written as text, a finite number or a boolean throws {@link
- * IllegalArgumentException}. The number 42 does not match the text "42".
+ * IllegalStateException}. Values are converted as the JSON codec writes them. One that is not
+ * written as text, a finite number or a boolean throws {@link IllegalArgumentException}. The number
+ * 42 does not match the text "42".
  *
  * <p>A read throws {@link RefusedException} with {@link Failure#INDEX_UNKNOWN} if there is no such
  * index, and with {@link Failure#INDEX_BUILDING} until it is complete. In the body of a
@@ -147,7 +147,8 @@ public final class IndexQuery<K, V> {
    * each with its own deadline. At level STRONG, a page of any size is one snapshot.
    *
    * @throws IllegalArgumentException if {@code size} is less than 1
-   * @throws UnavailableException if a shard cannot be read by the deadline; the call can be repeated
+   * @throws UnavailableException if a shard cannot be read by the deadline; the call can be
+   *     repeated
    * @throws CodecException if a key or value cannot be decoded
    */
   public RowPage<Entry<K, V>> page(int size) {
@@ -172,7 +173,8 @@ public final class IndexQuery<K, V> {
   private <T> Stream<T> stream(io.capstan.v1.IndexQuery wanted, Function<Row, T> decode) {
     rows.caller().guard().requireOutside(VERB);
     try {
-      return new PageReader<>(rows.caller(), VERB, scanner(rows.caller(), wanted, 0), decode).stream();
+      return new PageReader<>(rows.caller(), VERB, scanner(rows.caller(), wanted, 0), decode)
+          .stream();
     } catch (io.capstan.error.CapstanException e) {
       throw refusal(e);
     }

@@ -26,7 +26,8 @@ final class IndexValues {
     Objects.requireNonNull(value, NULL);
     if ((value instanceof Double || value instanceof Float)
         && !Double.isFinite(((Number) value).doubleValue())) {
-      throw new IllegalArgumentException("a query cannot use " + value + "; JSON has no such number");
+      throw new IllegalArgumentException(
+          "a query cannot use " + value + "; JSON has no such number");
     }
     Object field = standard(value);
     IndexValue.Builder converted = IndexValue.newBuilder();
@@ -64,12 +65,14 @@ final class IndexValues {
   static IllegalArgumentException unusable(Object value, @Nullable Exception cause) {
     return new IllegalArgumentException(
         "a query cannot use this %s, because the keyspace's codec does not write it as text, a number or a boolean; pass the value of one field, or one element of an array"
-            .formatted(value.getClass().getTypeName()), cause);
+            .formatted(value.getClass().getTypeName()),
+        cause);
   }
 
   /** Returns the hash tag that a key stands for, without its braces. */
   static <K> ByteString tag(Codec<K> codec, K tag) {
-    ByteString key = ByteString.copyFrom(codec.encode(Objects.requireNonNull(tag, "the tag is null")));
+    ByteString key =
+        ByteString.copyFrom(codec.encode(Objects.requireNonNull(tag, "the tag is null")));
     String bytes = key.toString(StandardCharsets.ISO_8859_1);
     boolean braced = bytes.startsWith("{");
     if (tag instanceof Key && !(braced && TAG.matcher(bytes).matches())) {
@@ -79,7 +82,8 @@ final class IndexValues {
     }
     if (!TAG.matcher(bytes).matches()) {
       throw new IllegalArgumentException(
-          "'%s' is not a hash tag; for keys such as {ann}cart, pass ann".formatted(KeyText.printed(tag)));
+          "'%s' is not a hash tag; for keys such as {ann}cart, pass ann"
+              .formatted(KeyText.printed(tag)));
     }
     return braced ? key.substring(1, key.size() - 1) : key;
   }

@@ -126,8 +126,8 @@ public final class Keyspace<K, V> {
   }
 
   /**
-   * Returns a view in which each row claims its key, a unique value, for an owner. Requires a STRONG
-   * keyspace without history.
+   * Returns a view in which each row claims its key, a unique value, for an owner. Requires a
+   * STRONG keyspace without history.
    */
   public Unique<K, V> unique() {
     return new Unique<>(this);

@@ -27,8 +27,8 @@ import java.util.Objects;
  *
  * <p>The mode, hash tags, history, siblings and registers are permanent, and must match an existing
  * keyspace exactly. A keyspace that is specified as pinned must be pinned. The change feed, default
- * level, quorums, minimum of replicas, durability and indexes are minimums. The other options are initial
- * values, which {@link Keyspaces#alter} and {@code kv keyspace alter} can change.
+ * level, quorums, minimum of replicas, durability and indexes are minimums. The other options are
+ * initial values, which {@link Keyspaces#alter} and {@code kv keyspace alter} can change.
  *
  * <p>Methods throw {@link IllegalArgumentException} for an invalid value, or an option of the other
  * mode.
@@ -72,7 +72,8 @@ public final class KeyspaceSpec {
     return new KeyspaceSpec(
         new KeyspaceDefinition(
             CreateKeyspaceRequest.newBuilder().setName(name).setMode(mode).build(),
-            AlterKeyspaceRequest.getDefaultInstance()), DeclaredIndexes.NONE);
+            AlterKeyspaceRequest.getDefaultInstance()),
+        DeclaredIndexes.NONE);
   }
 
   /** Returns the keyspace's name. */
@@ -308,11 +309,13 @@ public final class KeyspaceSpec {
     require(
         !permanent.getSiblings() || !permanent.getLinearizableRegister(),
         "siblings and linearizableRegister are mutually exclusive");
-    return new KeyspaceSpec(new KeyspaceDefinition(permanent.build(), definition.options()), indexes);
+    return new KeyspaceSpec(
+        new KeyspaceDefinition(permanent.build(), definition.options()), indexes);
   }
 
   private KeyspaceSpec with(AlterKeyspaceRequest.Builder options) {
-    return new KeyspaceSpec(new KeyspaceDefinition(definition.permanent(), options.build()), indexes);
+    return new KeyspaceSpec(
+        new KeyspaceDefinition(definition.permanent(), options.build()), indexes);
   }
 
   private void requireStrong(String option) {
@@ -348,7 +351,9 @@ public final class KeyspaceSpec {
 
   @Override
   public boolean equals(Object other) {
-    return other instanceof KeyspaceSpec that && definition.equals(that.definition) && indexes.equals(that.indexes);
+    return other instanceof KeyspaceSpec that
+        && definition.equals(that.definition)
+        && indexes.equals(that.indexes);
   }
 
   @Override

@@ -115,7 +115,8 @@ public final class Keyspaces {
   /**
    * Sets the options that {@code spec} sets in an existing keyspace, and leaves the others
    * unchanged, as {@code kv keyspace alter} does. Unlike {@link #ensure}, it can shorten a change
-   * feed or {@linkplain KeyspaceSpec#withoutFeed turn it off}. It treats indexes as {@link #ensure} does.
+   * feed or {@linkplain KeyspaceSpec#withoutFeed turn it off}. It treats indexes as {@link #ensure}
+   * does.
    *
    * @throws RefusedException with {@link Failure#KEYSPACE_UNKNOWN} if there is no such keyspace,
    *     {@link Failure#KEYSPACE_EXISTS} if {@code spec} has another mode or sets a permanent

@@ -8,8 +8,8 @@ import java.util.Optional;
  *
  * @param items the entries or keys, in scan order
  * @param next the position to pass to {@link RowRange#from} or {@link IndexQuery#from} for the next
- *     page, or empty at the end. It is URL-safe text, and it contains the last key unencrypted, with
- *     that row's indexed fields. The next page may turn out to be empty.
+ *     page, or empty at the end. It is URL-safe text, and it contains the last key unencrypted,
+ *     with that row's indexed fields. The next page may turn out to be empty.
  * @param <T> the type of entries or keys
  */
 public record RowPage<T>(List<T> items, Optional<String> next) {

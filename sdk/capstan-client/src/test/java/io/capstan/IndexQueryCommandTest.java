@@ -87,7 +87,8 @@ class IndexQueryCommandTest {
     assertPrints("", "i 43 --json");
     assertAdvises("the text '\"42\"' instead of 42", "i 42");
     assertAdvises("7 instead of the text '\"7\"'", "i \"7\"");
-    assertAdvises("the text '\"42\"' instead of 42 and the text '\"true\"' instead of true", "i 42 true");
+    assertAdvises(
+        "the text '\"42\"' instead of 42 and the text '\"true\"' instead of true", "i 42 true");
     assertAdvises("the text '\"40\"' instead of 40", "i --from 40");
     assertAdvises("a # after the tag, as tuple keys have it", "i --tag ann");
   }

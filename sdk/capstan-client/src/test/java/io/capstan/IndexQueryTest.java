@@ -143,7 +143,8 @@ class IndexQueryTest {
               for (long i = 0; moving.get(); i++) {
                 numbers.put("k0", i % 2 * 5000);
               }
-            }, task -> new Thread(task).start());
+            },
+            task -> new Thread(task).start());
     try {
       for (int i = 0; i < 10; i++) {
         List<String> keys = numbers.at(Level.STRONG).index("by-value").keyPage(2000).items();
@@ -158,8 +159,10 @@ class IndexQueryTest {
   @Test
   void aQueryInATransactionIsRefusedByName() {
     for (Runnable read : List.<Runnable>of(() -> open.page(1), () -> open.keys())) {
-      var refused = assertThrows(IllegalStateException.class, () -> client.transact(tx -> read.run()));
-      assertTrue(refused.getMessage().startsWith("this query would not be part of the transaction"));
+      var refused =
+          assertThrows(IllegalStateException.class, () -> client.transact(tx -> read.run()));
+      assertTrue(
+          refused.getMessage().startsWith("this query would not be part of the transaction"));
     }
   }
 
@@ -168,7 +171,8 @@ class IndexQueryTest {
     assertRefused(Failure.INDEX_UNKNOWN, () -> orders.index("by-state").page(1));
     assertRefused(Failure.INVALID_ARGUMENT, () -> open.equal(NOON, 3).page(1));
     assertRefused(Failure.INVALID_ARGUMENT, () -> open.between(1, "z").page(1));
-    assertRefused(Failure.OPERATION_UNSUPPORTED, () -> client.keyspace("eventual").index("i").page(1));
+    assertRefused(
+        Failure.OPERATION_UNSUPPORTED, () -> client.keyspace("eventual").index("i").page(1));
     assertThrows(IllegalStateException.class, () -> open.atLeast(NOON).equal("a"));
     assertThrows(IllegalStateException.class, () -> open.below(NOON).startsWith("a"));
     assertThrows(IllegalStateException.class, () -> open.atLeast(NOON).between(NOON, NOON));

@@ -36,7 +36,10 @@ class KeyspaceIndexesTest {
   }
 
   private static KeyspaceSpec listed(String name) {
-    return keyspaces.list().stream().filter(spec -> spec.name().equals(name)).findAny().orElseThrow();
+    return keyspaces.list().stream()
+        .filter(spec -> spec.name().equals(name))
+        .findAny()
+        .orElseThrow();
   }
 
   @Test
@@ -57,7 +60,16 @@ class KeyspaceIndexesTest {
     int shards = SharedNodeExtension.SHARDS;
     assertEquals(
         new IndexStatus(
-            "by-age", List.of("/age"), true, shards, shards, List.of(), 1, 1, 0, byAge.entryBytes()),
+            "by-age",
+            List.of("/age"),
+            true,
+            shards,
+            shards,
+            List.of(),
+            1,
+            1,
+            0,
+            byAge.entryBytes()),
         byAge);
     assertTrue(byAge.entryBytes() > 0);
   }
@@ -82,7 +94,9 @@ class KeyspaceIndexesTest {
   void anUnknownKeyspaceIsAnErrorRatherThanOneWithoutIndexes() {
     for (Executable call :
         List.<Executable>of(
-            () -> keyspaces.indexes("absent"), () -> keyspaces.dropIndex("absent", "i"), () -> keyspaces.alter(KeyspaceSpec.strong("absent").index("i", "/a")))) {
+            () -> keyspaces.indexes("absent"),
+            () -> keyspaces.dropIndex("absent", "i"),
+            () -> keyspaces.alter(KeyspaceSpec.strong("absent").index("i", "/a")))) {
       assertEquals(Failure.KEYSPACE_UNKNOWN, assertThrows(RefusedException.class, call).failure());
     }
     assertThrows(IllegalArgumentException.class, () -> keyspaces.indexes(""));
@@ -105,7 +119,8 @@ class KeyspaceIndexesTest {
   @Test
   void aSpecificationRefusesAnInvalidIndex() {
     KeyspaceSpec plain = KeyspaceSpec.strong("s");
-    assertInvalid("requires KeyspaceSpec.strong", () -> KeyspaceSpec.eventual("e").index("i", "/a"));
+    assertInvalid(
+        "requires KeyspaceSpec.strong", () -> KeyspaceSpec.eventual("e").index("i", "/a"));
     assertInvalid("history", () -> plain.fullHistory().index("i", "/a"));
     assertInvalid("history", () -> plain.index("i", "/a").fullHistory());
     assertInvalid("as in \"/status\"", () -> plain.index("i", "status"));

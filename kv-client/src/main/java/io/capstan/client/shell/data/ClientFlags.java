@@ -1,19 +1,15 @@
 package io.capstan.client.shell.data;
 
 import io.capstan.client.CapstanClient;
-import io.capstan.client.Keyspace;
 import io.capstan.client.RequestOptions;
-import io.capstan.client.TransactionContext;
 import io.capstan.client.routing.ClusterView;
 import io.capstan.client.shell.CommandFailed;
-import io.capstan.client.shell.Exit;
 import io.capstan.client.shell.Terminal;
 import io.capstan.client.shell.output.FileErrors;
 import io.capstan.error.CapstanException;
 import io.capstan.session.SessionToken;
 import java.io.IOException;
 import java.util.Optional;
-import java.util.function.Consumer;
 import java.util.function.ToIntFunction;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Mixin;

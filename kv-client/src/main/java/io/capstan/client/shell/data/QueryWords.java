@@ -1,9 +1,9 @@
 package io.capstan.client.shell.data;
 
+import com.fasterxml.jackson.core.JsonFactory;
 import com.fasterxml.jackson.core.JsonParser;
 import com.google.protobuf.ByteString;
 import io.capstan.client.shell.CommandFailed;
-import com.fasterxml.jackson.core.JsonFactory;
 import io.capstan.v1.IndexQuery;
 import io.capstan.v1.IndexValue;
 import java.io.IOException;
@@ -16,7 +16,8 @@ import java.util.stream.Stream;
 
 /** The interpretation of a query's command-line arguments, which have no types. */
 final class QueryWords {
-  private static final Pattern NUMBER = Pattern.compile("-?(0|[1-9]\\d*)(\\.\\d+)?([eE][-+]?\\d+)?");
+  private static final Pattern NUMBER =
+      Pattern.compile("-?(0|[1-9]\\d*)(\\.\\d+)?([eE][-+]?\\d+)?");
 
   /** The terminator of a tuple's component, which is part of its hash tag. */
   private static final ByteString TERMINATOR = ByteString.copyFromUtf8("#");

@@ -33,7 +33,13 @@ final class Shell {
           "history");
 
   private static final Set<String> READ_ONLY_SUBCOMMANDS =
-      Set.of("keyspace list", "keyspace describe", "index list", "index query", "consumer list", "admin digest");
+      Set.of(
+          "keyspace list",
+          "keyspace describe",
+          "index list",
+          "index query",
+          "consumer list",
+          "admin digest");
 
   private static final long NANOS_PER_MILLI = 1_000_000;
 

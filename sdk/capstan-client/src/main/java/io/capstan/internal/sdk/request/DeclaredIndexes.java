@@ -36,7 +36,8 @@ public record DeclaredIndexes(List<IndexDefinition> byName) {
     IndexDefinition added = IndexDefinition.newBuilder().setName(name).addAllFields(fields).build();
     if (byName.stream().anyMatch(other -> other.getName().equals(name) && !other.equals(added))) {
       throw CapstanException.of(
-          Failure.INVALID_ARGUMENT, "index '%s' is given twice, with different fields".formatted(name));
+          Failure.INVALID_ARGUMENT,
+          "index '%s' is given twice, with different fields".formatted(name));
     }
     var all = new DeclaredIndexes(Stream.concat(byName.stream(), Stream.of(added)).toList());
     IndexDefinitions.checkCount(all.byName.size());
