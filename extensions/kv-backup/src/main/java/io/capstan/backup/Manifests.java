@@ -37,8 +37,7 @@ final class Manifests {
   private static final Pattern PLAIN_NAME = Pattern.compile("\\w[\\w.-]*");
   private static final Pattern NUMBERED_POLICY = Pattern.compile("\n  16: \\{([^}]*)");
   private static final Pattern NUMBERED_REGION = Pattern.compile("\n  17: \\{\n    1: (\"[^}]*)");
-  private static final Pattern NUMBERED_INDEXES =
-      Pattern.compile("\n    48: \\{\n      1: \\d+\n      2: ");
+  private static final Pattern NUMBERED_INDEXES = Pattern.compile("(?s)\n    48: \\{(.*?)\n    }");
 
   private Manifests() {}
 
@@ -147,7 +146,7 @@ final class Manifests {
    * be read back, because it shows some names as nested messages, in another order.
    */
   private static String withIndexMarks(String text) {
-    return NUMBERED_INDEXES.matcher(text).replaceAll("\n    indexes {}$0");
+    return NUMBERED_INDEXES.matcher(text).replaceAll(found -> found.group(1).contains("\n      2: ") ? "\n    indexes {}" : "");
   }
 
   /**

@@ -29,6 +29,8 @@ public record BuildWait(
     CapstanClient client, Terminal terminal, Duration silenceMax, BooleanSupplier stopped) {
   private static final Duration POLL_INTERVAL = Duration.ofMillis(200);
 
+  private static final int POLLS_PER_COUNT = 5;
+
   /** The time between lines of progress if there is no terminal. */
   private static final Duration LOG_INTERVAL = Duration.ofSeconds(10);
 
@@ -46,6 +48,7 @@ public record BuildWait(
     long heardNanos = ticker.nanos();
     long loggedNanos = heardNanos;
     CompletableFuture<OptionalLong> total = rowCount(begun.getKeyspace());
+    int polls = 0;
     try (ProgressLine line = new ProgressLine(terminal)) {
       while (new Poll(ticker, POLL_INTERVAL).pause() && !stopped.getAsBoolean()) {
         Optional<IndexStatus> now = fetch(begun);
@@ -56,6 +59,10 @@ public record BuildWait(
           heardNanos = ticker.nanos();
         } else if (ticker.nanos() - heardNanos > silenceMax.toNanos()) {
           throw silent(begun, shownKeyspace);
+        }
+        // The nodes may still have been measuring a keyspace that has just been filled.
+        if (++polls % POLLS_PER_COUNT == 0 && total.isDone() && total.join().isEmpty()) {
+          total = rowCount(begun.getKeyspace());
         }
         String text =
             progress(now.orElse(begun), shownKeyspace, total.getNow(OptionalLong.empty()));

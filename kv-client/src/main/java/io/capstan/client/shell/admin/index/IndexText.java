@@ -99,7 +99,8 @@ public final class IndexText {
     if (index.getReadyShards() == index.getShards()) {
       return "restoring";
     }
-    return (index.getReadyShards() < reported ? "building, " : "unknown, ") + shards;
+    String state = index.getReadyShards() < reported ? "building" : "unknown";
+    return index.getShards() == 1 ? state : state + ", " + shards;
   }
 
   static String summary(IndexStatus index) {
