@@ -146,7 +146,9 @@ final class Manifests {
    * be read back, because it shows some names as nested messages, in another order.
    */
   private static String withIndexMarks(String text) {
-    return NUMBERED_INDEXES.matcher(text).replaceAll(found -> found.group(1).contains("\n      2: ") ? "\n    indexes {}" : "");
+    return NUMBERED_INDEXES
+        .matcher(text)
+        .replaceAll(found -> found.group(1).contains("\n      2: ") ? "\n    indexes {}" : "");
   }
 
   /**

@@ -12,6 +12,7 @@ import io.capstan.error.Failure;
 import io.capstan.runtime.Randoms;
 import io.capstan.server.node.Seams;
 import io.capstan.v1.IndexDefinition;
+import io.capstan.v1.IndexQuery;
 import io.capstan.v1.IndexStatus;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -93,6 +94,7 @@ class IndexCommandsTest {
         kv(0, restore + "--replace --plan"));
     for (String way : List.of("--replace", "--overwrite")) {
       kv(0, restore + way);
+      assertEquals(20, matches("small", "live"));
       assertEquals(List.of("live ready 20", "old ready 20"), states("small"));
       kv(0, "index drop small old --yes");
     }
@@ -115,6 +117,7 @@ class IndexCommandsTest {
     assertFalse(kv(0, restore + "--as fresh").contains("row by row"));
     assertEquals(List.of("a ready 2000"), states("fresh"));
     String output = kv(0, restore + "--replace");
+    assertEquals(2000, matches("large", "a"));
     assertEquals(List.of("a ready 2000"), states("large"));
     assertContains("index a of large is ready\nkeyspace large: 2,024 rows", output);
   }
@@ -162,6 +165,16 @@ class IndexCommandsTest {
 
   private static IndexDefinition index(String name, String field) {
     return IndexDefinition.newBuilder().setName(name).addFields(field).build();
+  }
+
+  private static int matches(String keyspace, String index) {
+    var unused = bank.cluster();
+    var query = IndexQuery.newBuilder().setIndex(index).build();
+    int rows = 0;
+    for (var found = bank.client().keyspace(keyspace).query(query); found.hasNext(); found.next()) {
+      rows++;
+    }
+    return rows;
   }
 
   private static List<String> states(String keyspace) {
