@@ -543,6 +543,10 @@ public final class AsyncKeyspace<K, V> {
     return keys;
   }
 
+  Codec<V> valueCodec() {
+    return values;
+  }
+
   Entry<K, V> decodedRow(Row row) {
     K key = decodedKey(row.key());
     V value = decodedValue(key, row.value());

@@ -47,6 +47,18 @@ public interface Codec<T> {
     return this;
   }
 
+  /**
+   * Returns the {@code String}, {@code Number} or {@code Boolean} that this codec writes for {@code
+   * value} in a field of a JSON row. An {@link IndexQuery} converts its values with this method,
+   * and refuses any other result.
+   *
+   * <p>The JSON codecs ask their mapper. The default returns an enum's name, and the text of a UUID
+   * or of a value of {@code java.time}. A codec that wraps another should delegate to that one.
+   */
+  default Object fieldValue(Object value) {
+    return IndexValues.standard(value);
+  }
+
   /** Returns a codec for UTF-8 strings. Keys encoded with it are scanned in code point order. */
   static Codec<String> utf8() {
     return TextCodec.UTF_8;

@@ -22,9 +22,9 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>A query gives the values of the index's first fields with {@link #equal}, and then optionally
  * a range or a prefix of the next field. Any other sequence of conditions throws {@link
- * IllegalStateException}. Values are converted as the JSON codec writes them. One that is not
- * written as text, a finite number or a boolean throws {@link IllegalArgumentException}. The number
- * 42 does not match the text "42".
+ * IllegalStateException}. Values are {@linkplain Codec#fieldValue converted} as the value codec
+ * writes them. One that is not written as text, a finite number or a boolean throws {@link
+ * IllegalArgumentException}. The number 42 does not match the text "42".
  *
  * <p>A read throws {@link RefusedException} with {@link Failure#INDEX_UNKNOWN} if there is no such
  * index, and with {@link Failure#INDEX_BUILDING} until it is complete. In the body of a
@@ -201,7 +201,7 @@ public final class IndexQuery<K, V> {
   }
 
   private IndexValue value(Object value) {
-    return IndexValues.of(value);
+    return IndexValues.of(rows.valueCodec(), value);
   }
 
   private boolean hasBound() {

@@ -21,15 +21,15 @@ final class IndexValues {
 
   private IndexValues() {}
 
-  /** Converts a value as the JSON codecs write it in a row. */
-  static IndexValue of(Object value) {
+  /** Converts a value as {@code codec} writes it in a row. */
+  static IndexValue of(Codec<?> codec, Object value) {
     Objects.requireNonNull(value, NULL);
     if ((value instanceof Double || value instanceof Float)
         && !Double.isFinite(((Number) value).doubleValue())) {
       throw new IllegalArgumentException(
           "a query cannot use " + value + "; JSON has no such number");
     }
-    Object field = standard(value);
+    Object field = codec.fieldValue(value);
     IndexValue.Builder converted = IndexValue.newBuilder();
     if (field instanceof String text) {
       return converted.setTextBytes(utf8(text)).build();
@@ -48,6 +48,7 @@ final class IndexValues {
     return ByteString.copyFrom(TextCodec.UTF_8.encode(text));
   }
 
+  /** Returns the default of {@link Codec#fieldValue}. */
   static Object standard(Object value) {
     if (value instanceof Enum<?> constant) {
       return constant.name();

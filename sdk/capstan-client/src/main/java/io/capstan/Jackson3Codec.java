@@ -7,6 +7,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import tools.jackson.core.JacksonException;
 import tools.jackson.core.JsonParser;
 import tools.jackson.core.json.JsonFactory;
 import tools.jackson.core.type.TypeReference;
@@ -29,11 +30,13 @@ import tools.jackson.databind.json.JsonMapper;
 public final class Jackson3Codec<T> implements Codec<T> {
   private final ObjectReader reader;
   private final ObjectWriter writer;
+  private final ObjectWriter fields;
   private final Codec<T> keys;
 
   private Jackson3Codec(ObjectMapper mapper, ObjectMapper keyMapper, JavaType type) {
     this.reader = mapper.readerFor(type).without(JsonNodeFeature.STRIP_TRAILING_BIGDECIMAL_ZEROES);
     this.writer = mapper.writerFor(type);
+    this.fields = mapper.writer().withoutRootName();
     this.keys =
         keyMapper.equals(mapper)
             ? this
@@ -78,6 +81,20 @@ public final class Jackson3Codec<T> implements Codec<T> {
   @Override
   public Codec<T> forKeys() {
     return keys;
+  }
+
+  @Override
+  public Object fieldValue(Object value) {
+    try (JsonParser json = reader.createParser(fields.writeValueAsBytes(value))) {
+      return switch (json.nextToken()) {
+        case VALUE_STRING -> json.getString();
+        case VALUE_NUMBER_INT, VALUE_NUMBER_FLOAT -> json.getDecimalValue();
+        case VALUE_TRUE, VALUE_FALSE -> json.getBooleanValue();
+        default -> throw IndexValues.unusable(value, null);
+      };
+    } catch (JacksonException e) {
+      throw IndexValues.unusable(value, e);
+    }
   }
 
   /** Compares values, ignoring the order in which JSON lists a set's or a map's entries. */

@@ -32,11 +32,13 @@ import java.util.Objects;
 public final class JsonCodec<T> implements Codec<T> {
   private final ObjectReader reader;
   private final ObjectWriter writer;
+  private final ObjectWriter fields;
   private final Codec<T> keys;
 
   private JsonCodec(ObjectMapper mapper, ObjectMapper keyMapper, JavaType type) {
     this.reader = keepingScales(mapper.readerFor(type));
     this.writer = mapper.writerFor(type);
+    this.fields = mapper.writer().withoutRootName();
     this.keys =
         keyMapper.equals(mapper)
             ? this
@@ -97,6 +99,20 @@ public final class JsonCodec<T> implements Codec<T> {
   @Override
   public Codec<T> forKeys() {
     return keys;
+  }
+
+  @Override
+  public Object fieldValue(Object value) {
+    try (JsonParser json = reader.createParser(fields.writeValueAsBytes(value))) {
+      return switch (json.nextToken()) {
+        case VALUE_STRING -> json.getText();
+        case VALUE_NUMBER_INT, VALUE_NUMBER_FLOAT -> json.getDecimalValue();
+        case VALUE_TRUE, VALUE_FALSE -> json.getBooleanValue();
+        default -> throw IndexValues.unusable(value, null);
+      };
+    } catch (IOException e) {
+      throw IndexValues.unusable(value, e);
+    }
   }
 
   /** Compares values, ignoring the order in which JSON lists a set's or a map's entries. */

@@ -4,6 +4,12 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import com.fasterxml.jackson.annotation.JsonProperty;
+import com.fasterxml.jackson.annotation.JsonValue;
+import com.fasterxml.jackson.core.json.JsonWriteFeature;
+import com.fasterxml.jackson.databind.SerializationFeature;
+import com.fasterxml.jackson.databind.json.JsonMapper;
+import com.fasterxml.jackson.datatype.jsr310.JavaTimeModule;
 import com.google.protobuf.ByteString;
 import io.capstan.index.FieldExtractor;
 import io.capstan.index.IndexRange;
@@ -22,6 +28,7 @@ import java.time.ZoneId;
 import java.time.ZonedDateTime;
 import java.util.List;
 import java.util.UUID;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 /** Compares the values of queries with the fields that the codecs write. */
@@ -53,34 +60,75 @@ class IndexValuesTest {
           Duration.ofMinutes(90),
           ZoneId.of("Europe/Paris"));
 
+  private static final List<Codec<Holder>> JSON =
+      List.of(JsonCodec.of(Holder.class), Jackson3Codec.of(Holder.class));
+
   record Holder(Object field) {}
 
-  @Test
-  void aValueFindsTheRowThatTheJsonCodecWrites() {
+  record OrderId(@JsonValue long number) {}
+
+  enum Status {
+    @JsonProperty("open")
+    OPEN
+  }
+
+  /** Asserts that a query that converts with one codec finds the row that another has written. */
+  private static void assertFound(Codec<?> converter, Codec<Holder> writer, Object value) {
     var index = IndexDefinition.newBuilder().setName("i").addFields("/field").build();
-    for (Object value : STANDARD) {
-      ByteString row = ByteString.copyFrom(Codec.json(Holder.class).encode(new Holder(value)));
-      IndexValue converted = IndexValues.of(value);
-      var query = io.capstan.v1.IndexQuery.newBuilder().addEqual(converted).build();
-      var entries =
-          FieldExtractor.of(index.getFieldsList()).extract(ByteString.EMPTY, row).values();
-      assertTrue(
-          IndexRange.of(index, query).firstMatch(entries).isPresent(),
-          () -> converted + " does not find " + row.toStringUtf8());
+    ByteString row = ByteString.copyFrom(writer.encode(new Holder(value)));
+    IndexValue converted = IndexValues.of(converter, value);
+    var query = io.capstan.v1.IndexQuery.newBuilder().addEqual(converted).build();
+    var entries = FieldExtractor.of(index.getFieldsList()).extract(ByteString.EMPTY, row).values();
+    assertTrue(
+        IndexRange.of(index, query).firstMatch(entries).isPresent(),
+        () -> converted + " does not find " + row.toStringUtf8());
+  }
+
+  @Test
+  void aValueFindsTheRowThatAJsonCodecWritesEvenIfTheQueryHasAnotherCodec() {
+    for (Codec<Holder> codec : JSON) {
+      for (Object value : STANDARD) {
+        assertFound(codec, codec, value);
+        assertFound(Codec.utf8(), codec, value);
+      }
     }
   }
 
   @Test
-  void aValueThatNoFieldCanHaveIsRefused() {
-    assertRefused(Double.NaN, "NaN");
-    assertRefused(new Holder("a"), "IndexValuesTest$Holder");
-    assertRefused(List.of("a"), "one element of an array");
-    assertRefused("\ud800", "surrogate");
-    assertThrows(NullPointerException.class, () -> IndexValues.of(null));
+  void theAnnotationsOfAValuesTypeAndTheSettingsOfAMapperApply() {
+    for (Codec<Holder> codec : JSON) {
+      assertFound(codec, codec, Status.OPEN);
+      assertFound(codec, codec, new OrderId(7));
+    }
+    JsonMapper mapper =
+        JsonMapper.builder()
+            .addModule(new JavaTimeModule())
+            .enable(SerializationFeature.WRITE_ENUMS_USING_INDEX)
+            .enable(JsonWriteFeature.WRITE_NUMBERS_AS_STRINGS)
+            .build();
+    Codec<Holder> custom = JsonCodec.of(Holder.class, mapper);
+    List.of(Status.OPEN, 42L, Instant.ofEpochSecond(5, 1))
+        .forEach(value -> assertFound(custom, custom, value));
+    assertRefused(custom, LocalDate.EPOCH, "this java.time.LocalDate");
   }
 
-  private static void assertRefused(Object value, String reason) {
-    var refused = assertThrows(IllegalArgumentException.class, () -> IndexValues.of(value));
+  @Test
+  void aValueThatNoFieldCanHaveIsRefused() {
+    for (Codec<?> codec : Stream.concat(JSON.stream(), Stream.of(Codec.utf8())).toList()) {
+      assertRefused(codec, Double.NaN, "NaN");
+      assertRefused(codec, Float.POSITIVE_INFINITY, "Infinity");
+      assertRefused(codec, new Holder("a"), "IndexValuesTest$Holder");
+      assertRefused(codec, new Object(), "java.lang.Object");
+      assertRefused(codec, List.of("a"), "one element of an array");
+      assertThrows(IllegalArgumentException.class, () -> IndexValues.of(codec, "\ud800"));
+      assertEquals(
+          IndexValues.NULL,
+          assertThrows(NullPointerException.class, () -> IndexValues.of(codec, null)).getMessage());
+    }
+  }
+
+  private static void assertRefused(Codec<?> codec, Object value, String reason) {
+    var refused = assertThrows(IllegalArgumentException.class, () -> IndexValues.of(codec, value));
     assertTrue(refused.getMessage().contains(reason), refused.getMessage());
   }
 

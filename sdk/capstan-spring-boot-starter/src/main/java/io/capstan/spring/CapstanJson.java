@@ -65,6 +65,11 @@ public final class CapstanJson {
     public boolean isSameValue(T first, T second) {
       return values.isSameValue(first, second);
     }
+
+    @Override
+    public Object fieldValue(Object value) {
+      return values.fieldValue(value);
+    }
   }
 
   // Separate classes, because either library may be absent.

@@ -9,6 +9,7 @@ import static org.junit.jupiter.api.Assertions.assertSame;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import com.fasterxml.jackson.annotation.JsonProperty;
 import io.capstan.Capstan;
 import io.capstan.Codec;
 import io.capstan.KeyspaceSpec;
@@ -110,6 +111,17 @@ class AutoConfigurationTest {
     var tea = new SampleApplication.Product("tea", Instant.EPOCH);
     assertTrue(new String(codec.encode(tea), StandardCharsets.UTF_8).contains("display_name"));
     assertEquals(tea, codec.decode(codec.encode(tea)));
+  }
+
+  enum Aisle {
+    @JsonProperty("hot-drinks")
+    HOT_DRINKS
+  }
+
+  @Test
+  void aQuerysValuesAreConvertedByTheApplicationsMapper() {
+    var codec = FIRST.getBean(CapstanJson.class).codec(SampleApplication.Product.class);
+    assertEquals("hot-drinks", codec.fieldValue(Aisle.HOT_DRINKS));
   }
 
   record Meeting(ZonedDateTime at, OffsetDateTime end, Map<ZonedDateTime, Object> costs) {}
