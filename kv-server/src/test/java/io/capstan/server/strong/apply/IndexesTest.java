@@ -168,7 +168,7 @@ class IndexesTest {
 
   @Test
   void buildsRangeDeletionsAndExpiriesLeaveRowsWithManyEntriesForLaterEntries() {
-    replica.apply(commands(200, i -> wide("{t}" + i, i % 2 * 50)));
+    replica.apply(commands(200, i -> wide("{t}" + i, i % 2 == 0 ? 9000 : 50)));
     replica.apply(configure(KEYSPACE, 1, INDEX));
     long built = replica.one(IndexCommands.build(KEYSPACE, 1000)).getNumber();
     assertTrue(built > 0 && built < 100, built + " rows");
