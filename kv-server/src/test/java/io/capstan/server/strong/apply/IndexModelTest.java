@@ -13,6 +13,7 @@ import io.capstan.index.FieldExtractor;
 import io.capstan.index.IndexRange;
 import io.capstan.log.v1.Command;
 import io.capstan.log.v1.DeleteRange;
+import io.capstan.log.v1.IndexHead;
 import io.capstan.log.v1.ShardEntry;
 import io.capstan.log.v1.Write;
 import io.capstan.server.core.Commands;
@@ -30,7 +31,6 @@ import java.util.List;
 import java.util.Random;
 import java.util.SortedMap;
 import java.util.TreeMap;
-import java.util.function.Predicate;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -39,7 +39,6 @@ import org.junit.jupiter.params.provider.MethodSource;
 /** Random logs with indexes, on one replica that keeps running and one that keeps restarting. */
 class IndexModelTest {
   private static final List<String> TAGS = List.of("", "{a}", "{ab}");
-  private static final Predicate<ByteString> SERVED = key -> key.byteAt(key.size() - 1) != '3';
 
   private final RowStore store = new MemoryRowStore();
   private final RowStore restarted = new MemoryRowStore();
@@ -66,7 +65,7 @@ class IndexModelTest {
       ShardEntry entry =
           Commands.entry(millis, commands).toBuilder().setRepeatsExpiry(true).build();
       assertEquals(replica.apply(entry), new Replica(restarted).apply(entry));
-      assertEquals(stored.head(), replica.applier.indexes().get(KEYSPACE));
+      assertEquals(stored.head(), replica.applier.indexes().getOrDefault(KEYSPACE, IndexHead.getDefaultInstance()));
       if (version > 0 && IndexHeads.building(stored.head()) == 0) {
         stored.assertExact();
       }
@@ -106,6 +105,10 @@ class IndexModelTest {
     }
     version += 3;
     return StoredIndexes.configure(KEYSPACE, version, indexes.toArray(IndexDefinition[]::new));
+  }
+
+  private static boolean isServed(ByteString key) {
+    return key.byteAt(key.size() - 1) != '3';
   }
 
   private String key() {
@@ -154,7 +157,7 @@ class IndexModelTest {
             (key, row) ->
                 range
                     .remainingMatch(key, extractor.extract(key, row.payload()).values())
-                    .filter(sortKey -> row.isLiveAt(millis) && SERVED.test(key))
+                    .filter(sortKey -> row.isLiveAt(millis) && isServed(key))
                     .filter(sortKey -> !query.hasTag() || key.startsWith(Commands.text("{a}")))
                     .ifPresent(
                         sortKey ->
@@ -166,7 +169,7 @@ class IndexModelTest {
   private List<RowReader.IndexedRow> pages(IndexDefinition index, IndexQuery query) {
     IndexRange range = IndexRange.of(index, query);
     var limit = new ScanLimit(1 + random.nextInt(4), 1 << 20, false);
-    var scan = new IndexScan(KEYSPACE, range, query.hasTag() ? query.getTag() : null, SERVED);
+    var scan = new IndexScan(KEYSPACE, range, query.hasTag() ? query.getTag() : null, IndexModelTest::isServed);
     IndexPage page = replica.rows.query(scan, limit).rows();
     assertTrue(page.rows().size() <= limit.rows());
     List<RowReader.IndexedRow> rows = new ArrayList<>(page.rows());

@@ -34,6 +34,7 @@ import io.capstan.server.strong.apply.RowReader.ScanLimit;
 import io.capstan.v1.IndexDefinition;
 import io.capstan.v1.IndexQuery;
 import java.util.List;
+import java.util.Objects;
 import java.util.Set;
 import java.util.function.IntFunction;
 import java.util.stream.IntStream;
@@ -109,7 +110,7 @@ class IndexesTest {
     indexes.restore(new LiveView(store));
     var rows = new PendingRows(store, KEYS, ExpiryIndex.empty(KEYS), indexes, true);
     ByteString key = Commands.text("{t}a");
-    rows.change(KEYSPACE, key, new Effect.Store(stored.rows().get(key)));
+    rows.change(KEYSPACE, key, new Effect.Store(Objects.requireNonNull(stored.rows().get(key))));
     var batch = new RowStore.Batch();
     rows.addTo(batch);
 
@@ -124,7 +125,7 @@ class IndexesTest {
         .forEach(each -> each.apply(configure(KEYSPACE, 1, INDEX), put("a", 1)));
     ByteString entry = IndexKeys.entries(1, null).concat(query().rows().get(0).sortKey());
     byte[] key = KEYS.index(KEYSPACE, entry).toBytes();
-    byte[] value = store.get(key).clone();
+    byte[] value = Objects.requireNonNull(store.get(key)).clone();
     value[2]++;
     store.write(new RowStore.Batch().put(key, value));
 

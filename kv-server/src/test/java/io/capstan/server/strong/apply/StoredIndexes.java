@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.protobuf.ByteString;
 import io.capstan.index.Extraction;
+import io.capstan.index.Extraction.Outcome;
 import io.capstan.index.FieldExtractor;
 import io.capstan.log.v1.Command;
 import io.capstan.log.v1.IndexHead;
@@ -20,12 +21,13 @@ import io.capstan.server.storage.ShardKeys;
 import io.capstan.v1.IndexDefinition;
 import io.capstan.v1.Keyspace;
 import java.util.ArrayList;
+import java.util.EnumMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
-import org.jspecify.annotations.Nullable;
 
 /** The stored indexes of a keyspace in one shard, and the check of R35 against its stored rows. */
 public record StoredIndexes(RowStore store, ShardKeys keys, int keyspace) {
@@ -44,8 +46,9 @@ public record StoredIndexes(RowStore store, ShardKeys keys, int keyspace) {
     return IndexCommands.configure(described.build());
   }
 
-  public @Nullable IndexHead head() {
-    return IndexHeads.read(new StoredRecords(new LiveView(store), keys.indexes(keyspace)));
+  /** Returns the head, or the default instance if there is none. */
+  public IndexHead head() {
+    return Objects.requireNonNullElse(IndexHeads.read(new StoredRecords(new LiveView(store), keys.indexes(keyspace))), IndexHead.getDefaultInstance());
   }
 
   /** Returns the keys of all records. */
@@ -71,26 +74,26 @@ public record StoredIndexes(RowStore store, ShardKeys keys, int keyspace) {
   /** Asserts that all indexes are ready, and that exactly the rows' records are stored. */
   public void assertExact() {
     IndexHead head = head();
-    assertTrue(head != null && IndexHeads.building(head) == 0, () -> "not ready: " + head);
+    assertTrue(head.hasConfig() && IndexHeads.building(head) == 0, () -> "not ready: " + head);
     Set<ByteString> expected = new HashSet<>(Set.of(IndexKeys.HEAD));
     for (IndexDefinition index : head.getConfig().getSettings().getIndexesList()) {
       List<ByteString> entries = new ArrayList<>();
-      long[] counts = new long[Extraction.Outcome.values().length];
+      Map<Outcome, Long> counts = new EnumMap<>(Outcome.class);
       FieldExtractor extractor = FieldExtractor.of(index.getFieldsList());
       rows()
           .forEach(
               (key, row) -> {
                 Extraction found = extractor.extract(key, row.payload());
-                counts[found.outcome().ordinal()]++;
+                counts.merge(found.outcome(), 1L, Long::sum);
                 expected.add(IndexKeys.reverseRecord(key));
                 found.values().forEach(values -> addEntries(head, index, values, key, entries));
               });
-      IndexState state = IndexHeads.state(head, index);
+      IndexState state = Objects.requireNonNull(IndexHeads.state(head, index));
       assertEquals(
           List.of(
-              counts[0],
-              counts[1],
-              counts[2],
+              counts.getOrDefault(Outcome.INDEXED, 0L),
+              counts.getOrDefault(Outcome.SKIPPED, 0L),
+              counts.getOrDefault(Outcome.OVERSIZED, 0L),
               entries.stream().mapToLong(entry -> entry.size() + 14).sum()),
           List.of(
               state.getIndexedRows(),

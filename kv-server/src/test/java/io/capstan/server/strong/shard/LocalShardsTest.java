@@ -236,7 +236,7 @@ class LocalShardsTest {
     var indexes = new StoredIndexes(rows, new ShardKeys(0), KEYSPACE);
     hasSpace.set(false);
     housekeeping.replicateKeyspaces(state);
-    Await.until("the index is defined", () -> indexes.head() != null);
+    Await.until("the index is defined", () -> indexes.head().hasConfig());
     stop();
     start();
     assertTrue(write(KEYSPACE + 1).getApplied());
