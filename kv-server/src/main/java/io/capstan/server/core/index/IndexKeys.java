@@ -53,6 +53,6 @@ public final class IndexKeys {
   }
 
   private static ByteString wrap(ByteBuffer full) {
-    return UnsafeByteOperations.unsafeWrap(full.array());
+    return ByteString.copyFrom(full.flip());
   }
 }

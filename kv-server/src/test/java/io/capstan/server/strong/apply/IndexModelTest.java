@@ -65,7 +65,9 @@ class IndexModelTest {
       ShardEntry entry =
           Commands.entry(millis, commands).toBuilder().setRepeatsExpiry(true).build();
       assertEquals(replica.apply(entry), new Replica(restarted).apply(entry));
-      assertEquals(stored.head(), replica.applier.indexes().getOrDefault(KEYSPACE, IndexHead.getDefaultInstance()));
+      assertEquals(
+          stored.head(),
+          replica.applier.indexes().getOrDefault(KEYSPACE, IndexHead.getDefaultInstance()));
       if (version > 0 && IndexHeads.building(stored.head()) == 0) {
         stored.assertExact();
       }
@@ -169,7 +171,9 @@ class IndexModelTest {
   private List<RowReader.IndexedRow> pages(IndexDefinition index, IndexQuery query) {
     IndexRange range = IndexRange.of(index, query);
     var limit = new ScanLimit(1 + random.nextInt(4), 1 << 20, false);
-    var scan = new IndexScan(KEYSPACE, range, query.hasTag() ? query.getTag() : null, IndexModelTest::isServed);
+    var scan =
+        new IndexScan(
+            KEYSPACE, range, query.hasTag() ? query.getTag() : null, IndexModelTest::isServed);
     IndexPage page = replica.rows.query(scan, limit).rows();
     assertTrue(page.rows().size() <= limit.rows());
     List<RowReader.IndexedRow> rows = new ArrayList<>(page.rows());

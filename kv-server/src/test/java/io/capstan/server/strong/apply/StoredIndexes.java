@@ -48,7 +48,9 @@ public record StoredIndexes(RowStore store, ShardKeys keys, int keyspace) {
 
   /** Returns the head, or the default instance if there is none. */
   public IndexHead head() {
-    return Objects.requireNonNullElse(IndexHeads.read(new StoredRecords(new LiveView(store), keys.indexes(keyspace))), IndexHead.getDefaultInstance());
+    return Objects.requireNonNullElse(
+        IndexHeads.read(new StoredRecords(new LiveView(store), keys.indexes(keyspace))),
+        IndexHead.getDefaultInstance());
   }
 
   /** Returns the keys of all records. */
