@@ -1,5 +1,6 @@
 package io.capstan.server.coordinator.gateway;
 
+import io.capstan.server.coordinator.request.Queries;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.protocol.Feature;
@@ -233,6 +234,7 @@ final class RoutedCall {
   private boolean mayForward(ClusterState state) {
     return !request.header().getNoForwarding()
         && !KeptExpiries.awaitsUpgrade(state, request.operation())
+        && (state.supports(Feature.INDEXES) || !Queries.areIn(request.operation()))
         && (state.supports(Feature.FORWARDING) || suitsOlderNodes());
   }
 

@@ -80,6 +80,18 @@ class GatewayTest {
   }
 
   @Test
+  void aQueryIsNotForwardedToANodeThatMayNotKnowIt() {
+    header.setLevel(Level.LEVEL_STRONG);
+    var query = Operation.newBuilder();
+    query.getQueryBuilder().setIndex("by-n").setTag(KEY);
+    state = Gateways.cluster(10);
+    assertNull(failureOf(query.build()));
+    state = Gateways.cluster(11);
+    assertNull(failureOf(query.build()));
+    assertEquals(List.of("n1", "n2"), nodes.visited);
+  }
+
+  @Test
   void aWriteGoesStraightToTheLeaderAndASessionReadStaysLocal() {
     assertNull(failureOf(INCREMENT));
     assertNull(failureOf(GET));

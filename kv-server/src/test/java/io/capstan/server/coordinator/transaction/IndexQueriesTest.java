@@ -59,7 +59,6 @@ class IndexQueriesTest extends FaultyNodeFixture {
 
   @BeforeEach
   void createKeyspace() {
-    node.awaitFinished();
     create(
         keyspace, CreateKeyspaceRequest.newBuilder().setMode(Mode.MODE_STRONG).setHashTags(true));
     createIndex("by-n", "/n");
