@@ -1,6 +1,5 @@
 package io.capstan.server.coordinator.gateway;
 
-import io.capstan.server.coordinator.request.Queries;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.protocol.Feature;
@@ -11,6 +10,7 @@ import io.capstan.server.coordinator.Destination;
 import io.capstan.server.coordinator.admission.KeptExpiries;
 import io.capstan.server.coordinator.request.OperationRequest;
 import io.capstan.server.coordinator.request.OperationResponse;
+import io.capstan.server.coordinator.request.Queries;
 import io.capstan.server.core.Attempts;
 import io.capstan.server.core.Attempts.Decision;
 import io.capstan.server.core.Attempts.Policy;

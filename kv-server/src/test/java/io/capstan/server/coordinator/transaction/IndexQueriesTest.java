@@ -11,6 +11,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import com.google.protobuf.ByteString;
 import io.capstan.error.Failure;
 import io.capstan.log.v1.TransactionCommand;
+import io.capstan.ring.Shards;
+import io.capstan.ring.Token;
 import io.capstan.server.testing.Await;
 import io.capstan.v1.BoundedIncrement;
 import io.capstan.v1.CreateIndexRequest;
@@ -172,7 +174,13 @@ class IndexQueriesTest extends FaultyNodeFixture {
   @Test
   void aQueryWithinATagSeesOnlyThatTagsCommittedIntents() {
     node.dropped = TransactionCommand::hasResolve;
-    write(row(a, 1), row(b, 1), row(c, 1), row(text("{ann}1"), 1), row(text("ann"), 1));
+    // The primary writes its own rows with the decision, so it must be another shard.
+    int tagged = Shards.shardOfSlice(Token.sliceOf(text("ann").toByteArray()), 3);
+    write(
+        row(node.keyIn((tagged + 1) % 3), 1),
+        row(node.keyIn(tagged), 1),
+        row(text("{ann}1"), 1),
+        row(text("ann"), 1));
 
     assertEquals(List.of(text("{ann}1")), keys(page(STRONG, all().setTag(text("ann")))));
   }
