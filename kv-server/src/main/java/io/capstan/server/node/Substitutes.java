@@ -68,6 +68,11 @@ public interface Substitutes {
     return own;
   }
 
+  /** Overrides the row store of STRONG keyspaces. */
+  default RowStore strongRows(RowStore own) {
+    return own;
+  }
+
   /** Overrides the cache in front of both row stores. */
   default RowCache rowCache(RowCache own) {
     return own;
@@ -166,6 +171,11 @@ public interface Substitutes {
       public BiFunction<Path, RocksOptions, RowStore> eventualRows(
           BiFunction<Path, RocksOptions, RowStore> own) {
         return others.eventualRows(first.eventualRows(own));
+      }
+
+      @Override
+      public RowStore strongRows(RowStore own) {
+        return others.strongRows(first.strongRows(own));
       }
 
       @Override

@@ -14,6 +14,7 @@ import io.capstan.sim.environment.SimulatedClock;
 import io.capstan.sim.environment.SimulatedProcess;
 import io.capstan.sim.strong.cluster.ClientChannels;
 import io.capstan.sim.strong.model.Call;
+import io.capstan.sim.strong.model.Documents;
 import io.capstan.sim.strong.model.SessionCheck;
 import java.time.Duration;
 import java.time.Instant;
@@ -140,6 +141,20 @@ final class Application {
       case PARALLEL_PUTS -> writes.parallelPuts();
       case PARALLEL_SESSION_GETS ->
           writes.putOrDelete().thenCompose(written -> reads.parallelSessionGets());
+      case STRONG_QUERY -> Queries.any(this, random).inPages(Level.STRONG);
+      case WHOLE_QUERY -> Queries.any(this, random).whole();
+      case HELD_QUERY -> Queries.any(this, random).inHeldSnapshot();
+      case SESSION_QUERY ->
+          writes.putOrDelete().thenCompose(put -> Queries.any(this, random).inPages(Level.SESSION));
+      case QUERY_AFTER_TRANSACTION ->
+          writes
+              .transact(TransactionBody::writeBlindly)
+              .thenCompose(
+                  ended ->
+                      Queries.any(this, random)
+                          .inPages(random.nextBoolean() ? Level.STRONG : Level.SESSION));
+      case BOUNDED_QUERY -> Queries.any(this, random).bounded();
+      case EVENTUAL_QUERY -> Queries.any(this, random).inPages(Level.EVENTUAL);
       case TOUCH -> writes.touch();
       case PAYMENT -> writes.transact(TransactionBody::payment);
     };
@@ -172,7 +187,8 @@ final class Application {
 
   /** Returns a value that no other write has, and that names its call. */
   String newValue(Call call) {
-    return call.id() + "." + values++;
+    String id = call.id() + "." + values++;
+    return Documents.withId(id, new SplittableRandom(run.plan.seed() ^ ((long) id.hashCode() << 20)));
   }
 
   /** Returns the options of a write whose trace context names its call. It is never packed. */
@@ -201,6 +217,8 @@ final class Application {
           TRANSACTION_CONFLICT,
           SESSION_EXPIRED,
           SNAPSHOT_EXPIRED,
+          INDEX_UNKNOWN,
+          INDEX_BUILDING,
           OUT_OF_BOUNDS ->
           true;
       case LIMIT_EXCEEDED -> true; // a transaction's time limit

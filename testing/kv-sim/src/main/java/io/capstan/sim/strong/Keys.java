@@ -20,12 +20,12 @@ record Keys(List<Key> all) {
 
   static Keys of(ClusterState state, RandomGenerator random) {
     Set<Key> keys = new TreeSet<>();
-    int perTag = random.nextInt(2, 4);
+    int perTag = random.nextInt(2, 5);
     for (int tags = random.nextInt(2, 4); tags > 0; tags--) {
       String tag = "{" + tags + random.nextInt(100) + "}";
       for (String keyspace : KEYSPACES) {
         for (String name :
-            List.of("n" + tag, "r" + tag + "a", "r" + tag + "b").subList(0, perTag)) {
+            List.of("n" + tag, "r" + tag + "a", "r" + tag + "b", "r" + tag + "c").subList(0, perTag)) {
           keys.add(key(state, keyspace, name));
         }
       }

@@ -1,5 +1,6 @@
 package io.capstan.sim.strong;
 
+import io.capstan.sim.strong.cluster.MetadataLog;
 import io.capstan.sim.environment.Events;
 import io.capstan.sim.environment.Network;
 import io.capstan.sim.strong.cluster.Host;
@@ -35,17 +36,20 @@ final class Nemesis {
     SPLIT,
     MERGE,
     CANCEL_MIGRATION,
-    FINISH_UPGRADE;
+    FINISH_UPGRADE,
+    RESIZE;
 
     static final List<Kind> FAULTS = List.copyOf(EnumSet.range(CRASH, CLOCK_JUMP));
     static final List<Kind> CHANGES =
         List.of(SPLIT, SPLIT, SPLIT, MERGE, MERGE, CANCEL_MIGRATION, FINISH_UPGRADE);
+    static final List<Kind> RESIZING = List.of(RESIZE);
   }
 
   private final StrongPlan plan;
   private final StrongCluster cluster;
   private final Events events;
   private final Verdict verdict;
+  private boolean hadFourShards;
 
   Nemesis(StrongPlan plan, StrongCluster cluster, Events events, Verdict verdict) {
     this.plan = plan;
@@ -61,6 +65,7 @@ final class Nemesis {
         Duration.ofMillis(random.nextInt(10, random.nextBoolean() ? 500 : FAULT_MILLIS_MAX));
     if (Kind.FAULTS.contains(kind)) {
       verdict.count(Count.FAULTS);
+      verdict.count(Count.FAULTS_IN_BUILDS, cluster.isBuildingIndex() ? 1 : 0);
       verdict.trace(
           () ->
               "fault %s for %d ms, aimed at %s or %s"
@@ -95,6 +100,22 @@ final class Nemesis {
       case MERGE -> cluster.metadata().merge(random);
       case CANCEL_MIGRATION -> cluster.metadata().cancelMigration();
       case FINISH_UPGRADE -> cluster.metadata().finishUpgrade();
+      case RESIZE -> resize(random);
+    }
+  }
+
+  /** Takes the next step from one shard to four, and then to two, unless a migration is running. */
+  private void resize(RandomGenerator random) {
+    MetadataLog metadata = cluster.metadata();
+    if (metadata.state().migrations().isEmpty()) {
+      int shards = metadata.inSliceOrder().size();
+      hadFourShards |= shards == 4;
+      if (!hadFourShards) {
+        metadata.split(random);
+      } else if (shards > 2) {
+        verdict.count(Count.RESIZES_TO_FOUR_AND_TWO, shards == 3 ? 1 : 0);
+        metadata.merge(random);
+      }
     }
   }
 

@@ -1,5 +1,6 @@
 package io.capstan.sim.strong;
 
+import io.capstan.sim.strong.model.Index;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
@@ -43,6 +44,9 @@ public record StrongPlan(
 
   record FeedChange(long atMillis, Feeds.Alteration kind, String keyspace) implements Step {}
 
+  record IndexChange(long atMillis, Indexes.Alteration kind, String keyspace, Index index)
+      implements Step {}
+
   public StrongPlan {
     steps = List.copyOf(steps);
   }
@@ -50,7 +54,7 @@ public record StrongPlan(
   public static StrongPlan of(long seed) {
     SplittableRandom random = new SplittableRandom(seed);
     int clients = random.nextInt(3, 8);
-    List<Workload> calls = new ArrayList<>(someOf(Workload.values(), random));
+    List<Workload> calls = new ArrayList<>(someOf(Workload.OF_ROWS.toArray(Workload[]::new), random));
     if (seed % 4 == 1) {
       calls.addAll(Collections.nCopies(calls.size() / 2, Workload.PAYMENT));
     }
@@ -60,6 +64,10 @@ public record StrongPlan(
       int start = FIRST_BURST_MILLIS + burst * BURST_INTERVAL_MILLIS;
       for (int i = 0; i < clients * CALLS_PER_BURST; i++) {
         steps.add(new Request(start, i % clients, oneOf(calls, random), random.nextLong()));
+        if (random.nextInt(3) == 0) {
+          steps.add(
+              new Request(start, i % clients, oneOf(Workload.QUERIES, random), random.nextLong()));
+        }
         if (isRegional(seed) && random.nextBoolean()) {
           steps.add(new Request(start, i % clients, Workload.STRONG_GET, random.nextLong()));
         }
@@ -67,9 +75,21 @@ public record StrongPlan(
       for (int i = random.nextInt(4); i > 0; i--) {
         steps.add(disruption(start, faults, random));
       }
-      for (int i = random.nextInt(3); i > 0; i--) {
-        steps.add(disruption(start, Nemesis.Kind.CHANGES, random));
+      for (int i = isResized(seed) ? 2 : random.nextInt(3); i > 0; i--) {
+        steps.add(
+            disruption(
+                start, isResized(seed) ? Nemesis.Kind.RESIZING : Nemesis.Kind.CHANGES, random));
       }
+      for (int i = random.nextInt(3); i > 0; i--) {
+        steps.add(
+            indexChange(
+                start + random.nextInt(BURST_MILLIS),
+                oneOf(List.of(Indexes.Alteration.values()), random),
+                random));
+      }
+    }
+    for (int i = random.nextInt(6); i > 0; i--) {
+      steps.add(indexChange(0, Indexes.Alteration.CREATE, random));
     }
     if (seed % 4 != 0) {
       steps.addAll(feedChanges(steps, random));
@@ -78,10 +98,10 @@ public record StrongPlan(
     return new StrongPlan(
         seed,
         random.nextInt(3, 6),
-        random.nextInt(1, 5),
+        isResized(seed) ? 1 : random.nextInt(1, 5),
         clients,
         oneOf(List.of(20, 200, 3_000), random),
-        random.nextInt(8) > 0,
+        isResized(seed) || random.nextInt(8) > 0,
         steps);
   }
 
@@ -95,7 +115,7 @@ public record StrongPlan(
       Keys.KEYSPACES.forEach(name -> changes.add(new FeedChange(0, Feeds.Alteration.ON, name)));
     }
     for (Step step : others) {
-      if (step instanceof Disruption other && Nemesis.Kind.CHANGES.contains(other.kind())) {
+      if (step instanceof Disruption other && !Nemesis.Kind.FAULTS.contains(other.kind())) {
         changes.add(
             new FeedChange(
                 other.atMillis() + random.nextInt(random.nextBoolean() ? 20 : BURST_MILLIS),
@@ -104,6 +124,11 @@ public record StrongPlan(
       }
     }
     return changes;
+  }
+
+  private static Step indexChange(long atMillis, Indexes.Alteration kind, RandomGenerator random) {
+    return new IndexChange(
+        atMillis, kind, oneOf(Keys.KEYSPACES, random), oneOf(List.of(Index.values()), random));
   }
 
   private static Step disruption(
@@ -130,6 +155,11 @@ public record StrongPlan(
   /** Returns true if each node is a region, so that clients send STRONG reads to followers. */
   boolean hasRegions() {
     return isUpgraded && isRegional(seed);
+  }
+
+  /** Returns true if the cluster goes from one shard to four, and then to two. */
+  private static boolean isResized(long seed) {
+    return seed % 7 < 2;
   }
 
   private static boolean isRegional(long seed) {

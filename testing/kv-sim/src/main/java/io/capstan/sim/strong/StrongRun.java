@@ -37,6 +37,7 @@ public final class StrongRun {
   final Keys keys;
   final Keys accounts;
   final Keys allKeys;
+  final Indexes indexes;
   final UnaryOperator<NearCache.PageListener> cachePages;
 
   private final Nemesis nemesis;
@@ -63,6 +64,7 @@ public final class StrongRun {
     accounts = Keys.accounts(initial, random);
     allKeys = keys.and(accounts);
     feeds = new Feeds(this, random.split());
+    indexes = new Indexes(this, random.split());
     nemesis = new Nemesis(plan, cluster, events, verdict);
     cluster.hosts().forEach(host -> nemesis.skewClock(host, random));
     for (int i = 0; i < plan.clients(); i++) {
@@ -121,6 +123,8 @@ public final class StrongRun {
       nemesis.inject(disruption.kind(), new SplittableRandom(disruption.seed()));
     } else if (step instanceof StrongPlan.FeedChange change) {
       feeds.alter(change.kind(), change.keyspace());
+    } else if (step instanceof StrongPlan.IndexChange change) {
+      indexes.alter(change.kind(), change.keyspace(), change.index());
     }
   }
 
@@ -156,6 +160,7 @@ public final class StrongRun {
         .flatMap(client -> client.unfinished().stream())
         .findFirst()
         .or(cluster::unfinished)
+        .or(() -> indexes.verify(clients.get(0)))
         .or(() -> feeds.verify(clients.get(0)));
   }
 }

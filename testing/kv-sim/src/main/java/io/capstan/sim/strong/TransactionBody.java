@@ -57,6 +57,12 @@ final class TransactionBody {
             () -> rows.subList(0, random.nextInt(3) == 0 ? 1 : rows.size()).forEach(this::write));
   }
 
+  /** Writes some rows without reading any. */
+  CompletionStage<Void> writeBlindly() {
+    keys.registers().some(5, random).forEach(this::write);
+    return Application.done();
+  }
+
   /** Changes counters without reading them. One is the same for all clients. */
   CompletionStage<Void> transfer() {
     Key hot = keys.counters().all().get(0);

@@ -1,5 +1,8 @@
 package io.capstan.sim.strong;
 
+import java.util.EnumSet;
+import java.util.List;
+
 /** The kinds of calls that clients make. */
 enum Workload {
   PUT,
@@ -21,5 +24,15 @@ enum Workload {
   TOUCH,
   PAYMENT,
   PARALLEL_PUTS,
-  PARALLEL_SESSION_GETS
+  PARALLEL_SESSION_GETS,
+  STRONG_QUERY,
+  WHOLE_QUERY,
+  HELD_QUERY,
+  SESSION_QUERY,
+  QUERY_AFTER_TRANSACTION,
+  BOUNDED_QUERY,
+  EVENTUAL_QUERY;
+
+  static final List<Workload> OF_ROWS = List.copyOf(EnumSet.range(PUT, PARALLEL_SESSION_GETS));
+  static final List<Workload> QUERIES = List.copyOf(EnumSet.range(STRONG_QUERY, EVENTUAL_QUERY));
 }

@@ -6,6 +6,8 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.params.provider.Arguments.arguments;
 
+import io.capstan.faults.StaleIndexEntries;
+import io.capstan.faults.QueriesIgnoreIntents;
 import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
 import io.capstan.client.NearCache;
@@ -126,6 +128,40 @@ class StrongRunTest {
   @Tag("slow")
   void aFeedThatSkipsAnEventIsFound() {
     assertFound("FeedSkipsEvents", 1, seed -> run(seed, new FeedSkipsEvents()), "the feed");
+  }
+
+  @Test
+  @Tag("slow")
+  void aQueryThatIgnoresIntentsIsFound() {
+    assertFound("QueriesIgnoreIntents", 1, seed -> run(seed, new QueriesIgnoreIntents()), "Query[");
+  }
+
+  @Test
+  @Tag("slow")
+  void aStaleIndexEntryIsFoundByAQuery() {
+    assertFound(
+        "StaleIndexEntries", 1, seed -> run(seed, new StaleIndexEntries()), "does not match");
+  }
+
+  /** The final queries name no tag, so only the comparison with the rows finds such an entry. */
+  @Test
+  @Tag("slow")
+  void aStaleIndexEntryIsFoundInTheStore() {
+    assertFound(
+        "StaleIndexEntries without queries",
+        1,
+        seed -> StrongRun.of(withoutQueries(StrongPlan.of(seed)), new StaleIndexEntries(), null),
+        "stores the index records");
+  }
+
+  private static StrongPlan withoutQueries(StrongPlan plan) {
+    return plan.with(
+        plan.steps().stream()
+            .filter(
+                step ->
+                    !(step instanceof StrongPlan.Request request
+                        && Workload.QUERIES.contains(request.kind())))
+            .toList());
   }
 
   /** The cache postdates its proofs, so it keeps answering when no more pages arrive. */

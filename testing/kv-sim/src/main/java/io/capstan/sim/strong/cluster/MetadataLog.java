@@ -1,5 +1,6 @@
 package io.capstan.sim.strong.cluster;
 
+import io.capstan.sim.strong.model.Index;
 import io.capstan.log.v1.ClusterMetadata;
 import io.capstan.log.v1.MetadataCommand;
 import io.capstan.log.v1.MetadataResult;
@@ -161,6 +162,36 @@ public final class MetadataLog {
     return state.keyspace(keyspace, 0).getFeed();
   }
 
+  public List<Index> indexes(String keyspace) {
+    return state.keyspace(keyspace, 0).getIndexes().getIndexesList().stream()
+        .map(index -> Index.named(index.getName()))
+        .toList();
+  }
+
+  /** Creates an index. Returns false if it exists, or the upgrade is unfinished. */
+  public boolean createIndex(String keyspace, Index index) {
+    var create = MetadataCommand.newBuilder();
+    create
+        .getCreateIndexBuilder()
+        .setKeyspace(keyspace)
+        .setName(index.indexName())
+        .addAllFields(index.pointers());
+    return state.supports(Feature.INDEXES) && !indexes(keyspace).contains(index) && succeeds(create);
+  }
+
+  /** Drops an index. Returns false if it does not exist. */
+  public boolean dropIndex(String keyspace, Index index) {
+    var drop = MetadataCommand.newBuilder();
+    drop.getDropIndexBuilder().setKeyspace(keyspace).setName(index.indexName());
+    return indexes(keyspace).contains(index) && succeeds(drop);
+  }
+
+  private boolean succeeds(MetadataCommand.Builder command) {
+    MetadataResult result = apply(command.build());
+    cluster.verdict.require(!result.hasError(), () -> StrongCluster.print(result.getError()));
+    return !result.hasError();
+  }
+
   public void finishUpgrade() {
     if (state.metadata().getFormat() < Feature.LATEST_FORMAT) {
       cluster.verdict.count(Count.UPGRADES);
@@ -172,7 +203,8 @@ public final class MetadataLog {
     }
   }
 
-  private List<Shard> inSliceOrder() {
+  /** Returns the shards that own slices. */
+  public List<Shard> inSliceOrder() {
     return state.shards().stream()
         .filter(shard -> shard.getSlices() > 0)
         .sorted(Comparator.comparing(shard -> SliceRanges.of(shard).getFirst()))

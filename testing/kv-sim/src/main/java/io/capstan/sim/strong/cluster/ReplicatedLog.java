@@ -210,6 +210,9 @@ public final class ReplicatedLog {
                         decoded.getTimeMillis(),
                         StrongCluster.print(command),
                         StrongCluster.print(outcome)));
+        if (command.getSequence() != 0 && outcome.getApplied() && cluster.isBuildingIndex()) {
+          cluster.verdict.count(Count.COMMITS_IN_BUILDS);
+        }
         cluster.commits.applied(
             shard.getId(), PutPacks.singles(command), PutPacks.outcomes(command, outcome));
       }

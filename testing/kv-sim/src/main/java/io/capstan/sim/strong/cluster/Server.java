@@ -1,5 +1,9 @@
 package io.capstan.sim.strong.cluster;
 
+import io.capstan.server.core.index.IndexHeads;
+import io.capstan.v1.Keyspace;
+import io.capstan.log.v1.Intent;
+import io.capstan.log.v1.IndexHead;
 import io.capstan.log.v1.ClusterMetadata;
 import io.capstan.runtime.Flushes;
 import io.capstan.runtime.RoundTrips;
@@ -78,7 +82,7 @@ final class Server {
             new StrongNode.Machine(
                 seams,
                 runtime,
-                host.store(),
+                cluster.substitutes.strongRows(host.store()),
                 logs::applyingWith,
                 process,
                 process,
@@ -149,7 +153,7 @@ final class Server {
     node.followMetadata();
   }
 
-  private void runPeriodicTasks() {
+  void runPeriodicTasks() {
     cluster.metadata().notifyOfChanges(host);
     runtime.replies().execute(node::runPeriodicTasks);
     if (runtime.random().nextBoolean()) {
@@ -178,6 +182,25 @@ final class Server {
     connections.forEach(Runnable::run);
   }
 
+  /** Returns the indexes of this node's replica of a shard, by keyspace incarnation. */
+  Map<Integer, IndexHead> indexes(int shard) {
+    return node.shards().find(shard).map(local -> local.applier().indexes()).orElse(Map.of());
+  }
+
+  List<Intent> intents(int shard) {
+    ShardReplica replica = node.shards().replica(shard);
+    return replica == null
+        ? List.of()
+        : List.copyOf(replica.rows().transactions().locks().intents());
+  }
+
+  private boolean hasBuiltIndexes(int shard, Keyspace keyspace) {
+    IndexHead head =
+        indexes(shard).getOrDefault(keyspace.getIncarnation(), IndexHead.getDefaultInstance());
+    return head.getConfig().getSettings().getIndexesList().equals(keyspace.getIndexes().getIndexesList())
+        && IndexHeads.building(head) == 0;
+  }
+
   Optional<String> unfinished() {
     for (Shard shard : view.get().shards()) {
       ShardReplica replica = node.shards().replica(shard.getId());
@@ -188,6 +211,11 @@ final class Server {
               "shard %d on %s has %d intents and %d commit records"
                   .formatted(
                       shard.getId(), host.id(), pending.locks().count(), pending.commits().size()));
+        }
+        if (!view.get().metadata().getKeyspacesList().stream()
+            .allMatch(keyspace -> hasBuiltIndexes(shard.getId(), keyspace))) {
+          return Optional.of(
+              "shard %d on %s lacks the current indexes".formatted(shard.getId(), host.id()));
         }
       }
     }

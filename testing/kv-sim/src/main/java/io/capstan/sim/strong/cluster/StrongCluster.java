@@ -2,6 +2,16 @@ package io.capstan.sim.strong.cluster;
 
 import static java.util.Objects.requireNonNull;
 
+import io.capstan.server.storage.ShardKeys;
+import io.capstan.server.storage.RowStore;
+import io.capstan.server.core.index.IndexHeads;
+import io.capstan.v1.Keyspace;
+import io.capstan.log.v1.Intent;
+import java.util.stream.Collectors;
+import java.util.function.BiFunction;
+import java.util.Collection;
+import java.util.HashSet;
+import java.util.Set;
 import com.google.protobuf.MessageOrBuilder;
 import com.google.protobuf.TextFormat;
 import io.capstan.server.metadata.ClusterState;
@@ -90,6 +100,33 @@ public final class StrongCluster {
     return metadata.state().shards().stream().map(shard -> log(shard.getLineage())).toList();
   }
 
+  /** Runs the periodic tasks of all nodes now. */
+  public void runPeriodicTasks() {
+    hosts.values().forEach(host -> host.run(Server::runPeriodicTasks));
+  }
+
+  /** Returns the values that the leaders have in unresolved intents. */
+  public Set<String> intentValues() {
+    return atLeaders(Server::intents)
+        .flatMap(intent -> intent.getLocksList().stream())
+        .filter(Intent.Lock::hasPut)
+        .map(lock -> lock.getPut().toStringUtf8())
+        .collect(Collectors.toCollection(HashSet::new));
+  }
+
+  public boolean isBuildingIndex() {
+    return atLeaders((server, shard) -> server.indexes(shard).values())
+        .anyMatch(head -> IndexHeads.building(head) > 0);
+  }
+
+  private <T> Stream<T> atLeaders(BiFunction<Server, Integer, Collection<T>> state) {
+    return logs().stream()
+        .flatMap(
+            log ->
+                Stream.ofNullable(log.leader().server())
+                    .flatMap(server -> state.apply(server, log.shard.getId()).stream()));
+  }
+
   /** Returns the work that is left, or empty if the cluster is at rest. */
   public Optional<String> unfinished() {
     if (!metadata.state().migrations().isEmpty()) {
@@ -102,7 +139,7 @@ public final class StrongCluster {
         .findFirst();
   }
 
-  /** Checks that the replicas of each shard store the same bytes. The cluster must be at rest. */
+  /** Checks that the replicas of each shard store the same bytes, and the index entries of their rows. The cluster must be at rest. */
   public void compareReplicas() {
     for (Shard shard : metadata.state().shards()) {
       long variants =
@@ -111,6 +148,15 @@ public final class StrongCluster {
               .distinct()
               .count();
       verdict.require(variants == 1, () -> "the replicas of shard " + shard.getId() + " differ");
+      shard.getReplicasList().forEach(node -> checkIndexes(shard.getId(), node));
+    }
+  }
+
+  private void checkIndexes(int shard, String node) {
+    try (RowStore.View view = host(node).store().snapshot()) {
+      for (Keyspace keyspace : metadata.state().metadata().getKeyspacesList()) {
+        new StoredIndexes(view, new ShardKeys(shard), keyspace).check(node, verdict);
+      }
     }
   }
 

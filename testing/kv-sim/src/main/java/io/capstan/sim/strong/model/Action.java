@@ -15,6 +15,9 @@ public sealed interface Action {
    */
   record Read(Key key, @Nullable String value) implements Action {}
 
+  /** A query's claim that a row is, or is not, among a span of its results. */
+  record Match(Key key, QueryPages.Span span, boolean isFound) implements Action {}
+
   /** A condition that failed. */
   record Mismatch(Key key, @Nullable String value) implements Action {}
 

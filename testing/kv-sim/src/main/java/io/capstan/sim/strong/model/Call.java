@@ -110,7 +110,8 @@ public final class Call {
 
   /** Returns the id of the call that has written a value. */
   public static String writerOf(String value) {
-    return value.substring(0, value.indexOf('.'));
+    String id = Documents.fromId(value);
+    return id.substring(0, id.indexOf('.'));
   }
 
   /** Returns true if the log has committed this call with the given version. */

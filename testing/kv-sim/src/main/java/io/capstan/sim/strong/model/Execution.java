@@ -43,6 +43,11 @@ final class Execution {
     if (action instanceof Action.Read read) {
       return has(cell, read.value());
     }
+    if (action instanceof Action.Match match) {
+      return cell != null && match.span().contains(match.key(), cell.value)
+          ? has(cell, match.isFound() ? cell.value : null)
+          : !match.isFound();
+    }
     if (action instanceof Action.Mismatch mismatch) {
       return differs(cell, mismatch.value());
     }

@@ -153,7 +153,7 @@ public final class History {
   /**
    * Checks that a read fits a state at or after a position, and returns the first such position.
    */
-  public int observedSince(int floor, Call call, Action.Read read) {
+  public int observedSince(int floor, Call call, Action read) {
     List<Action> actions = List.of(read);
     for (int position = floor; position <= position(); position++) {
       if (holdsAt(position, call, actions)) {
@@ -172,7 +172,7 @@ public final class History {
   }
 
   /** Checks that a read is no staler than its level allows, or than its receipt claims. */
-  public void observedWithin(Duration bound, Duration claimed, Call call, Action.Read read) {
+  public void observedWithin(Duration bound, Duration claimed, Call call, Action read) {
     int position = positionWithin(bound, call, read);
     verdict.require(
         position >= 0,
@@ -188,7 +188,7 @@ public final class History {
   }
 
   /** Returns the latest state that fits a read, or -1 if that ended too long before its call. */
-  private int positionWithin(Duration bound, Call call, Action.Read read) {
+  private int positionWithin(Duration bound, Call call, Action read) {
     long since = call.beganNanos - bound.toNanos();
     int position = position();
     while (!holdsAt(position, call, List.of(read)) || showsExpired(position, read, since)) {
@@ -200,12 +200,19 @@ public final class History {
     return position;
   }
 
-  private boolean showsExpired(int position, Action.Read read, long nanos) {
+  private boolean showsExpired(int position, Action read, long nanos) {
     Cell cell = states.get(position).rows().get(read.key());
-    return read.value() != null
+    return read instanceof Action.Read row
+        && row.value() != null
         && cell != null
         && cell.expires()
         && expiries.isOverdue(cell, nanos);
+  }
+
+  /** Returns how many values must have expired, if a call's actions fit the latest state. */
+  public int expiriesIn(Call call) {
+    Execution execution = at(position(), call);
+    return execution.run(call.actions()).isEmpty() ? execution.expired.size() : 0;
   }
 
   public Expiries expiries() {

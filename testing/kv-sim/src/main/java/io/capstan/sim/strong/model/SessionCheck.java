@@ -31,8 +31,8 @@ public final class SessionCheck {
   }
 
   /** Checks the rows of one read at level SESSION or STRONG. */
-  public void read(Call call, List<Action.Read> reads) {
-    for (Action.Read read : reads) {
+  public void read(Call call, List<? extends Action> reads) {
+    for (Action read : reads) {
       Key key = read.key();
       int floor =
           Math.max(keyFloors.getOrDefault(key, 0), sliceFloors.getOrDefault(key.slice(), 0));
