@@ -106,7 +106,9 @@ record NodeStorage(
           RowStore store = RocksRowStore.open(path, options);
           return cacheBytes == 0 ? store : new CachedRowStore(store, cache);
         };
-    StrongRows strong = new StrongRows(() -> seams.substitutes().strongRows(opener.apply(directory.strong(), strongOptions)));
+    StrongRows strong =
+        new StrongRows(
+            () -> seams.substitutes().strongRows(opener.apply(directory.strong(), strongOptions)));
     try {
       Completeness completeness = Completeness.of(seams.files(), directory.root());
       ClosedStamps closed = ClosedStamps.of(seams.files(), directory.root(), seams.ticker());

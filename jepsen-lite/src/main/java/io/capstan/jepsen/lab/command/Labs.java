@@ -18,6 +18,7 @@ import io.capstan.jepsen.lab.scenario.FeedSpeedLab;
 import io.capstan.jepsen.lab.scenario.GrowthLab;
 import io.capstan.jepsen.lab.scenario.HotKeyLab;
 import io.capstan.jepsen.lab.scenario.HungDiskLab;
+import io.capstan.jepsen.lab.scenario.IndexLab;
 import io.capstan.jepsen.lab.scenario.JournalLab;
 import io.capstan.jepsen.lab.scenario.LargeMoveLab;
 import io.capstan.jepsen.lab.scenario.LargeSplitLab;
@@ -49,6 +50,7 @@ record Labs(List<Lab> each) {
             FaultLabs.RANGES,
             BrokenLabs.TRANSACTIONS,
             new FeedLab(),
+            new IndexLab(),
             FaultLabs.CHURN,
             FaultLabs.COORDINATION,
             FaultLabs.STALLS,

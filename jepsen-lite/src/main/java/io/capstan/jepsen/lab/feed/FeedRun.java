@@ -16,6 +16,7 @@ import io.capstan.jepsen.history.Event;
 import io.capstan.jepsen.history.History;
 import io.capstan.jepsen.history.Operation;
 import io.capstan.jepsen.history.Recorder;
+import io.capstan.jepsen.lab.CheckResults;
 import io.capstan.jepsen.lab.LabContext;
 import io.capstan.jepsen.lab.Outcome;
 import io.capstan.jepsen.run.FaultSeries;
@@ -37,7 +38,6 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
-import java.util.TreeMap;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.UnaryOperator;
@@ -265,27 +265,12 @@ public final class FeedRun {
   }
 
   private Outcome outcome() {
-    Map<String, String> details = new TreeMap<>();
-    List<Verdict> named =
-        new ArrayList<>(List.of(new Verdict(Verdict.Kind.VALID, "all checks passed")));
-    verdicts.forEach(
-        (check, verdict) -> {
-          report("%-7s %s: %s".formatted(verdict.kind(), check, verdict.reason()));
-          details.put(check, word(verdict));
-          named.add(new Verdict(verdict.kind(), check + ": " + verdict.reason()));
-        });
-    Verdict worst = Verdict.worst(named);
-    details.put("because", worst.reason());
-    details.put(
-        "cache_hits",
-        Long.toString(
-            Operation.of(recorder.events()).stream().filter(CacheChecker::isHit).count()));
-    details.put("failures", FailureCodes.of(writes()).toString());
-    return new Outcome(recorder.count(Event.Type.OK), word(worst), worst.isValid(), details);
-  }
-
-  private static String word(Verdict verdict) {
-    return verdict.kind().name().toLowerCase(Locale.ROOT);
+    long hits = Operation.of(recorder.events()).stream().filter(CacheChecker::isHit).count();
+    return CheckResults.outcome(
+        verdicts,
+        recorder.count(Event.Type.OK),
+        Map.of("cache_hits", Long.toString(hits), "failures", FailureCodes.of(writes()).toString()),
+        this::report);
   }
 
   /** Reports progress with the time on the history's clock. */

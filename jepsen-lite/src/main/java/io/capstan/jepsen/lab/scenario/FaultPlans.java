@@ -115,6 +115,16 @@ final class FaultPlans {
 
   /** Injects a kill, a partition, a split and a merge. A brief run combines them in pairs. */
   static Plan feed(long seed, boolean brief) {
+    return amidMigrations("feed", /* processes= */ 9, /* rate= */ 120, seed, brief);
+  }
+
+  /** Returns a plan with the faults of {@link #feed}. */
+  static Plan indexes(long seed, boolean brief) {
+    return amidMigrations("indexes", /* processes= */ 6, /* rate= */ 90, seed, brief);
+  }
+
+  private static Plan amidMigrations(
+      String workload, int processes, int rate, long seed, boolean brief) {
     List<String> interruptions = List.of("-kill", "-partition");
     List<String> faults =
         brief
@@ -128,8 +138,7 @@ final class FaultPlans {
                 "split" + pick(ANY_INTERRUPTION, seed),
                 "partition-leader",
                 "merge" + pick(ANY_INTERRUPTION, seed + 1));
-    return inQuickSuccession(
-        "feed", /* processes= */ 9, /* rate= */ 120, faults, seed, /* brief= */ false);
+    return inQuickSuccession(workload, processes, rate, faults, seed, /* brief= */ false);
   }
 
   private static Plan inQuickSuccession(

@@ -188,7 +188,8 @@ final class Application {
   /** Returns a value that no other write has, and that names its call. */
   String newValue(Call call) {
     String id = call.id() + "." + values++;
-    return Documents.withId(id, new SplittableRandom(run.plan.seed() ^ ((long) id.hashCode() << 20)));
+    return Documents.withId(
+        id, new SplittableRandom(run.plan.seed() ^ ((long) id.hashCode() << 20)));
   }
 
   /** Returns the options of a write whose trace context names its call. It is never packed. */

@@ -25,7 +25,8 @@ record Keys(List<Key> all) {
       String tag = "{" + tags + random.nextInt(100) + "}";
       for (String keyspace : KEYSPACES) {
         for (String name :
-            List.of("n" + tag, "r" + tag + "a", "r" + tag + "b", "r" + tag + "c").subList(0, perTag)) {
+            List.of("n" + tag, "r" + tag + "a", "r" + tag + "b", "r" + tag + "c")
+                .subList(0, perTag)) {
           keys.add(key(state, keyspace, name));
         }
       }

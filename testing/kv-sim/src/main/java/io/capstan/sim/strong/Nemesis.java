@@ -1,9 +1,9 @@
 package io.capstan.sim.strong;
 
-import io.capstan.sim.strong.cluster.MetadataLog;
 import io.capstan.sim.environment.Events;
 import io.capstan.sim.environment.Network;
 import io.capstan.sim.strong.cluster.Host;
+import io.capstan.sim.strong.cluster.MetadataLog;
 import io.capstan.sim.strong.cluster.ReplicatedLog;
 import io.capstan.sim.strong.cluster.StrongCluster;
 import io.capstan.sim.strong.model.Count;

@@ -2,7 +2,6 @@ package io.capstan.sim.strong;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import java.util.HashSet;
 import io.capstan.client.AsyncKeyspace;
 import io.capstan.client.Level;
 import io.capstan.client.RequestOptions;
@@ -22,6 +21,7 @@ import io.capstan.sim.strong.model.Query;
 import io.capstan.sim.strong.model.QueryPages;
 import io.capstan.v1.IndexQuery;
 import java.time.Duration;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletionStage;
@@ -104,10 +104,11 @@ final class Queries {
   /** Reads all rows at level STRONG, as one snapshot. */
   CompletionStage<Void> whole() {
     Call call = begin();
-    return toleratingReplacement(rows(Level.STRONG)
-        .query(request, 0, null)
-        .remaining()
-        .thenAccept(page -> check(call, Level.STRONG, claims(page))));
+    return toleratingReplacement(
+        rows(Level.STRONG)
+            .query(request, 0, null)
+            .remaining()
+            .thenAccept(page -> check(call, Level.STRONG, claims(page))));
   }
 
   /** Reads slowly from a held snapshot. All pages must fit one state during the opening call. */

@@ -54,7 +54,8 @@ public record StrongPlan(
   public static StrongPlan of(long seed) {
     SplittableRandom random = new SplittableRandom(seed);
     int clients = random.nextInt(3, 8);
-    List<Workload> calls = new ArrayList<>(someOf(Workload.OF_ROWS.toArray(Workload[]::new), random));
+    List<Workload> calls =
+        new ArrayList<>(someOf(Workload.OF_ROWS.toArray(Workload[]::new), random));
     if (seed % 4 == 1) {
       calls.addAll(Collections.nCopies(calls.size() / 2, Workload.PAYMENT));
     }

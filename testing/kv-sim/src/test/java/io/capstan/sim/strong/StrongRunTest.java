@@ -6,8 +6,6 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.params.provider.Arguments.arguments;
 
-import io.capstan.faults.StaleIndexEntries;
-import io.capstan.faults.QueriesIgnoreIntents;
 import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
 import io.capstan.client.NearCache;
@@ -18,7 +16,9 @@ import io.capstan.faults.LocalStrongReads;
 import io.capstan.faults.MigrateWithoutOutcomes;
 import io.capstan.faults.NoRangeLocks;
 import io.capstan.faults.NoReadValidation;
+import io.capstan.faults.QueriesIgnoreIntents;
 import io.capstan.faults.SourceKeepsServing;
+import io.capstan.faults.StaleIndexEntries;
 import io.capstan.faults.StaleSessionFloor;
 import io.capstan.faults.TornSnapshots;
 import io.capstan.faults.UncheckedFollowerReads;

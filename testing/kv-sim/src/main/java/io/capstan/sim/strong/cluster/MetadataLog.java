@@ -1,6 +1,5 @@
 package io.capstan.sim.strong.cluster;
 
-import io.capstan.sim.strong.model.Index;
 import io.capstan.log.v1.ClusterMetadata;
 import io.capstan.log.v1.MetadataCommand;
 import io.capstan.log.v1.MetadataResult;
@@ -11,6 +10,7 @@ import io.capstan.ring.SliceRanges;
 import io.capstan.server.metadata.ClusterState;
 import io.capstan.server.metadata.MetadataTransition;
 import io.capstan.sim.strong.model.Count;
+import io.capstan.sim.strong.model.Index;
 import io.capstan.v1.FeedSettings;
 import io.capstan.v1.Migration;
 import io.capstan.v1.Mode;
@@ -176,7 +176,9 @@ public final class MetadataLog {
         .setKeyspace(keyspace)
         .setName(index.indexName())
         .addAllFields(index.pointers());
-    return state.supports(Feature.INDEXES) && !indexes(keyspace).contains(index) && succeeds(create);
+    return state.supports(Feature.INDEXES)
+        && !indexes(keyspace).contains(index)
+        && succeeds(create);
   }
 
   /** Drops an index. Returns false if it does not exist. */

@@ -1,15 +1,14 @@
 package io.capstan.sim.strong.cluster;
 
-import io.capstan.server.core.index.IndexHeads;
-import io.capstan.v1.Keyspace;
-import io.capstan.log.v1.Intent;
-import io.capstan.log.v1.IndexHead;
 import io.capstan.log.v1.ClusterMetadata;
+import io.capstan.log.v1.IndexHead;
+import io.capstan.log.v1.Intent;
 import io.capstan.runtime.Flushes;
 import io.capstan.runtime.RoundTrips;
 import io.capstan.runtime.Timers;
 import io.capstan.server.clock.PeerClocks;
 import io.capstan.server.config.ServerConfig;
+import io.capstan.server.core.index.IndexHeads;
 import io.capstan.server.metadata.MembershipView;
 import io.capstan.server.node.Seams;
 import io.capstan.server.node.StrongNode;
@@ -24,6 +23,7 @@ import io.capstan.server.strong.shard.ShardReplica;
 import io.capstan.sim.environment.SimulatedProcess;
 import io.capstan.sim.strong.model.Count;
 import io.capstan.v1.GetTimeResponse;
+import io.capstan.v1.Keyspace;
 import io.capstan.v1.Node;
 import io.capstan.v1.RequestFrame;
 import io.capstan.v1.ResponseFrame;
@@ -197,7 +197,10 @@ final class Server {
   private boolean hasBuiltIndexes(int shard, Keyspace keyspace) {
     IndexHead head =
         indexes(shard).getOrDefault(keyspace.getIncarnation(), IndexHead.getDefaultInstance());
-    return head.getConfig().getSettings().getIndexesList().equals(keyspace.getIndexes().getIndexesList())
+    return head.getConfig()
+            .getSettings()
+            .getIndexesList()
+            .equals(keyspace.getIndexes().getIndexesList())
         && IndexHeads.building(head) == 0;
   }
 

@@ -2,31 +2,31 @@ package io.capstan.sim.strong.cluster;
 
 import static java.util.Objects.requireNonNull;
 
-import io.capstan.server.storage.ShardKeys;
-import io.capstan.server.storage.RowStore;
-import io.capstan.server.core.index.IndexHeads;
-import io.capstan.v1.Keyspace;
-import io.capstan.log.v1.Intent;
-import java.util.stream.Collectors;
-import java.util.function.BiFunction;
-import java.util.Collection;
-import java.util.HashSet;
-import java.util.Set;
 import com.google.protobuf.MessageOrBuilder;
 import com.google.protobuf.TextFormat;
+import io.capstan.log.v1.Intent;
+import io.capstan.server.core.index.IndexHeads;
 import io.capstan.server.metadata.ClusterState;
 import io.capstan.server.node.Substitutes;
 import io.capstan.server.observability.metrics.Metrics;
+import io.capstan.server.storage.RowStore;
+import io.capstan.server.storage.ShardKeys;
 import io.capstan.sim.environment.Events;
 import io.capstan.sim.environment.Network;
 import io.capstan.sim.strong.model.CommitOrder;
 import io.capstan.sim.strong.model.Verdict;
+import io.capstan.v1.Keyspace;
 import io.capstan.v1.Shard;
+import java.util.Collection;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.SplittableRandom;
+import java.util.function.BiFunction;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /** The nodes, logs and metadata of one run, and the network between them. */
@@ -139,7 +139,10 @@ public final class StrongCluster {
         .findFirst();
   }
 
-  /** Checks that the replicas of each shard store the same bytes, and the index entries of their rows. The cluster must be at rest. */
+  /**
+   * Checks that the replicas of each shard store the same bytes, and the index entries of their
+   * rows. The cluster must be at rest.
+   */
   public void compareReplicas() {
     for (Shard shard : metadata.state().shards()) {
       long variants =

@@ -1,8 +1,8 @@
 package io.capstan.sim.strong.model;
 
-import java.util.Map;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 
 /** The indexes that a keyspace can have. */
 public enum Index {

@@ -1,8 +1,8 @@
 package io.capstan.sim.strong.model;
 
+import com.google.protobuf.ByteString;
 import io.capstan.v1.IndexQuery;
 import io.capstan.v1.IndexValue;
-import com.google.protobuf.ByteString;
 import java.math.BigDecimal;
 import java.util.ArrayList;
 import java.util.Comparator;

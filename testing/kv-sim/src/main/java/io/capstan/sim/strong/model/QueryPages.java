@@ -66,7 +66,9 @@ public final class QueryPages {
     }
     verdict.require(
         rest.contains(key, value),
-        () -> "%s returned %s, which does not match or is out of order: %s".formatted(query, key, page));
+        () ->
+            "%s returned %s, which does not match or is out of order: %s"
+                .formatted(query, key, page));
     reached = query.place(key, value).orElse(reached);
     return new Action.Read(key, value);
   }
