@@ -99,8 +99,8 @@ final class IndexPages {
 
   private Iterable<Entry> entries(ByteString prefix, ScanLimit limit) {
     return view.entries(
-        records.diskKey(prefix.concat(scan.sortKeys().getStart())),
-        records.diskKey(prefix.concat(scan.sortKeys().getEnd())),
+        records.diskKey(prefix.concat(scan.range().remaining().getStart())),
+        records.diskKey(prefix.concat(scan.range().remaining().getEnd())),
         scan.range().reverse() ? ScanOrder.REVERSE : ScanOrder.FORWARD,
         ShardRows.stepLimit(limit));
   }

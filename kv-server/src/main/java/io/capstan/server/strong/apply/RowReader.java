@@ -6,7 +6,6 @@ import io.capstan.log.v1.OwnershipRecord;
 import io.capstan.server.core.Row;
 import io.capstan.server.log.LogPosition;
 import io.capstan.server.storage.ScanOrder;
-import io.capstan.v1.KeyRange;
 import io.capstan.version.LogVersion;
 import java.util.List;
 import java.util.Optional;
@@ -80,24 +79,14 @@ public interface RowReader {
   /**
    * The part of a query that one shard reads.
    *
-   * @param sortKeys the range's remaining sort keys, or a part of them
    * @param tag restricts the query to the rows with this hash tag
    * @param filter selects the row keys of the served slices
    */
   record IndexScan(
       int keyspaceIncarnation,
       IndexRange range,
-      KeyRange sortKeys,
       @Nullable ByteString tag,
-      Predicate<ByteString> filter) {
-    public IndexScan(
-        int keyspaceIncarnation,
-        IndexRange range,
-        @Nullable ByteString tag,
-        Predicate<ByteString> filter) {
-      this(keyspaceIncarnation, range, range.remaining(), tag, filter);
-    }
-  }
+      Predicate<ByteString> filter) {}
 
   /**
    * One page of a query. A page can be short or empty if it skipped many entries.
