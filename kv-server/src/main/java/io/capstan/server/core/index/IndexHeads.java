@@ -27,18 +27,6 @@ public final class IndexHeads {
     return head == null ? 0 : head.getConfig().getSettings().getVersion();
   }
 
-  /** Returns the state of an index, or null if the shard does not have it. */
-  public static @Nullable IndexState state(@Nullable IndexHead head, int id) {
-    if (head != null) {
-      for (IndexState state : head.getStatesList()) {
-        if (state.getId() == id) {
-          return state;
-        }
-      }
-    }
-    return null;
-  }
-
   /** Returns the state of the index with exactly this definition, or null. */
   public static @Nullable IndexState state(@Nullable IndexHead head, IndexDefinition index) {
     int position =
