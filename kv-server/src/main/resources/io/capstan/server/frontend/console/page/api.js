@@ -53,12 +53,13 @@ export class Api {
     return this.#json(`${this.path}/keyspaces`);
   }
 
-  /** Returns a page of rows, whose keys and values are bytes, and the cursor of the next page. */
-  async scan({keyspace, cursor, ...parameters}) {
+  /** Returns a page of rows, whose keys and values are bytes, and the cursor of the next page. With `index`, it is a query. */
+  async scan({keyspace, index, cursor, ...parameters}) {
+    const path = index ? `${keyspacePath(this.path, keyspace)}/indexes/${encodeURIComponent(index)}/rows` : keysPath(this.path, keyspace);
     let page = {cursor};
     let requests = 0;
     do {
-      page = await this.#json(`${keysPath(this.path, keyspace)}?${query({...parameters, cursor: page.cursor})}`);
+      page = await this.#json(`${path}?${query({...parameters, cursor: page.cursor})}`);
     } while (page.cursor && page.rows.length === 0 && ++requests < EMPTY_PAGES_MAX);
     return {...page, rows: page.rows?.map(parseRow)};
   }
@@ -118,8 +119,12 @@ export class Api {
   }
 }
 
+function keyspacePath(base, keyspace) {
+  return `${base}/keyspaces/${encodeURIComponent(keyspace)}`;
+}
+
 function keysPath(base, keyspace) {
-  return `${base}/keyspaces/${encodeURIComponent(keyspace)}/keys`;
+  return `${keyspacePath(base, keyspace)}/keys`;
 }
 
 /** Encodes the parameters that are not empty, and the deadline. */

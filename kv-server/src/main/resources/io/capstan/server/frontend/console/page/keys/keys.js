@@ -1,9 +1,10 @@
-// The key browser: lists the keys of a keyspace by prefix, one page at a time.
+// The key browser: lists the keys of a keyspace by prefix or through an index, one page at a time.
 
 import {equal, truncate} from '../bytes.js';
 import {html, set, show, showOptions} from '../dom.js';
 import {remember} from '../routes.js';
 import {formatKey, formatRaw, parseKey} from '../tuple.js';
+import {QueryForm} from './query.js';
 import {ValueView} from './value.js';
 
 const PAGE_ROWS = 20;
@@ -14,13 +15,15 @@ export class KeyBrowser {
   #app;
   #fields;
   #value;
+  #conditions;
   #keyspaces = [];
 
   /** The keyspace of a link that has yet to be listed, and that of the last search, or null. */
   #linked = null;
   #searched = null;
 
-  /** The keyspace and scan parameters of the listing, which edits to the form do not change. */
+  /** The listing's keyspace and level, and its prefix or query. Edits to the form do not change them. */
+  #source = null;
   #query = null;
 
   /** The cursor and the number of preceding keys, for every page up to the current one. */
@@ -36,11 +39,15 @@ export class KeyBrowser {
     this.#app = app;
     this.#fields = this.#find('form').elements;
     this.#value = new ValueView(this.#find('#value'));
+    this.#conditions = new QueryForm(this.#find('form'), () => this.#search(true));
     this.#find('form').addEventListener('submit', event => {
       event.preventDefault();
       this.#search(true);
     });
-    this.#fields.keyspace.addEventListener('change', () => this.#search(true));
+    this.#fields.keyspace.addEventListener('change', () => {
+      this.#conditions.open(new URLSearchParams());
+      this.#search(true);
+    });
     this.#fields.stale.addEventListener('change', () => this.#search(true));
     this.#fields.raw.addEventListener('change', () => {
       remember({raw: this.#fields.raw.checked && 1});
@@ -54,11 +61,12 @@ export class KeyBrowser {
     return this.#section.querySelector(selector);
   }
 
-  /** Takes the keyspace and prefix from the link. Without them, lists the current page again. */
+  /** Takes the keyspace and the prefix or query from the link. Without them, lists the current page again. */
   open(parameters) {
     if (parameters.has('keyspace') || parameters.has('prefix')) {
       this.#linked = parameters.get('keyspace') ?? this.#fields.keyspace.value;
       this.#fields.prefix.value = parameters.get('prefix') ?? '';
+      this.#conditions.open(parameters);
       this.#fields.stale.checked = parameters.has('stale');
       this.#fields.raw.checked = parameters.has('raw');
       this.#reset('Loading…');
@@ -79,6 +87,7 @@ export class KeyBrowser {
     if (keyspace.value !== wanted) {
       keyspace.value = wanted;
     }
+    this.#conditions.offer(this.#keyspace());
     this.#find('fieldset').disabled = names.length === 0;
     if (names.length === 0) {
       this.#reset('No keyspaces are accessible.');
@@ -95,6 +104,7 @@ export class KeyBrowser {
     const {keyspace, prefix, stale} = this.#fields;
     const mode = this.#keyspace()?.mode;
     this.#linked = null;
+    this.#conditions.offer(this.#keyspace());
     this.#remember(push);
     if (!mode) {
       this.#reset(`The keyspace ${keyspace.value} does not exist, or you may not read it.`, true);
@@ -105,18 +115,20 @@ export class KeyBrowser {
       : {level: 'eventual', quorum: stale.checked ? 'one' : 'majority'};
     try {
       this.#reset('Loading…');
-      this.#query = {keyspace: keyspace.value, prefix: parseKey(prefix.value), ...consistency};
+      this.#source = {keyspace: keyspace.value, ...consistency};
+      this.#query = this.#conditions.parse() ?? {prefix: parseKey(prefix.value)};
       this.#pages = [{cursor: '', offset: 0}];
       this.#list(this.#pages);
     } catch (failure) {
-      this.#reset(`The prefix is not valid. ${failure.message}`, true);
+      this.#reset(`The ${this.#conditions.link.index ? 'query' : 'prefix'} is not valid. ${failure.message}`, true);
     }
     this.#searched = keyspace.value;
   }
 
   #remember(push) {
     const {keyspace, prefix, stale, raw} = this.#fields;
-    remember({keyspace: keyspace.value, prefix: prefix.value, stale: stale.checked && 1, raw: raw.checked && 1}, {push});
+    const selection = {keyspace: keyspace.value, prefix: prefix.value, ...this.#conditions.link};
+    remember({...selection, stale: stale.checked && 1, raw: raw.checked && 1}, {push});
   }
 
   /** Replaces the listing with a message, and discards the responses that are still due. */
@@ -130,7 +142,7 @@ export class KeyBrowser {
   /** Scans, and passes the page to `consumer` unless a newer request has started. */
   async #scan(parameters, consumer) {
     const request = ++this.#latest;
-    const page = await this.#app.api.scan({...this.#query, ...parameters});
+    const page = await this.#app.api.scan({...this.#source, ...parameters});
     if (request === this.#latest) {
       consumer(page);
     }
@@ -138,11 +150,11 @@ export class KeyBrowser {
 
   #list(pages) {
     const {cursor, offset} = pages.at(-1);
-    this.#scan({cursor, limit: PAGE_ROWS, keys_only: true}, ({error, rows, cursor: next}) => {
+    this.#scan({...this.#query, cursor, limit: PAGE_ROWS, keys_only: true}, ({error, rows, cursor: next}) => {
       if (error) {
         this.#showMessage(`Could not list the keys. ${describe(error)}`, true);
       } else if (rows.length === 0 && !next && pages.length === 1) {
-        this.#showMessage(describeEmpty(this.#query.prefix));
+        this.#showMessage(describeEmpty(this.#query));
       } else {
         this.#pages = pages;
         this.#next = {cursor: next, offset: offset + rows.length};
@@ -197,7 +209,10 @@ export class KeyBrowser {
   }
 }
 
-function describeEmpty(prefix) {
+function describeEmpty({index, prefix}) {
+  if (index) {
+    return 'No rows match. To find a number or a boolean that is stored as text, put it in "quotes".';
+  }
   if (prefix.length === 0) {
     return 'This keyspace is empty.';
   }

@@ -1,7 +1,7 @@
 // The columns of the tables of keyspaces and of their latencies.
 
-import {bytes, count, micros, percent, period, rate} from '../format.js';
-import {badge, keyspaceLink, meter, muted, note, toneOf} from '../widgets.js';
+import {bytes, count, micros, percent, period, plural, rate} from '../format.js';
+import {anchor, badge, keyspaceLink, meter, muted, note, toneOf} from '../widgets.js';
 
 // The formats of the types of options. Other types are shown as they are.
 const FORMATS = {count, bytes, size: bytes, millis: period, period};
@@ -9,8 +9,9 @@ const FORMATS = {count, bytes, size: bytes, millis: period, period};
 const RESOLUTION_BYTES = 1e6;
 const SMALL_BYTES = 3e5;
 
-export function optionsOf({default_level: level, options}) {
+export function optionsOf({default_level: level, options, indexes}) {
   const notes = options.map(({label, type, value}) => label.replace('%s', (FORMATS[type] ?? String)(value)));
+  notes.push(...indexes.map(({name}) => `index ${name}`));
   return [`default level ${level}`, ...notes].slice(level === 'session' ? 1 : 0).join(', ');
 }
 
@@ -53,13 +54,18 @@ function limitCell(keyspace) {
     share === null ? note(`${name} unknown`) : meter(share, `${name} ${percent(share)}`, toneOf(share))));
 }
 
+function buildNote({indexes}) {
+  const building = indexes.filter(index => index.ready_shards + index.silent_shards.length < index.shards);
+  return building.length > 0 && badge('warning', `building ${building.map(({name}) => name).join(', ')}`);
+}
+
 function highestShare(keyspace) {
   const shares = Object.values(sharesOf(keyspace)).filter(Number.isFinite);
   return shares.length > 0 ? Math.max(...shares) : null;
 }
 
 export const KEYSPACE_COLUMNS = [
-  {title: 'Keyspace', kind: 'subject', by: keyspace => keyspace.name, cell: keyspace => [keyspaceLink(keyspace.name), note(optionsOf(keyspace))]},
+  {title: 'Keyspace', kind: 'subject', by: keyspace => keyspace.name, cell: keyspace => [keyspaceLink(keyspace.name), note(optionsOf(keyspace)), buildNote(keyspace)]},
   {title: 'Mode', kind: 'id', by: keyspace => keyspace.mode, cell: keyspace => badge('', keyspace.mode.toUpperCase())},
   measured('Rows', 'Live rows', 'rows', count),
   measured('Size', 'The keys and values of the live rows, in one copy', 'bytes', bytes),
@@ -69,6 +75,41 @@ export const KEYSPACE_COLUMNS = [
   measured('Garbage', 'The space that a compaction would free', 'reclaimable_bytes', bytes),
   {title: 'Requests/s', hint: 'The mean of the last minute', kind: 'number', by: rateOf, cell: keyspace => (rateOf(keyspace) ? rate(rateOf(keyspace)) : muted(rate(rateOf(keyspace))))},
   {title: 'Slowest p99', hint: 'The 99th percentile of the slowest operation', kind: 'number', by: slowestOf, cell: keyspace => (slowestOf(keyspace) === null ? muted('–') : micros(slowestOf(keyspace)))},
+];
+
+function stateCell({ready, shards, ready_shards: done, silent_shards: silent}) {
+  if (ready) {
+    return badge('good', 'ready');
+  }
+  const progress = `${done} of ${plural(shards, 'shard')} ready`;
+  if (silent.length > 0) {
+    return [badge('warning', 'unknown'), note(`${progress}, no report from ${silent.length}`)];
+  }
+  return [badge('warning', 'building'), note(meter(done / shards, progress))];
+}
+
+/** Creates a column for a sum over the shards, which is only a lower bound while some are silent. */
+function summed(title, hint, field, format) {
+  const cell = index => {
+    if (index.silent_shards.length === 0) {
+      return index[field] > 0 ? format(index[field]) : muted(format(0));
+    }
+    return index[field] > 0 ? `≥ ${format(index[field])}` : muted('unknown');
+  };
+  return {title, hint, kind: 'number', cell};
+}
+
+/** Each row also has `keyspace`, and `browsable`, which is true if the key browser is available. */
+export const INDEX_COLUMNS = [
+  {title: 'Index', kind: 'subject', cell: ({name, fields, keyspace, browsable}) => [
+    browsable ? anchor(name, 'keys', {keyspace, index: name}) : name,
+    note(fields.map(field => field || 'the whole value').join(', ')),
+  ]},
+  {title: 'State', cell: stateCell},
+  summed('Indexed', 'Rows with entries', 'indexed_rows', count),
+  summed('Skipped', 'Rows that are not JSON, or lack a usable value for a field', 'skipped_rows', count),
+  summed('Oversized', 'Rows whose fields exceed a limit of indexes', 'oversized_rows', count),
+  summed('Size', 'The entries in one copy, before compression', 'entry_bytes', bytes),
 ];
 
 /** Each row also has `longest`, the highest value of each percentile in the table. */

@@ -6,7 +6,7 @@ import {bytes, count, percent, plural, rate} from '../format.js';
 import {remember} from '../routes.js';
 import {Table} from '../table.js';
 import {anchor, badge, tile, toneOf} from '../widgets.js';
-import {estimate, KEYSPACE_COLUMNS, LATENCY_COLUMNS, optionsOf, rateOf, sharesOf} from './columns.js';
+import {estimate, INDEX_COLUMNS, KEYSPACE_COLUMNS, LATENCY_COLUMNS, optionsOf, rateOf, sharesOf} from './columns.js';
 
 const REPORT_MILLIS = 5000;
 
@@ -15,6 +15,7 @@ export class Keyspaces {
   #app;
   #filters;
   #list;
+  #indexes;
   #latencies;
   #report = null;
   #name = null;
@@ -26,6 +27,7 @@ export class Keyspaces {
     this.#list = new Table(this.#find('#keyspace-list'), {
       columns: KEYSPACE_COLUMNS, key: keyspace => keyspace.name, onSort: sort => remember({sort}),
     });
+    this.#indexes = new Table(this.#find('#indexes'), {columns: INDEX_COLUMNS, key: index => index.name});
     this.#latencies = new Table(this.#find('#latencies'), {columns: LATENCY_COLUMNS, key: row => `${row.operation} ${row.level}`});
   }
 
@@ -87,6 +89,9 @@ export class Keyspaces {
       html('p', 'hint', keyspace ? optionsOf(keyspace) : ''));
     show(this.#find('.notice'), keyspace ? keyspace.limits.exceeded ?? '' : 'There is no keyspace with this name.');
     patch(this.#find('.tiles'), ...(keyspace ? tilesOf(keyspace) : []));
+    const indexes = keyspace?.indexes ?? [];
+    this.#find('#indexes').hidden = indexes.length === 0;
+    this.#indexes.update(indexes.map(index => ({...index, keyspace: name, browsable: this.#app.features.api})));
     this.#find('#latencies').hidden = !keyspace;
     const rows = keyspace?.latencies ?? [];
     const longest = Object.fromEntries(['p50_micros', 'p99_micros'].map(field => [field, Math.max(1, ...rows.map(row => row[field]))]));
