@@ -6,7 +6,7 @@
 const {run} = require('../support/browser.cjs');
 const {ConsolePage, kill, kv} = require('../support/console/page.cjs');
 
-const GROUPS = (process.env.CONSOLE_GROUPS ?? 'shell,keys,playground,ring,cluster,requests,large').split(',').map(name => require(`../support/console/${name}.cjs`));
+const GROUPS = (process.env.CONSOLE_GROUPS ?? 'shell,keys,playground,ring,cluster,requests,indexes,large').split(',').map(name => require(`../support/console/${name}.cjs`));
 
 async function stage(name, ui) {
   for (const group of GROUPS) {

@@ -112,6 +112,25 @@ class HttpSecurityTest {
   }
 
   @Test
+  void readersQueryIndexesAndOnlyAdministratorsChangeThem() throws Exception {
+    String index = "strong/indexes/by-a";
+    String fields = "{\"fields\":[\"/a\"]}";
+    String[] reader = consumerUser("ida", "strong", Role.ROLE_READ);
+    String[] stranger = {AUTHORIZATION, grant("ivo", Role.ROLE_ADMIN)};
+    anonymous.put(index, fields, reader).expect(403, "role 'admin'");
+    anonymous
+        .ensure("strong", "{'mode':'strong','indexes':[{'name':'a','fields':['']}]}", reader)
+        .expect(403, "role 'admin'");
+    client(files("live")).put(index, fields).expect(200);
+    anonymous.delete(index, reader).expect(403, "role 'admin'");
+    anonymous.delete(index, stranger).expect(403, "role 'admin'");
+    for (String path : List.of("strong/indexes", index, index + "/rows")) {
+      Await.until(path + " is served", () -> anonymous.get(path, reader).status() == 200);
+      anonymous.get(path, stranger).expect(403, "role 'read'");
+    }
+  }
+
+  @Test
   void aReaderCannotUseTheRoutesThatReadBeforeTheyWrite() {
     String token = grant("rae", Role.ROLE_READ);
     for (String path :

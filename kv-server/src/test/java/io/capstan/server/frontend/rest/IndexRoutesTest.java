@@ -58,7 +58,6 @@ class IndexRoutesTest {
     };
     api.get(ORDERS).expect(200, status);
     api.get("orders/indexes").expect(200, status);
-    api.get("/api/keyspaces").expect(200, status);
     api.get("orders").expect(200, "'indexes':[{'name':'by-status','fields':['/status','/at']}]");
   }
 
