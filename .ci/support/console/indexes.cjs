@@ -72,7 +72,9 @@ async function mistakes(ui) {
 async function progress(ui) {
   await ui.page.route('/api/keyspaces', async route => {
     const json = await (await route.fetch()).json();
-    const [first, second] = json.keyspaces.find(({name}) => name === 'tickets').indexes;
+    const tickets = json.keyspaces.find(({name}) => name === 'tickets');
+    const [first, second] = tickets.indexes;
+    tickets.rows = 90;
     Object.assign(first, {ready: false, shards: 4, ready_shards: 1});
     Object.assign(second, {ready: false, shards: 4, ready_shards: 3, silent_shards: [2]});
     await route.fulfill({json});
@@ -80,8 +82,8 @@ async function progress(ui) {
   await ui.page.goto('/#/keyspaces');
   await ui.sees('#keyspace-list .badge', /^building by-status$/);
   await ui.page.goto('/#/keyspaces?name=tickets');
-  await ui.sees('#indexes tr', /building1 of 4 shards ready/);
-  await ui.sees('#indexes tr', /unknown3 of 4 shards ready, no report from 1unknown≥ 27/);
+  await ui.sees('#indexes tr', /building1 of 4 shards ready, about 30% of the rows/);
+  await ui.sees('#indexes tr', /unknown3 of 4 shards ready, no report from 1 shardunknown≥ 27/);
   await ui.capture('index-progress', '#indexes');
   await ui.page.unrouteAll({behavior: 'wait'});
 }

@@ -77,15 +77,18 @@ export const KEYSPACE_COLUMNS = [
   {title: 'Slowest p99', hint: 'The 99th percentile of the slowest operation', kind: 'number', by: slowestOf, cell: keyspace => (slowestOf(keyspace) === null ? muted('–') : micros(slowestOf(keyspace)))},
 ];
 
-function stateCell({ready, shards, ready_shards: done, silent_shards: silent}) {
+function stateCell(index) {
+  const {ready, shards, ready_shards: done, silent_shards: silent, keyspace} = index;
   if (ready) {
     return badge('good', 'ready');
   }
   const progress = `${done} of ${plural(shards, 'shard')} ready`;
   if (silent.length > 0) {
-    return [badge('warning', 'unknown'), note(`${progress}, no report from ${silent.length}`)];
+    return [badge('warning', 'unknown'), note(`${progress}, no report from ${plural(silent.length, 'shard')}`)];
   }
-  return [badge('warning', 'building'), note(meter(done / shards, progress))];
+  // The keyspace's rows are an estimate, so the share stops short of the end.
+  const share = Math.min(0.99, (index.indexed_rows + index.skipped_rows + index.oversized_rows) / keyspace.rows);
+  return [badge('warning', 'building'), note(progress, keyspace.rows > 0 && `, about ${percent(share)} of the rows`)];
 }
 
 /** Creates a column for a sum over the shards, which is only a lower bound while some are silent. */
@@ -99,10 +102,10 @@ function summed(title, hint, field, format) {
   return {title, hint, kind: 'number', cell};
 }
 
-/** Each row also has `keyspace`, and `browsable`, which is true if the key browser is available. */
+/** Each row also has its `keyspace`, and `browsable`, which is true if the key browser is available. */
 export const INDEX_COLUMNS = [
   {title: 'Index', kind: 'subject', cell: ({name, fields, keyspace, browsable}) => [
-    browsable ? anchor(name, 'keys', {keyspace, index: name}) : name,
+    browsable ? anchor(name, 'keys', {keyspace: keyspace.name, index: name}) : name,
     note(fields.map(field => field || 'the whole value').join(', ')),
   ]},
   {title: 'State', cell: stateCell},

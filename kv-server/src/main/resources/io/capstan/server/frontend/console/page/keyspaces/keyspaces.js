@@ -91,7 +91,7 @@ export class Keyspaces {
     patch(this.#find('.tiles'), ...(keyspace ? tilesOf(keyspace) : []));
     const indexes = keyspace?.indexes ?? [];
     this.#find('#indexes').hidden = indexes.length === 0;
-    this.#indexes.update(indexes.map(index => ({...index, keyspace: name, browsable: this.#app.features.api})));
+    this.#indexes.update(indexes.map(index => ({...index, keyspace, browsable: this.#app.features.api})));
     this.#find('#latencies').hidden = !keyspace;
     const rows = keyspace?.latencies ?? [];
     const longest = Object.fromEntries(['p50_micros', 'p99_micros'].map(field => [field, Math.max(1, ...rows.map(row => row[field]))]));
