@@ -113,7 +113,7 @@ class Awaited:
         self.call(self._target.__aexit__, *exception)
 
     def __iter__(self):
-        return self
+        return self if hasattr(self._target, "__anext__") else iter(self.call(self._target.__aiter__))
 
     def __next__(self):
         try:

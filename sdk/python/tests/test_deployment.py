@@ -37,7 +37,7 @@ def blocks(path, node):
 
 
 @pytest.mark.parametrize(
-    "page", ["sdk/python/README.md", "docs/clients/python.md", "docs/clients/python-transactions.md"]
+    "page", ["sdk/python/README.md", *(f"docs/clients/python{topic}.md" for topic in ("", "-transactions", "-indexes"))]
 )
 def test_the_examples_print_what_their_comments_say(node, page):
     program = "\n".join(blocks(page, node)).replace(".connect(", ".connect(timeout=60, urls=")

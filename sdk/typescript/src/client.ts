@@ -3,11 +3,12 @@ import { Cluster } from "./cluster.js";
 import { type Codec, text } from "./codec.js";
 import { transact } from "./commit.js";
 import { Consumer, type ConsumerOptions } from "./consumer.js";
-import { OutcomeUnknownError, RefusedError } from "./errors.js";
-import type { Fetch, HttpRequest } from "./http.js";
+import { ensure } from "./ensure.js";
+import { RefusedError } from "./errors.js";
+import type { Fetch } from "./http.js";
 import { Keyspace } from "./keyspace.js";
-import { causeOf, Nodes, refusal } from "./nodes.js";
-import { CALL, type CallOptions, checkOptions, keyspacePath, type Level, positive, type Quorum } from "./options.js";
+import { Nodes } from "./nodes.js";
+import { CALL, type CallOptions, checkOptions, type Level, positive, type Quorum } from "./options.js";
 import { Rows } from "./rows.js";
 import { TIMER_MAX } from "./time.js";
 import type { Transaction } from "./transaction.js";
@@ -56,6 +57,8 @@ export interface KeyspaceSpec {
   maxBytes?: number;
   /** The requests per second that each node admits. */
   maxRate?: number;
+  /** The JSON pointers of each secondary index, such as `{ "by-status": ["/status", "/created"] }`. */
+  indexes?: Readonly<Record<string, readonly string[]>>;
 }
 
 /**
@@ -96,22 +99,16 @@ export class Client {
     return new Keyspace(this.#caller, new Rows<K, V>(name, keyCodec, codec));
   }
 
-  /** Creates a keyspace unless it exists. Throws `KEYSPACE_EXISTS` if it has other options. */
-  async ensure(name: string, spec: KeyspaceSpec, options: CallOptions = {}): Promise<void> {
-    checkOptions(options, CALL);
-    const { cluster } = this.#caller;
-    const fields = Object.entries(spec).map(([option, value]) => [
-      option.replace(/Ms$/, "Millis").replace(/[A-Z]/g, (letter) => `_${letter.toLowerCase()}`),
-      value,
-    ]);
-    const body = JSON.stringify(Object.fromEntries(fields));
-    const request: HttpRequest = { method: "PUT", path: keyspacePath(name), body };
-    const deadline = cluster.deadline(options);
-    const { failure, unknown, ...reply } = await cluster.nodes.send(request, deadline);
-    if (!failure) return void cluster.learn(name, reply);
-    if (!unknown || failure.code === "KEYSPACE_EXISTS") throw refusal(failure, deadline);
-    const message = `${failure.message}; the keyspace may have been created, so call ensure again`;
-    throw new OutcomeUnknownError(message, causeOf(failure, deadline), (again) => this.ensure(name, spec, again));
+  /**
+   * Creates a keyspace and its indexes unless they exist, and never drops an index. It waits for builds
+   * until its deadline, and then logs a warning and returns. Only a change needs the admin role. After a
+   * failure, some changes may have been made; call it again.
+   *
+   * @throws RefusedError with `KEYSPACE_EXISTS` if the keyspace has other options, or with `INDEX_EXISTS`
+   *     if an index has other fields
+   */
+  ensure(name: string, spec: KeyspaceSpec, options: CallOptions = {}): Promise<void> {
+    return ensure(this.#caller.cluster, name, spec, options);
   }
 
   /**

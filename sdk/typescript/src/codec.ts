@@ -51,8 +51,8 @@ export function json<T = unknown>(parse?: (value: unknown) => T): Codec<T> {
   };
 }
 
-// JSON.parse and JSON.stringify cannot handle a bigint in Node.js 20, so it passes as a marked string.
-function stringify(root: unknown): string {
+/** @internal JSON.parse and JSON.stringify cannot handle a bigint in Node.js 20, so it passes as a marked string. */
+export function stringify(root: unknown): string {
   let mark: string | undefined;
   const result = JSON.stringify(root, (_, value: unknown) => {
     if (typeof value === "bigint") {

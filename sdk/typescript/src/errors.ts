@@ -3,7 +3,7 @@ import type { CallOptions } from "./options.js";
 /** A failed call. Invalid arguments throw `TypeError` or `RangeError` instead. */
 export class CapstanError extends Error {
   override name = "CapstanError";
-  /** A code from the manual's error reference, or `CONDITION_FAILED`, `LOCK_HELD`, `LOCK_LOST` or `CODEC`. */
+  /** A code of the error reference, or `CONDITION_FAILED`, `LOCK_HELD`, `LOCK_LOST`, `VALUE_TAKEN` or `CODEC`. */
   readonly code: string;
 
   constructor(code: string, message: string, options?: ErrorOptions) {
@@ -25,6 +25,22 @@ export class LockLostError extends CapstanError {
 
   constructor(message: string) {
     super("LOCK_LOST", message);
+  }
+}
+
+/** A claim of a unique value that has another owner. The claim wrote nothing. */
+export class ValueTakenError extends CapstanError {
+  override name = "ValueTakenError";
+  readonly keyspace: string;
+  readonly value: unknown;
+  readonly owner: unknown;
+
+  /** @internal */
+  constructor(message: string, keyspace: string, value: unknown, owner: unknown) {
+    super("VALUE_TAKEN", message);
+    this.keyspace = keyspace;
+    this.value = value;
+    this.owner = owner;
   }
 }
 

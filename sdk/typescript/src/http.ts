@@ -93,9 +93,9 @@ function parseObject(text: string): { error?: Failure } | undefined {
   }
 }
 
-/** Recognizes release 4, which lacks the parameters in which this library sends keys. Another node may have them. */
+/** Recognizes release 4, which lacks some parameters and paths that this library uses. Another node may have them. */
 function explained(failure: Failure): Failure {
-  if (!/^unexpected parameter '\w+_base64'/.test(failure.message)) return failure;
+  if (!/^(unexpected parameter '\w+_base64'|no such path;)/.test(failure.message)) return failure;
   const message = "the node runs release 4, and this library needs release 5 or later; upgrade the node";
   return { ...failure, code: "VERSION_UNSUPPORTED", message, retryable: true, misconfigured: true };
 }

@@ -4,6 +4,7 @@ import type { Description } from "./cluster.js";
 import { Counter, CrdtMap, CrdtSet } from "./crdt.js";
 import { RefusedError } from "./errors.js";
 import type { Failure, HttpRequest, Reply } from "./http.js";
+import { Index, type IndexStatus, listIndexes } from "./indexes.js";
 import { Election, Lock, type LockOptions } from "./lock.js";
 import { refusal } from "./nodes.js";
 import {
@@ -27,6 +28,7 @@ import {
 import { RangeDeletion, type ScanOptions, scan } from "./ranges.js";
 import { date, keyQuery, type Row, type RowJson, type Rows } from "./rows.js";
 import type { Deadline } from "./time.js";
+import { Unique } from "./unique.js";
 import { type WatchEvent, type WatchOptions, watch } from "./watch.js";
 
 export interface WriteResult {
@@ -204,6 +206,22 @@ export class Keyspace<K = string, V = string> {
   /** Like `scan`, but does not fetch the values. */
   keys(options: ScanOptions<K> = {}): AsyncGenerator<K, void> {
     return scan(this.caller, this.rows, options, true, (json) => this.rows.decodeKey(keyOf(json)));
+  }
+
+  /** Returns a secondary index, which `ensure` or an operator has created, without sending a request. */
+  index(name: string): Index<K, V> {
+    return new Index(this.caller, this.rows, name);
+  }
+
+  /** Returns the keyspace's indexes, with their progress and counts. */
+  async indexes(options: CallOptions = {}): Promise<IndexStatus[]> {
+    checkOptions(options, CALL);
+    return listIndexes(this.caller.cluster, this.name, this.#deadline(options));
+  }
+
+  /** Returns the rows of this STRONG keyspace as claims, whose keys are unique values and whose values are owners. */
+  unique(): Unique<K, V> {
+    return new Unique(this);
   }
 
   /**

@@ -19,13 +19,26 @@ import {
 import { boundsQuery, type RowJson, type Rows } from "./rows.js";
 import { Turns } from "./time.js";
 
-export interface ScanOptions<K> extends Range<K>, ReadOptions {
+/** The options that scans and index queries share. */
+export interface PagingOptions extends ReadOptions {
   reverse?: boolean | undefined;
   /** The most rows to return. */
   limit?: number | undefined;
   /** Reads all pages at one instant, from a snapshot that the cluster holds for at most this long. */
   snapshotMs?: number | undefined;
 }
+
+export interface ScanOptions<K> extends Range<K>, PagingOptions {}
+
+/** Some rows of a query. */
+export interface Page<T> {
+  rows: T[];
+  /** URL-safe text that continues the query. Only its absence marks the last page. */
+  cursor: string | undefined;
+}
+
+/** @internal */
+export const PAGING = [...READ, "reverse", "limit", "snapshotMs"];
 
 /** @internal */
 export const PAGE_ROWS = 1000;
@@ -43,14 +56,39 @@ export async function* scan<K, V, T>(
   keysOnly: boolean,
   decode: (row: RowJson) => T,
 ): AsyncGenerator<T, void> {
-  checkOptions(options, [...READ, ...RANGE, "reverse", "limit", "snapshotMs"]);
-  const range =
-    boundsQuery(rows.bounds(options)) + parameter("reverse", options.reverse) + parameter("keys_only", keysOnly);
-  let position = parameter("snapshot", duration("snapshotMs", options.snapshotMs));
+  checkOptions(options, [...PAGING, ...RANGE]);
+  const source = { path: `${rows.path}/keys`, selection: boundsQuery(rows.bounds(options)), keysOnly };
+  yield* eachRow(pages(caller, rows, source, options), options, decode);
+}
+
+/** @internal */
+export async function* eachRow<T>(
+  source: AsyncIterable<Page<RowJson>>,
+  { signal }: CallOptions,
+  decode: (row: RowJson) => T,
+): AsyncGenerator<T, void> {
+  for await (const page of source) {
+    for (const row of page.rows) {
+      signal?.throwIfAborted();
+      yield decode(row);
+    }
+  }
+}
+
+/** @internal Returns the pages of a scan or query, which may be empty. All are from one incarnation of the keyspace. */
+export async function* pages<K, V>(
+  caller: Caller,
+  rows: Rows<K, V>,
+  { path, selection, keysOnly, cursor }: { path: string; selection: string; keysOnly: boolean; cursor?: string },
+  options: PagingOptions,
+): AsyncGenerator<Page<RowJson>, void> {
+  const fixed = selection + parameter("reverse", options.reverse) + parameter("keys_only", keysOnly);
+  const first = parameter("snapshot", duration("snapshotMs", options.snapshotMs));
   let bound: Description | undefined;
-  for (let left = rowLimit(options.limit); ; ) {
-    const query = range + position + parameter("limit", Math.min(left, PAGE_ROWS));
-    const request: HttpRequest = { method: "GET", path: `${rows.path}/keys`, query };
+  for (let left = rowLimit(options.limit); left > 0; ) {
+    const position = cursor ? parameter("cursor", cursor) : first;
+    const query = fixed + position + parameter("limit", Math.min(left, PAGE_ROWS));
+    const request: HttpRequest = { method: "GET", path, query };
     const deadline = caller.cluster.deadline(options);
     const reply = await caller.read({ keyspace: rows.name, request, bound }, options, deadline);
     bound = reply.description;
@@ -58,15 +96,11 @@ export async function* scan<K, V, T>(
       const message = `the keyspace ${rows.name} stores siblings, so it cannot be scanned; read its counters, sets and maps by name`;
       throw new RefusedError("OPERATION_UNSUPPORTED", message);
     }
-    const page = reply.body as { rows: RowJson[]; cursor?: string };
-    for (const row of page.rows) {
-      options.signal?.throwIfAborted();
-      if (rows.hides(keyOf(row), field(row, "value"))) continue;
-      yield decode(row);
-      if (--left === 0) return;
-    }
-    if (!page.cursor) return;
-    position = parameter("cursor", page.cursor);
+    const page = reply.body as Page<RowJson>;
+    const visible = page.rows.filter((row) => !rows.hides(keyOf(row), field(row, "value")));
+    cursor = page.cursor;
+    left = cursor ? left - visible.length : 0;
+    yield { rows: visible, cursor };
   }
 }
 

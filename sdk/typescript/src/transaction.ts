@@ -1,6 +1,7 @@
-import type { Binary } from "./bytes.js";
+import type { Binary, Data } from "./bytes.js";
 import { ignore } from "./errors.js";
 import { Hold } from "./hold.js";
+import { Index } from "./indexes.js";
 import type { Keyspace } from "./keyspace.js";
 import {
   checkOptions,
@@ -65,8 +66,8 @@ export class Transaction {
     options: Range<NoInfer<K>> & { reverse?: boolean; limit?: number } = {},
   ): Promise<{ key: K; value: V }[]> {
     return this.#read(async () => {
-      checkOptions(options, [...RANGE, "reverse", "limit"]);
       const rows = this.#rowsOf(keyspace);
+      checkOptions(options, [...RANGE, "reverse", "limit"]);
       const found = await this.#scan(rows, rows.bounds(options), options.reverse === true, rowLimit(options.limit));
       return () => found.map(({ key, value }) => ({ key: rows.decodeKey(key), value: rows.decodeValue(key, value) }));
     });
@@ -106,6 +107,21 @@ export class Transaction {
         throw new TypeError("require needs the awaited result of acquire or campaign, from the same client");
       }
       this.holds.add(hold);
+    });
+  }
+
+  /**
+   * @internal Reads rows, and passes their values to `decide`, which may write. Unlike `get`, it sees the
+   * writes that the body has made while the read was in flight.
+   */
+  decide<K, V, T>(keyspace: Keyspace<K, V>, keys: K[], decide: (values: (Data | undefined)[]) => T): Promise<T> {
+    return this.#read(async () => {
+      const rows = this.#rowsOf(keyspace);
+      const encoded = keys.map((key) => rows.key(key));
+      const stored = await Promise.all(encoded.map((key) => this.#reads.get(rows.name, key)));
+      const current = (key: Binary, i: number) =>
+        evaluate(key, stored[i]?.value, this.writes.get(rows.name)?.get(key) ?? []).value;
+      return () => decide(encoded.map(current));
     });
   }
 
@@ -175,6 +191,11 @@ export class Transaction {
 
   #rowsOf<K, V>(keyspace: Keyspace<K, V>): Rows<K, V> {
     const { caller } = this.#reads;
+    if (keyspace instanceof Index) {
+      throw new TypeError(
+        "an index query cannot be part of a transaction; query first, and read the rows again with tx.get",
+      );
+    }
     if (keyspace?.caller?.cluster !== caller.cluster) {
       throw new TypeError("the first argument must be a keyspace of the same client");
     }

@@ -8,6 +8,10 @@ export class Double {
   constructor(readonly value: number) {
     if (typeof value !== "number") throw new TypeError(`${String(value)} is not a number`);
   }
+
+  toJSON(): number {
+    return this.value;
+  }
 }
 
 /** A UUID component of a tuple key. A plain string is stored as text. */
@@ -22,6 +26,10 @@ export class Uuid {
   }
 
   toString(): string {
+    return this.text;
+  }
+
+  toJSON(): string {
     return this.text;
   }
 }

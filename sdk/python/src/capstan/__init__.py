@@ -11,7 +11,9 @@ from typing import TYPE_CHECKING
 
 from ._blocking.client import Client, Consumer, Session, Transaction, connect
 from ._blocking.handles import Counter, Election, Hold, Lock, Map, Set, Watch
+from ._blocking.indexes import Index, Query
 from ._blocking.keyspace import Keyspace
+from ._blocking.unique import Unique
 from ._codecs import BYTES, JSON, TEXT, Codec, json_of
 from ._errors import (
     CapstanError,
@@ -20,9 +22,11 @@ from ._errors import (
     LockLostError,
     OutcomeUnknownError,
     RefusedError,
+    ValueTakenError,
 )
+from ._queries import IndexValue
 from ._tuples import Instant, tuple_keys
-from ._values import Bounded, Change, Delete, Increment, Leader, Level, Put, Quorum, Row, Written
+from ._values import Bounded, Change, Delete, Increment, IndexStatus, Leader, Level, Page, Put, Quorum, Row, Written
 
 __all__ = [
     "BYTES",
@@ -41,6 +45,9 @@ __all__ = [
     "Election",
     "Hold",
     "Increment",
+    "Index",
+    "IndexStatus",
+    "IndexValue",
     "Instant",
     "Keyspace",
     "Leader",
@@ -49,13 +56,17 @@ __all__ = [
     "LockLostError",
     "Map",
     "OutcomeUnknownError",
+    "Page",
     "Put",
+    "Query",
     "Quorum",
     "RefusedError",
     "Row",
     "Session",
     "Set",
     "Transaction",
+    "Unique",
+    "ValueTakenError",
     "Watch",
     "Written",
     "connect",

@@ -54,6 +54,8 @@ class Attempt:
         self.writes: dict[RowId, list[Write]] = {}
         self.holds: list[Hold] = []
         self.failed_call: BaseException | None = None
+        self.unfinished = 0
+        """The claims and releases of unique values that the body has yet to await."""
         self.ended = False
 
     def require_open(self) -> None:

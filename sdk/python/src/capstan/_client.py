@@ -11,13 +11,13 @@ from ._call import Scope
 from ._cluster import Cluster, path_of
 from ._codecs import TEXT, Codec, Format
 from ._consumer import Consumer
-from ._errors import OutcomeUnknownError
-from ._io import Io, Response
+from ._ensure import Ensure, Indexes
+from ._io import Io
 from ._keyspace import Keyspace, View, check_owner
-from ._nodes import Failure, Nodes, Request
+from ._nodes import Nodes
 from ._tokens import Tokens
 from ._transaction import Transaction, transact
-from ._values import Duration, K, Start, T, V, int64, millis, seconds, to_json
+from ._values import Duration, K, Start, T, V, int64, millis, seconds
 
 
 class Session:
@@ -79,28 +79,14 @@ class Session:
         *,
         mode: Literal["strong", "eventual"] = "strong",
         feed: Duration | None = None,
+        indexes: Indexes | None = None,
+        timeout: Duration | None = None,
         **options: str | int | bool,
     ) -> bool:
         if feed is not None:
             options["feed_millis"] = millis("feed", feed)
-        headers = self._cluster.nodes.headers
-        request = Request("PUT", path_of(name) + "?", headers, to_json({"mode": mode, **options}))
-        return await self._ensure(name, request, self._cluster.timeout)
-
-    async def _ensure(self, name: str, request: Request, timeout: float) -> bool:
-        cluster = self._cluster
-        outcome: Response | Failure = await cluster.nodes.exchange(request, monotonic() + timeout)
-        if isinstance(outcome, Response):
-            cluster.learn(name, outcome)
-            return outcome.status == 201
-        if not request.in_doubt or outcome.code == "KEYSPACE_EXISTS":
-            raise outcome.error()
-
-        def resume(limit: Duration | None) -> Any:
-            return cluster.io.expose(self._ensure(name, request, seconds("timeout", limit or timeout)))
-
-        message = f"the keyspace '{name}' may have been created; call ensure again ({outcome.error()})"
-        raise OutcomeUnknownError("OUTCOME_UNKNOWN", message, resume)
+        limit = self._cluster.timeout if timeout is None else seconds("timeout", timeout)
+        return await Ensure(self._scope(name), {"mode": mode, **options}, indexes).run(limit)
 
 
 class Client(Session):

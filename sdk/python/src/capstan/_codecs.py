@@ -49,7 +49,7 @@ def _bytes(value: bytes) -> bytes:
     return bytes(value)
 
 
-def _plain(value: Any) -> Any:
+def plain(value: Any) -> Any:
     """Returns the JSON form of an object that the json module does not know."""
     if dataclasses.is_dataclass(value):
         return {field.name: getattr(value, field.name) for field in dataclasses.fields(value)}
@@ -63,7 +63,7 @@ def _plain(value: Any) -> Any:
 
 
 def _labeled(value: Any) -> Any:
-    return [type(value).__name__ if dataclasses.is_dataclass(value) else "", _plain(value)]
+    return [type(value).__name__ if dataclasses.is_dataclass(value) else "", plain(value)]
 
 
 def _json(value: Any, default: Callable[[Any], Any] | None = None) -> bytes:
@@ -90,7 +90,7 @@ def json_of(model: type[T]) -> Codec[T]:
             raise TypeError(f"expected a {model.__name__}, not {type(value).__name__}")
         if pydantic:
             return str(typing.cast(Any, value).model_dump_json(by_alias=True, round_trip=True)).encode()
-        data = _json(value, _plain)
+        data = _json(value, plain)
         # Dataclasses do not check their fields, and JSON does not name the member of a union.
         if _json(decode(data), _labeled) != _json(value, _labeled):
             raise TypeError(
@@ -126,7 +126,7 @@ def _distance(stored: Any, converted: Any) -> tuple[int, bool]:
             return sum(dropped(each, after[name]) if name in after else 1 for name, each in before.items())
         return sum(map(dropped, before, after)) if isinstance(before, list) and isinstance(after, list) else 0
 
-    again = json.loads(_json(converted, _plain))
+    again = json.loads(_json(converted, plain))
     return dropped(stored, again), again != stored
 
 

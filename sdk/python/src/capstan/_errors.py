@@ -32,6 +32,14 @@ class LockLostError(CapstanError):
     """A transaction that wrote nothing, because a lock that it requires was released or taken over."""
 
 
+class ValueTakenError(CapstanError):
+    """A claim of a unique `value` in a `keyspace` that another `owner` has. The claim wrote nothing."""
+
+    keyspace: str
+    value: Any
+    owner: Any
+
+
 class CodecError(CapstanError):
     """A stored key or value that the keyspace's codec cannot decode."""
 

@@ -14,14 +14,17 @@ from ._cluster import Cluster, enter
 from ._codecs import Format
 from ._crdts import Counter, Map, Set
 from ._errors import ConditionFailedError, RefusedError
+from ._indexes import Index, list_indexes
 from ._io import Response, backoff
 from ._locks import Election, Lock
 from ._ranges import Pages, Range, RangeDeletion
 from ._tokens import Tokens
+from ._unique import Unique
 from ._values import (
     Delete,
     Duration,
     Increment,
+    IndexStatus,
     Json,
     K,
     Level,
@@ -29,6 +32,7 @@ from ._values import (
     Quorum,
     Row,
     Start,
+    T,
     V,
     Written,
     b64,
@@ -55,6 +59,9 @@ class View(Generic[K, V]):
 
     def __repr__(self) -> str:
         return f"<Keyspace {self.name!r}>"
+
+    def _with_format(self, form: Format[K, T]) -> View[K, T]:
+        return View(self._scope, form)
 
 
 class Keyspace(View[K, V]):
@@ -219,7 +226,7 @@ class Keyspace(View[K, V]):
         snapshot: Duration | None = None,
     ) -> AsyncIterator[Row[K, V]]:
         bounds = Range.of(self._format.keys, prefix, start, end)
-        pages = Pages(self._scope, self._format, bounds, limit, reverse, level, snapshot)
+        pages = Pages(self._scope, self._format, bounds.route(), limit, reverse, level, snapshot)
         while (rows := await pages.next()) is not None:
             for row in rows:
                 yield self._format.row(row)
@@ -236,10 +243,19 @@ class Keyspace(View[K, V]):
         snapshot: Duration | None = None,
     ) -> AsyncIterator[K]:
         bounds = Range.of(self._format.keys, prefix, start, end)
-        pages = Pages(self._scope, self._format, bounds, limit, reverse, level, snapshot, keys_only=True)
+        pages = Pages(self._scope, self._format, bounds.route(), limit, reverse, level, snapshot, keys_only=True)
         while (rows := await pages.next()) is not None:
             for row in rows:
                 yield self._format.key(field_bytes(row, "key") or b"")
+
+    def index(self, name: str) -> Index[K, V]:
+        return Index(self._scope, self._format, name)
+
+    async def indexes(self) -> list[IndexStatus]:
+        return await list_indexes(self._scope, self._scope.deadline())
+
+    def unique(self) -> Unique[K, V]:
+        return Unique(self)
 
     async def delete_range(self, *, prefix: K | None = None, start: K | None = None, end: K | None = None) -> int:
         bounds = Range.of(self._format.keys, prefix, start, end)

@@ -20,8 +20,8 @@ _RESEND_SECONDS_MAX = 55 * 60
 # A shard stores these results under the idempotency key, so they also settle earlier attempts.
 _RESULTS = frozenset({"CONDITION_FAILED", "ROW_ABSENT", "NOT_A_NUMBER", "NUMBER_OVERFLOW"})
 _UNTRUSTED = "CERTIFICATE_UNTRUSTED"
-# Release 4 lacks the parameters in which this library sends keys, and refuses them with this message.
-_RELEASE_4 = re.compile(r"unexpected parameter '\w+_base64'")
+# Release 4 lacks the parameters in which this library sends keys, and some paths. These are its refusals.
+_RELEASE_4 = re.compile(r"unexpected parameter '\w+_base64'|no such path;")
 
 OUTAGES = frozenset(
     {"UNAVAILABLE", "OVERLOADED", "NOT_LEADER", "NOT_A_REPLICA", "NOT_CAUGHT_UP", "EPOCH_STALE", "REPLICA_FAILED"}

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from time import monotonic
 from typing import Any, Generic, NamedTuple
+from urllib.parse import quote
 
 from ._call import Call, Scope, result_of
 from ._cluster import Description
@@ -35,6 +36,9 @@ class Range(NamedTuple):
     def query(self) -> str:
         return "".join(f"{name}={bound}&" for name, bound in self.fields().items())
 
+    def route(self) -> str:
+        return f"/keys?{self.query()}"
+
     def contains(self, key: bytes) -> bool:
         above = key.startswith(self.prefix or b"") and key >= (self.start or b"")
         return above and (self.end is None or key < self.end)
@@ -47,32 +51,35 @@ def row_limit(limit: int | None) -> int:
 
 
 class Pages(Generic[K, V]):
-    """The pages of a scan. Each has its own timeout, and all come from one incarnation of the keyspace."""
+    """The pages of a scan or query. Each has its own timeout, and all come from one incarnation of the keyspace."""
 
     def __init__(
         self,
         scope: Scope,
         form: Format[K, V],
-        bounds: Range,
+        route: str,
         limit: int | None,
         reverse: bool,
         level: Level | None,
         snapshot: Duration | None,
         keys_only: bool = False,
+        cursor: str | None = None,
     ) -> None:
         self._scope = scope
         self._form = form
         self._level = level
         self._left = row_limit(limit)
-        self._route = f"/keys?{bounds.query()}{'reverse&' * reverse}{'keys_only&' * keys_only}"
-        self._position = "" if snapshot is None else f"snapshot={duration_text('snapshot', snapshot)}&"
+        self._route = f"{route}{'reverse&' * reverse}{'keys_only&' * keys_only}"
+        self._first = "" if snapshot is None else f"snapshot={duration_text('snapshot', snapshot)}&"
+        self.cursor = cursor
         self._pinned: Description | None = None
 
     async def next(self) -> list[Json] | None:
         """Returns the rows of the next page, which may be empty, or None after the last page."""
         if self._left <= 0:
             return None
-        route = f"{self._route}{self._position}limit={min(self._left, PAGE_ROWS_MAX)}&"
+        position = f"cursor={quote(self.cursor, safe='')}&" if self.cursor else self._first
+        route = f"{self._route}{position}limit={min(self._left, PAGE_ROWS_MAX)}&"
         call = self._scope.read(route, result_of, self._level, None)
         call.pinned = self._pinned
         page = await call.run()
@@ -81,7 +88,7 @@ class Pages(Generic[K, V]):
             raise RefusedError("OPERATION_UNSUPPORTED", f"a keyspace with siblings cannot be scanned; {advice}")
         rows = [row for row in page["rows"] if self._form.is_visible(row)]
         self._pinned = call.description
-        self._position = f"cursor={page.get('cursor')}&"
+        self.cursor = page.get("cursor")
         self._left = self._left - len(rows) if "cursor" in page else 0
         return rows
 
@@ -93,7 +100,7 @@ class RangeDeletion:
         if not bounds.prefix and not (bounds.start and bounds.end):
             raise ValueError("give a nonempty prefix, or start and end; to delete all rows, drop the keyspace")
         self._scope = scope
-        self._route = f"/keys?{bounds.query()}{scope.quorum_query()}"
+        self._route = bounds.route() + scope.quorum_query()
         self._cursor: str | None = ""
         self._deleted = 0
         self._pinned: Description | None = None

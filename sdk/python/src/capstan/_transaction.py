@@ -14,6 +14,7 @@ from ._io import backoff
 from ._keyspace import View, check_owner, encode_keys
 from ._locks import Hold
 from ._nodes import OUTAGES
+from ._queries import in_body
 from ._ranges import Range, row_limit
 from ._tokens import Tokens
 from ._values import INT_MAX, INT_MIN, Duration, Json, K, Row, V, field_bytes, int64, millis
@@ -181,10 +182,15 @@ async def _prefetch(attempt: Attempt, previous: Attempt) -> None:
 
 async def _run_body(attempt: Attempt, body: Body) -> Any:
     try:
+        # A task that the body starts inherits the variable, and may outlive the body.
+        outer = in_body.set(lambda cluster: cluster is attempt.cluster and not attempt.ended)
         try:
             result = await body(Transaction(attempt))
         finally:
             attempt.ended = True
+            in_body.reset(outer)
+        if attempt.unfinished:
+            raise RuntimeError("the transaction wrote nothing, because its body did not await a claim, move or release")
         if attempt.failed_call is not None:
             message = "the transaction wrote nothing, because its body ignored the failure of one of its calls"
             raise RuntimeError(message) from attempt.failed_call

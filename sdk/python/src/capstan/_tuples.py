@@ -107,6 +107,13 @@ def _parse_number(text: str) -> int:
     return int(text[2:]) + INT_MIN if text.startswith("-~") else int(text)
 
 
+def iso_time(time: Instant) -> str:
+    """Returns ISO 8601 text with nine decimals."""
+    if not _YEAR_0 <= time.epoch_nanos // _BILLION < _YEAR_10000:
+        raise ValueError("a time in a query must be within the years 0 to 9999")
+    return _format_time(time.epoch_nanos)
+
+
 def _format_time(epoch_nanos: int) -> str:
     second, nanos = divmod(epoch_nanos, _BILLION)
     if not _SECONDS_MIN <= second <= _SECONDS_MAX:

@@ -46,6 +46,33 @@ class Row(Generic[K, V]):
     expires_at: datetime | None = None
 
 
+@dataclass(frozen=True)
+class Page(Generic[K, V]):
+    """Some rows of a query. The cursor is URL-safe text, and only its absence marks the last page."""
+
+    rows: list[Row[K, V]]
+    cursor: str | None
+
+
+@dataclass(frozen=True)
+class IndexStatus:
+    """The state of an index. The counts lack the rows of `silent_shards`, and those that a build has yet to reach.
+
+    A skipped row is not JSON or lacks a field, and an oversized one exceeds a limit. Queries find neither.
+    """
+
+    name: str
+    fields: list[str]
+    ready: bool
+    shards: int
+    ready_shards: int
+    silent_shards: list[int]
+    indexed_rows: int
+    skipped_rows: int
+    oversized_rows: int
+    entry_bytes: int
+
+
 @dataclass(slots=True)
 class Written:
     """The result of a put or delete. In an EVENTUAL keyspace, `superseded` means that a later write has won."""

@@ -9,9 +9,12 @@ from ._aiohttp import AsyncIo
 from ._client import Client, Session, new_client
 from ._consumer import Consumer
 from ._crdts import Counter, Map, Set
+from ._indexes import Index
 from ._keyspace import Keyspace
 from ._locks import Election, Hold, Lock
+from ._queries import Query
 from ._transaction import Transaction
+from ._unique import Unique
 from ._values import Duration
 from ._watch import Watch
 
@@ -21,12 +24,15 @@ __all__ = [
     "Counter",
     "Election",
     "Hold",
+    "Index",
     "Keyspace",
     "Lock",
     "Map",
+    "Query",
     "Session",
     "Set",
     "Transaction",
+    "Unique",
     "Watch",
     "connect",
 ]

@@ -8,6 +8,7 @@ from typing import Any, Generic, Literal, overload
 
 from .. import _client, _consumer, _transaction
 from .._codecs import TEXT, Codec
+from .._ensure import Indexes
 from .._io import run
 from .._keyspace import View
 from .._urllib3 import BlockingIo
@@ -162,14 +163,22 @@ class Session:
         *,
         mode: Literal["strong", "eventual"] = "strong",
         feed: Duration | None = None,
+        indexes: Indexes | None = None,
+        timeout: Duration | None = None,
         **options: str | int | bool,
     ) -> bool:
         """Creates a keyspace unless it exists, and returns true if it is new.
 
         `feed` is how long to keep a change feed. Other options have their JSON names, such as
         `hash_tags=True`. Raises RefusedError with the code KEYSPACE_EXISTS if the existing options differ.
+
+        `indexes` maps names to JSON pointers, such as `{"by-status": ["/status", "/created"]}`. Missing indexes
+        are created, and none is dropped. One with other fields raises RefusedError with the code INDEX_EXISTS.
+        The call waits for builds until its timeout, and then logs a warning and returns.
+
+        Only a change needs the admin role. After a failure, some changes may have been made; call it again.
         """
-        return run(self._core.ensure(name, mode=mode, feed=feed, **options))
+        return run(self._core.ensure(name, mode=mode, feed=feed, indexes=indexes, timeout=timeout, **options))
 
 
 class Client(Session):

@@ -8,8 +8,24 @@ from typing import Any
 from .. import _keyspace
 from .._io import run
 from .._ranges import Pages, Range
-from .._values import Delete, Duration, Increment, K, Level, Put, Quorum, Row, Start, V, Written, field_bytes
+from .._values import (
+    Delete,
+    Duration,
+    Increment,
+    IndexStatus,
+    K,
+    Level,
+    Put,
+    Quorum,
+    Row,
+    Start,
+    V,
+    Written,
+    field_bytes,
+)
 from .handles import Counter, Election, Lock, Map, Set, Watch
+from .indexes import Index
+from .unique import Unique
 
 
 class Keyspace(_keyspace.View[K, V]):
@@ -100,7 +116,7 @@ class Keyspace(_keyspace.View[K, V]):
         With `snapshot`, all pages are from one instant, provided that the scan ends within that time.
         """
         bounds = Range.of(self._format.keys, prefix, start, end)
-        pages = Pages(self._scope, self._format, bounds, limit, reverse, level, snapshot)
+        pages = Pages(self._scope, self._format, bounds.route(), limit, reverse, level, snapshot)
         while (rows := run(pages.next())) is not None:
             yield from map(self._format.row, rows)
 
@@ -117,9 +133,21 @@ class Keyspace(_keyspace.View[K, V]):
     ) -> Iterator[K]:
         """Yields the keys that `scan` would, without transferring their values."""
         bounds = Range.of(self._format.keys, prefix, start, end)
-        pages = Pages(self._scope, self._format, bounds, limit, reverse, level, snapshot, keys_only=True)
+        pages = Pages(self._scope, self._format, bounds.route(), limit, reverse, level, snapshot, keys_only=True)
         while (rows := run(pages.next())) is not None:
             yield from (self._format.key(field_bytes(row, "key") or b"") for row in rows)
+
+    def index(self, name: str) -> Index[K, V]:
+        """Returns a secondary index, which `ensure` or an operator has created. Sends nothing."""
+        return Index(self._core.index(name))
+
+    def indexes(self) -> list[IndexStatus]:
+        """Returns the keyspace's indexes, with their progress and counts."""
+        return run(self._core.indexes())
+
+    def unique(self) -> Unique[K, V]:
+        """Returns the rows of this STRONG keyspace as claims, whose keys are unique values and values are owners."""
+        return Unique(self._core.unique())
 
     def delete_range(self, *, prefix: K | None = None, start: K | None = None, end: K | None = None) -> int:
         """Deletes a range in steps, so not atomically, and returns the number of rows."""
