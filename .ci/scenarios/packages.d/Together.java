@@ -7,17 +7,20 @@ import io.capstan.Key;
 import io.capstan.Keyspace;
 import io.capstan.KeyspaceSpec;
 import io.capstan.Session;
+import io.capstan.Unique;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.UUID;
 
 /**
- * Shares a session, a lock and an election with programs in other languages. Each prints its
- * session, the lock's token or 0, and the leader. Usage: Together SEED COMMAND...
+ * Shares a session, a lock, an election, claims and an index with programs in other languages. Each
+ * prints its session, the lock's token or 0, the leader, the owner of a name, and the index's keys.
+ * Usage: Together SEED COMMAND...
  */
 public class Together {
   private static final Duration TTL = Duration.ofMinutes(1);
+  private static final Instant NOON = Instant.parse("2026-03-05T12:00:00Z");
 
   public static void main(String[] arguments) throws Exception {
     List<String> peers = List.of(arguments).subList(1, arguments.length);
@@ -27,12 +30,29 @@ public class Together {
       rows.in(session).put("visitors", "java");
       rows.election("chief", TTL).campaign("ann");
       Hold hold = rows.lock("shared", TTL).acquire();
+      client
+          .keyspaces()
+          .ensure(
+              KeyspaceSpec.strong("names"), KeyspaceSpec.strong("visits").index("by-time", "/at"));
+      Unique<String, String> names = client.keyspace("names").unique();
+      client.transact(tx -> names.claim(tx, "java", "jan"));
+      Keyspace<String, String> visits = client.keyspace("visits");
+      visits.put("java", "{\"at\":\"" + NOON + "\"}");
+      String order = "";
       String text = session.text();
       for (String peer : peers) {
         String[] answer = run(peer, text);
         check(answer[1].equals("0"), peer + " acquired a lock that Java holds");
         check(answer[2].equals("ann"), peer + " sees the leader " + answer[2]);
+        check(answer[3].equals("jan"), peer + " sees the owner " + answer[3]);
         text = answer[0];
+        order = answer[4];
+      }
+      check(order.equals("java,typescript,python"), "the visits are in the order " + order);
+      List<String> later = visits.index("by-time").atLeast(NOON.plusNanos(1)).keys().toList();
+      check(later.equals(List.of("typescript", "python")), "the later visits are " + later);
+      for (String name : later) {
+        check(client.transactAndGet(tx -> names.release(tx, name, name)), name + " has no claim");
       }
       String visitors = rows.in(client.resumeSession(text)).get("visitors").orElseThrow();
       check(visitors.equals("java+python+typescript"), "the visitors are " + visitors);
