@@ -38,6 +38,8 @@ export interface Failure {
 
 /** The result of one attempt. Without a failure, `body` has the form that the request expects. */
 export interface Reply {
+  /** The status of a successful JSON response. */
+  status?: number;
   headers?: Headers;
   body?: unknown;
   failure?: Failure;
@@ -78,7 +80,7 @@ async function receive(fetch: Fetch, url: string, request: HttpRequest, signal: 
       return { headers, body: response.body };
     }
     const json = parseObject(await response.text());
-    if (ok && json && !expect) return { headers, body: json };
+    if (ok && json && !expect) return { status: response.status, headers, body: json };
     return json?.error?.outcome ? { headers, failure: explained(json.error) } : { failure: foreign(response.status) };
   } catch (error) {
     return { failure: broken(error) };

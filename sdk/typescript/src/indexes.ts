@@ -42,7 +42,7 @@ export class Index<K = string, V = string> {
     this.name = name;
     this.#caller = caller;
     this.#rows = rows;
-    this.#path = indexPath(rows.name, name);
+    this.#path = `${rows.path}/indexes/${segment("secondary index", name)}`;
   }
 
   /** Returns the rows that match in the index's order, and fetches them in pages. Each page has its own deadline. */
@@ -95,11 +95,6 @@ export class Index<K = string, V = string> {
     const source = { path: `${this.#path}/rows`, selection: conditions(this.#rows, options), keysOnly, cursor };
     return pages(this.#caller, this.#rows, source, options);
   }
-}
-
-/** @internal */
-export function indexPath(keyspace: string, name: string): string {
-  return `${keyspacePath(keyspace)}/indexes/${segment("secondary index", name)}`;
 }
 
 /** @internal */

@@ -122,10 +122,9 @@ test("unusable arguments of indexes are rejected before any request", async (t) 
     far.transact((tx) => tx.scan(index as never)),
     /cannot be part of a transaction/,
   );
-  for (const fields of ["/status", ["status"], []]) {
-    await assert.rejects(far.ensure("orders", { mode: "strong", indexes: { x: fields as never } }), /JSON pointers/);
+  for (const indexes of [["/status"], { x: "/status" }, new Map([["x", ["/status"]]])]) {
+    await assert.rejects(far.ensure("orders", { mode: "strong", indexes: indexes as never }), /JSON pointers/);
   }
-  await assert.rejects(far.ensure("orders", { mode: "eventual", indexes }), /STRONG/);
   assert.equal(proxy.requests.length, 0);
 });
 
@@ -137,6 +136,7 @@ test("ensure creates only what is missing, and needs the admin role only for tha
   assert.deepEqual([fields, ready, indexedRows, skippedRows, silentShards], [["/status", "/n"], true, 1, 1, []]);
   const other = { "by-n": ["/n"], "by-status": ["/n", "/status"] };
   await assert.rejects(db.ensure(rows.name, { mode: "strong", indexes: other }), { code: "INDEX_EXISTS" });
+  await assert.rejects(db.ensure(unique(), { mode: "eventual", indexes }), { code: "OPERATION_UNSUPPORTED" });
 
   await run(process.env.KV as string, ["user", "set", rows.name, "--read", rows.name]);
   const reader = client(url, { token: (await run(process.env.KV as string, ["user", "token", rows.name])).stdout });
@@ -188,7 +188,7 @@ test("a change of an index whose response is lost can be settled", async (t) => 
   ] as const;
   for (const [change, left] of changes) {
     const controller = new AbortController();
-    proxy.fault = ({ url }) => (url?.includes("/indexes/") && !controller.signal.aborted ? "lose" : undefined);
+    proxy.fault = () => (controller.signal.aborted ? undefined : "lose");
     proxy.onLost = () => controller.abort();
     const error = await change(controller.signal).catch((thrown: unknown) => thrown);
     assert.ok(error instanceof OutcomeUnknownError, String(error));

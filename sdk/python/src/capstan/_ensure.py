@@ -2,73 +2,51 @@
 
 from __future__ import annotations
 
-import json
 from collections.abc import Mapping, Sequence
 from time import monotonic
 from typing import Any
 
 from ._call import Scope
 from ._errors import OutcomeUnknownError, RefusedError
-from ._indexes import index_route, list_indexes
-from ._io import Response, backoff, log
-from ._nodes import OUTAGES, Request
+from ._indexes import list_indexes
+from ._io import backoff, log
+from ._nodes import OUTAGES, Failure, Request
 from ._values import Duration, Json, seconds, to_json
 
 Indexes = Mapping[str, Sequence[str]]
 
 
 class Ensure:
-    """One call of `ensure`. Every step can be repeated, so settling it starts again."""
+    """One call of `ensure`. The node makes the changes that are needed, so settling repeats the request."""
 
     def __init__(self, scope: Scope, options: Json, indexes: Indexes | None) -> None:
+        definitions = _definitions({} if indexes is None else indexes)
+        body = to_json({**options, "indexes": definitions} if definitions else options)
         self._scope = scope
-        self._options = options
-        self._indexes = _checked({} if indexes is None else indexes)
-        self._created = False
-        if self._indexes and (options["mode"] == "eventual" or options.get("history")):
-            raise ValueError("indexes need a STRONG keyspace without history")
+        self._indexes = [each["name"] for each in definitions]
+        self._request = Request("PUT", scope.path + "?", scope.cluster.nodes.headers, body)
 
     async def run(self, timeout: float) -> bool:
-        """Returns true if the keyspace is new. Sends only the changes that are needed."""
-        deadline = monotonic() + timeout
-        response = await self._put("", self._options, f"the keyspace '{self._scope.name}'", deadline)
-        self._scope.cluster.learn(self._scope.name, response)
-        self._created |= response.status == 201
+        """Returns true if the keyspace is new."""
+        scope, deadline = self._scope, monotonic() + timeout
+        outcome = await scope.cluster.nodes.exchange(self._request, deadline)
+        if isinstance(outcome, Failure):
+            if not self._request.in_doubt or outcome.code in ("KEYSPACE_EXISTS", "INDEX_EXISTS"):
+                raise outcome.error()
+
+            def resume(limit: Duration | None) -> Any:
+                return scope.cluster.io.expose(self.run(seconds("timeout", limit or timeout)))
+
+            message = f"the keyspace '{scope.name}' may have been created or changed; call ensure again"
+            raise OutcomeUnknownError("OUTCOME_UNKNOWN", f"{message} ({outcome.error()})", resume)
+        scope.cluster.learn(scope.name, outcome)
+        created = outcome.status == 201
         if self._indexes:
-            missing = self._missing(json.loads(response.body).get("indexes", ()))
-            for name in missing:
-                await self._put(index_route(name), {"fields": self._indexes[name]}, f"the index '{name}'", deadline)
-            await self._await_builds(bool(missing), deadline)
-        return self._created
+            await self._await_builds(created, deadline)
+        return created
 
-    def _missing(self, listed: Sequence[Json]) -> list[str]:
-        """Returns the indexes to create. Raises before any is created if one has other fields."""
-        existing = {index["name"]: index["fields"] for index in listed}
-        for name, fields in self._indexes.items():
-            if existing.get(name, fields) != fields:
-                raise RefusedError(
-                    "INDEX_EXISTS",
-                    f"the index '{name}' of '{self._scope.name}' has the fields {existing[name]}, not {fields};"
-                    " give the new index another name, or drop the old one first",
-                )
-        return [name for name in self._indexes if name not in existing]
-
-    async def _put(self, route: str, body: Json, what: str, deadline: float) -> Response:
-        nodes = self._scope.cluster.nodes
-        request = Request("PUT", f"{self._scope.path}{route}?", nodes.headers, to_json(body))
-        outcome = await nodes.exchange(request, deadline)
-        if isinstance(outcome, Response):
-            return outcome
-        if not request.in_doubt or outcome.code in ("KEYSPACE_EXISTS", "INDEX_EXISTS"):
-            raise outcome.error()
-        message = f"{what} may have been created; call ensure again ({outcome.error()})"
-        raise OutcomeUnknownError("OUTCOME_UNKNOWN", message, self._resume)
-
-    def _resume(self, timeout: Duration | None) -> Any:
-        return self._scope.cluster.io.expose(self.run(seconds("timeout", timeout or self._scope.timeout)))
-
-    async def _await_builds(self, changed: bool, deadline: float) -> None:
-        """Waits for the builds. Unless this call began one, a shard that is down does not delay an application."""
+    async def _await_builds(self, created: bool, deadline: float) -> None:
+        """Waits for the builds. Unless the keyspace is new, a shard that is down does not delay an application."""
         waiting, polls = set(self._indexes), 0
         while True:
             found = []
@@ -82,7 +60,7 @@ class Ensure:
                 return
             unknown = {each.name for each in found if each.ready_shards + len(each.silent_shards) >= each.shards}
             pause = backoff(polls, 0.02, 1)
-            if (waiting <= unknown and not changed) or monotonic() + pause >= deadline:
+            if (waiting <= unknown and not created) or monotonic() + pause >= deadline:
                 break
             polls += 1
             await self._scope.cluster.io.sleep(pause)
@@ -93,13 +71,7 @@ class Ensure:
         )
 
 
-def _checked(indexes: Indexes) -> dict[str, list[str]]:
-    example = "such as {'by-status': ['/status', '/created']}"
-    if not isinstance(indexes, Mapping):
-        raise TypeError(f"indexes must map names to fields, {example}")
-    for name, fields in indexes.items():
-        index_route(name)
-        listed = isinstance(fields, Sequence) and not isinstance(fields, str) and len(fields) > 0
-        if not listed or not all(isinstance(field, str) and field[:1] in ("", "/") for field in fields):
-            raise ValueError(f"the index '{name}' needs a list of JSON pointers, {example}, not {fields!r}")
-    return {name: list(fields) for name, fields in indexes.items()}
+def _definitions(indexes: Indexes) -> list[Json]:
+    if not isinstance(indexes, Mapping) or not all(isinstance(each, list | tuple) for each in indexes.values()):
+        raise TypeError("indexes must map names to lists of JSON pointers, such as {'by-status': ['/status']}")
+    return [{"name": name, "fields": fields} for name, fields in indexes.items()]

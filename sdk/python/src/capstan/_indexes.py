@@ -20,10 +20,12 @@ class Index(Generic[K, V]):
     """The asyncio form of `capstan.Index`, which documents the methods."""
 
     def __init__(self, scope: Scope, form: Format[K, V], name: str) -> None:
+        if not isinstance(name, str) or not name.strip("."):
+            raise ValueError(f"{name!r} is not the name of an index")
         self._scope = scope
         self._format = form
         self._name = name
-        self._route = index_route(name)
+        self._route = "/indexes/" + quote(name, safe="")
 
     def query(
         self,
@@ -61,12 +63,6 @@ class Index(Generic[K, V]):
 
         message = f"the index '{self._name}' may have been dropped; call drop again ({outcome.error()})"
         raise OutcomeUnknownError("OUTCOME_UNKNOWN", message, resume)
-
-
-def index_route(name: str) -> str:
-    if not isinstance(name, str) or not name.strip("."):
-        raise ValueError(f"{name!r} is not the name of an index")
-    return "/indexes/" + quote(name, safe="")
 
 
 async def list_indexes(scope: Scope, deadline: float) -> list[IndexStatus]:
