@@ -347,8 +347,7 @@ public final class Admin {
   }
 
   /**
-   * Returns the indexes of a keyspace with their states. Needs the read role. Releases 1 to 4 fail
-   * with VERSION_UNSUPPORTED.
+   * Returns the indexes of a keyspace with their states. Needs the read role.
    *
    * @param keyspace a keyspace's name, or empty for all that the caller may read
    */

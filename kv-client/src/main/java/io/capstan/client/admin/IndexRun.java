@@ -174,7 +174,17 @@ public final class IndexRun {
         Failure::retryable,
         (found, address) ->
             AdminRetries.asRead(survey.calls().listIndexes(address, request, requestLimit()))
+                .exceptionally(
+                    thrown -> noneIfTooOld(found.newest(), GrpcErrors.fromStatus(thrown)))
                 .toCompletableFuture());
+  }
+
+  /** Answers for a node of an earlier release, whose cluster cannot have indexes yet. */
+  private static List<IndexStatus> noneIfTooOld(ClusterView view, CapstanException cause) {
+    if (cause.failure() != Failure.VERSION_UNSUPPORTED || Feature.INDEXES.isIn(view.toProto())) {
+      throw cause;
+    }
+    return List.of();
   }
 
   private static IndexStatus find(Keyspace keyspace, IndexDefinition index, List<IndexStatus> all) {
