@@ -30,7 +30,10 @@ final class Manifests {
    */
   private static final int FORMAT_WITH_FEEDS = 3;
 
-  /** Format 3 with secondary indexes or previous values, which release 4 would silently leave out of a restore. */
+  /**
+   * Format 3 with secondary indexes or previous values, which release 4 would silently leave out of
+   * a restore.
+   */
   private static final int LATEST_FORMAT = 4;
 
   private static final String HASH = "# sha256 ";

@@ -76,6 +76,20 @@ class ConsumerRoutesTest {
   }
 
   @Test
+  void onlyAPollThatAsksHasPreviousValues() {
+    PollingInstance plain = started(1, "");
+    var asking = new PollingInstance(api, source, 1, ",'previous':true");
+    asking.send("").expect(422, "--feed-previous");
+    api.ensure(source, "{'mode':'strong','feed_previous':true}").expect(200);
+    put("a");
+    plain.commit(plain.next(1)).expect(200);
+    api.delete(source + "/keys/a").expect(200);
+
+    assertEquals(List.of("a"), asking.next(1).column("previous"));
+    assertFalse(plain.next(1).json().toString().contains("existed"));
+  }
+
+  @Test
   void aRetryAfterALostResponseSucceedsAndAppliesNothing() {
     PollingInstance instance = started(1, "");
     for (String key : List.of("without-writes-row", "with-writes-row")) {

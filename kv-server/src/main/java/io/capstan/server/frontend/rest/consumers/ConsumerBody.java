@@ -47,7 +47,7 @@ final class ConsumerBody {
 
   private static void checkType(String name, JsonToken token) {
     switch (name) {
-      case "create", "at_least_once" ->
+      case "create", "at_least_once", "previous" ->
           Errors.require(token.isBoolean(), name + " must be true or false");
       case "limit" -> Errors.require(token.isNumeric(), name + " must be an integer");
       default -> Errors.require(token == JsonToken.VALUE_STRING, name + " must be a string");
