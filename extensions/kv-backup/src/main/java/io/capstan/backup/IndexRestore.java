@@ -50,7 +50,7 @@ record IndexRestore(CapstanClient client, Retries retries) {
   /** Waits until all indexes of a keyspace are ready. Returns false if interrupted. */
   boolean awaitBuilds(String name, String live) {
     Admin admin = client.admin();
-    if (indexesOf(retries.get(() -> await(client.cluster())), name).isEmpty()) {
+    if (indexesOf(retries.get(() -> await(admin.latestCluster())), name).isEmpty()) {
       return true;
     }
     var wait = new BuildWait(client, retries.terminal(), retries.timeout(), retries.stopped());

@@ -14,6 +14,7 @@ import io.capstan.v1.IndexSettingsOrBuilder;
 import io.capstan.v1.Keyspace;
 import io.capstan.v1.KeyspaceOrBuilder;
 import io.capstan.v1.Mode;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Function;
 
@@ -64,18 +65,34 @@ public final class IndexTransition {
   }
 
   /**
-   * Gives a replacement the missing indexes of the keyspace whose name it takes, as far as it has
-   * room. A restore builds them beforehand, unless its release lacks indexes or they are brand new.
+   * Gives a replacement the indexes of the keyspace whose name it takes. They displace its own if a
+   * name or the room requires that, because running applications depend on them. A restore builds
+   * them beforehand, unless its release lacks indexes or they have just changed.
    */
   static void inherit(Keyspace.Builder replacement, Keyspace replaced, long epoch) {
-    for (IndexDefinition index : replaced.getIndexes().getIndexesList()) {
-      IndexSettings own = replacement.getIndexes();
-      if (isIndexable(replacement)
-          && own.getIndexesCount() < IndexDefinitions.INDEXES_MAX
-          && own.getIndexesList().stream().noneMatch(it -> it.getName().equals(index.getName()))) {
-        replacement.setIndexes(added(own, index.getName(), index.getFieldsList(), epoch));
+    if (!isIndexable(replacement)) {
+      return;
+    }
+    for (IndexDefinition live : replaced.getIndexes().getIndexesList()) {
+      List<IndexDefinition> own = new ArrayList<>(replacement.getIndexes().getIndexesList());
+      if (own.stream().noneMatch(each -> isSame(each, live))) {
+        own.removeIf(each -> each.getName().equals(live.getName()));
+        if (own.size() >= IndexDefinitions.INDEXES_MAX) {
+          own.stream()
+              .filter(each -> IndexDefinitions.find(replaced, each.getName()).isEmpty())
+              .reduce((earlier, later) -> later)
+              .ifPresent(own::remove);
+        }
+        IndexSettings kept =
+            replacement.getIndexes().toBuilder().clearIndexes().addAllIndexes(own).build();
+        replacement.setIndexes(added(kept, live.getName(), live.getFieldsList(), epoch));
       }
     }
+  }
+
+  private static boolean isSame(IndexDefinition one, IndexDefinition other) {
+    return one.getName().equals(other.getName())
+        && one.getFieldsList().equals(other.getFieldsList());
   }
 
   private static int nextVersion(IndexSettingsOrBuilder before, long epoch) {

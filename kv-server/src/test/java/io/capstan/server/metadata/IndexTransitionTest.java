@@ -67,12 +67,16 @@ class IndexTransitionTest {
   }
 
   @Test
-  void aReplacementInheritsTheIndexesThatItLacks() {
+  void theLiveIndexesPrevailInAReplacement() {
     for (String name : List.of("a", "b", "c")) {
       apply(create("strong", name, "/live"));
     }
     apply(Clusters.create("copy"));
     apply(create("copy", "b", "/own"));
+    int built = apply(create("copy", "c", "/live")).getIndexes(1).getId();
+    for (int i = 0; i < 6; i++) {
+      apply(create("copy", "x" + i, "/own"));
+    }
     var replace = MetadataCommand.newBuilder();
     replace
         .getReplaceKeyspacesBuilder()
@@ -83,9 +87,10 @@ class IndexTransitionTest {
 
     List<IndexDefinition> indexes = keyspace("strong").getIndexes().getIndexesList();
     assertEquals(
-        List.of("b/own", "a/live", "c/live"),
+        List.of("c/live", "x0/own", "x1/own", "x2/own", "x3/own", "x4/own", "a/live", "b/live"),
         indexes.stream().map(index -> index.getName() + index.getFields(0)).toList());
-    assertEquals(3, indexes.stream().map(IndexDefinition::getId).distinct().count());
+    assertEquals(built, indexes.get(0).getId());
+    assertEquals(8, indexes.stream().map(IndexDefinition::getId).distinct().count());
   }
 
   @Test
