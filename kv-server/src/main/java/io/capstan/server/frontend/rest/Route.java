@@ -88,7 +88,8 @@ enum Route {
       case DROP_KEYSPACE -> List.of("confirm", "timeout");
       case SCAN -> ofPage("prefix", "start", "end");
       case QUERY -> ofPage("equal", "start", "end", "starts_with", "tag");
-      case INDEXES, GET_INDEX, CREATE_INDEX, DROP_INDEX -> List.of("timeout");
+      case INDEXES, GET_INDEX, CREATE_INDEX -> List.of("timeout");
+      case DROP_INDEX -> List.of("id", "timeout");
       case GET, HEAD, GET_COUNTER, DELETE_COUNTER -> ofRead("key");
       case PUT -> List.of("key", "ttl", "keep_expiry", "quorum", "region", "timeout");
       case DELETE -> List.of("key", "quorum", "region", "timeout");
@@ -216,7 +217,7 @@ enum Route {
   boolean resolvesKeyspace() {
     return switch (this) {
       case OPENAPI, SESSION, KEYSPACES, ENSURE_KEYSPACE, DROP_KEYSPACE -> false;
-      case INDEXES, GET_INDEX, CREATE_INDEX, DROP_INDEX -> false;
+      case INDEXES, GET_INDEX, CREATE_INDEX -> false;
       case GET, HEAD, PUT, DELETE, INCREMENT, TOUCH -> false;
       default -> true;
     };

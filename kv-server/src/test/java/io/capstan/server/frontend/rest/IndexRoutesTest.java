@@ -53,7 +53,8 @@ class IndexRoutesTest {
   @Test
   void theStatusCountsTheRowsWithoutEntries() {
     String[] status = {
-      "'name':'by-status','fields':['/status','/at'],'ready':true,'shards':2,'ready_shards':2",
+      "'name':'by-status','fields':['/status','/at'],'id':",
+      "'ready':true,'shards':2,'ready_shards':2",
       "'silent_shards':[],'indexed_rows':5,'skipped_rows':1,'oversized_rows':1"
     };
     api.get(ORDERS).expect(200, status);
@@ -143,6 +144,18 @@ class IndexRoutesTest {
     api.get("strong/indexes").expect(200, "{'indexes':[]}");
     api.get(path + "/rows").expect(404, "INDEX_UNKNOWN");
     api.delete("absent/indexes/by-a").expect(404, "KEYSPACE_UNKNOWN");
+  }
+
+  @Test
+  void aRepeatedDropWithAnIdSparesANewerIndex() {
+    api.ensure("drops", "{'mode':'strong'}").expect(201);
+    String path = "drops/indexes/by-a";
+    int id = send(path, "{'fields':['/a']}").expect(200).json().get("id").getAsInt();
+    api.delete(path + "?id=" + (id + 1)).expect(404, "nothing was dropped");
+    api.delete(path + "?id=" + id).expect(200, "'existed':true");
+    put(path, "{'fields':['/b']}");
+    api.delete(path + "?id=" + id).expect(200, "'existed':true");
+    api.get(path).expect(200, "'/b'");
   }
 
   @Test

@@ -29,7 +29,8 @@ public final class IndexJson {
 
   public static void status(JsonWriter json, IndexStatus status) {
     definition(json, status.getDefinition());
-    json.field("ready", status.getReady())
+    json.field("id", status.getDefinition().getId())
+        .field("ready", status.getReady())
         .field("shards", status.getShards())
         .field("ready_shards", status.getReadyShards())
         .array("silent_shards", status.getSilentShardsList())

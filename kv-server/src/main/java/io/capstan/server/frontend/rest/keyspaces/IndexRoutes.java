@@ -7,6 +7,7 @@ import io.capstan.error.Failure;
 import io.capstan.index.IndexDefinitions;
 import io.capstan.server.frontend.http.WebResponse;
 import io.capstan.server.frontend.rest.call.Call;
+import io.capstan.server.frontend.rest.call.Errors;
 import io.capstan.server.frontend.rest.call.Json;
 import io.capstan.server.security.KeyspaceAdministration;
 import io.capstan.v1.CreateIndexRequest;
@@ -38,19 +39,30 @@ public record IndexRoutes(KeyspaceAdministration administration) {
         .thenApply(IndexRoutes::describe);
   }
 
+  /** Drops an index. With an id, the request is safe to repeat, and spares a newer index. */
   public CompletionStage<WebResponse> drop(Call call) {
+    int id = (int) call.query.integer("id", 1, Integer.MAX_VALUE, 0);
     var request =
         DropIndexRequest.newBuilder()
             .setKeyspace(call.keyspaceName())
-            .setKeyspaceIncarnation(incarnation(call))
+            .setKeyspaceIncarnation(id == 0 ? incarnation(call) : call.keyspace().getIncarnation())
             .setName(call.indexName())
+            .setId(id)
             .build();
     return Deadlines.ofChange(call, administration.dropIndex(call.caller, request))
-        .handle(
-            (done, failure) ->
-                failure == null || CapstanException.from(failure).failure() == Failure.INDEX_UNKNOWN
-                    ? Json.response(200, json -> json.field("existed", failure == null))
-                    : call.failed(failure));
+        .handle((done, failure) -> failure == null ? dropped(true) : notDropped(call, id, failure));
+  }
+
+  private static WebResponse notDropped(Call call, int id, Throwable thrown) {
+    Failure failure = CapstanException.from(thrown).failure();
+    if (id == 0 && failure == Failure.INDEX_UNKNOWN) {
+      return dropped(false);
+    }
+    return failure.definite() ? call.failed(thrown) : Errors.of(thrown, id != 0);
+  }
+
+  private static WebResponse dropped(boolean existed) {
+    return Json.response(200, json -> json.field("existed", existed));
   }
 
   /**
