@@ -51,6 +51,8 @@ def test_a_query_selects_and_orders_rows(orders, monkeypatch):
     assert numbers(query("open", tag=("ann",))) == [0, 6]
     assert list(query("open", start=7).keys()) == [key(8), key(10)]
     assert list(query("open", 4.0)) == [orders.get_row(key(4))]
+    with refused("LIMIT_EXCEEDED"):
+        list(query("é" * 10_000))
 
 
 def test_pages_continue_at_their_cursors_and_can_share_a_snapshot(orders):
@@ -187,7 +189,7 @@ def test_a_long_build_is_logged_and_its_refusals_are_not_retried(connect, proxy,
     db = connect(proxy.url)
     db.ensure(name, indexes=BY_STATUS)
     assert caplog.text == ""
-    building = {**vars(db.keyspace(name).indexes()[0]), "ready": False, "ready_shards": 3}
+    building = {**vars(db.keyspace(name).indexes()[0]), "ready": False, "shards": 4, "ready_shards": 3}
 
     def slow(exchange):
         if "/indexes?" in exchange.path:

@@ -102,8 +102,12 @@ function explained(failure: Failure): Failure {
   return { ...failure, code: "VERSION_UNSUPPORTED", message, retryable: true, misconfigured: true };
 }
 
-/** Describes a response that is not a node's. A proxy may have forwarded the request all the same. */
+/** Describes a response that is not from the API. A proxy may have forwarded the request all the same. */
 function foreign(status: number): Failure {
+  if (status === 414) {
+    const message = "the request's keys or values are too long for a URL";
+    return { code: "LIMIT_EXCEEDED", message, outcome: "refused", retryable: false };
+  }
   return {
     code: "UNAVAILABLE",
     message: `a response with status ${status} is not from Capstan's HTTP API; check the URL and any proxy`,

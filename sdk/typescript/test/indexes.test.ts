@@ -29,6 +29,7 @@ test("a query selects and orders rows", async () => {
   assert.deepEqual(await found({ equal: ["open"], tag: ["ann"] }), [0, 6]);
   assert.deepEqual(await all(byStatus.keys({ equal: ["open"], start: 7 })), [key(8), key(10)]);
   assert.deepEqual(await all(byStatus.query({ equal: ["open", 4] })), [await orders.getRow(key(4))]);
+  await assert.rejects(found({ equal: ["é".repeat(10_000)] }), { code: "LIMIT_EXCEEDED" });
   const levels: unknown[] = [];
   for (const level of ["strong", "session", "eventual"] as const) {
     await found({ level, onReceipt: (receipt) => levels.push(receipt.level_asked) });

@@ -41,6 +41,8 @@ class Failure(NamedTuple):
 
     @staticmethod
     def of(url: str, status: int, body: bytes) -> Failure:
+        if status == 414:
+            return Failure("LIMIT_EXCEEDED", "the request's keys or values are too long for a URL", True, False)
         try:
             error = json.loads(body)["error"]
             code, refused = error["code"], error["outcome"] == "refused"
