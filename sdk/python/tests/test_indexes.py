@@ -211,18 +211,23 @@ def test_a_long_build_is_logged_and_its_refusals_are_not_retried(connect, proxy,
     assert len(proxy.requests) == len(caplog.records) == 2
 
 
-def test_a_change_of_an_index_whose_response_is_lost_can_be_settled(connect, proxy, name):
+def test_lost_changes_can_be_settled_and_a_drop_spares_a_later_index(connect, proxy, name):
     db = connect(proxy.url)
-    for change, left in (
-        (lambda: db.ensure(name, indexes=BY_STATUS), 1),
-        (db.keyspace(name).index("by-status").drop, 0),
-    ):
+    rows = db.keyspace(name)
+
+    def unknown(method, change):
         faults = [Exchange.lose, disk_full]
-        proxy.fault = lambda it, faults=faults: faults.pop(0)(it) if faults else it.forward()
-        with pytest.raises(capstan.OutcomeUnknownError, match="may have been") as unknown:
+        proxy.fault = lambda it: faults.pop(0)(it) if faults and it.command == method else it.forward()
+        with pytest.raises(capstan.OutcomeUnknownError, match="may have been") as raised:
             change()
-        unknown.value.settle()
-        assert len(db.keyspace(name).indexes()) == left
+        return raised.value
+
+    unknown("PUT", lambda: db.ensure(name, indexes=BY_STATUS)).settle()
+    assert rows.index("by-status").status().ready
+    drop = unknown("DELETE", rows.index("by-status").drop)
+    db.ensure(name, indexes={"by-status": ["/state"]})
+    assert drop.settle() is True
+    assert [each.fields for each in rows.indexes()] == [["/state"]]
 
 
 def test_a_node_without_the_routes_of_indexes_is_named_as_release_4(connect, proxy):

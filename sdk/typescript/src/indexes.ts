@@ -1,7 +1,7 @@
 import { keyOf } from "./bytes.js";
 import type { Caller } from "./caller.js";
 import type { Cluster } from "./cluster.js";
-import { OutcomeUnknownError } from "./errors.js";
+import { hasCode, OutcomeUnknownError } from "./errors.js";
 import { causeOf, refusal } from "./nodes.js";
 import { CALL, type CallOptions, checkOptions, keyspacePath, positive, segment } from "./options.js";
 import { CONDITIONS, conditions, type QueryOptions } from "./queries.js";
@@ -83,11 +83,22 @@ export class Index<K = string, V = string> {
     checkOptions(options, CALL);
     const { cluster } = this.#caller;
     const deadline = cluster.deadline(options);
-    const { failure, unknown, body } = await cluster.nodes.send({ method: "DELETE", path: this.#path }, deadline);
-    if (!failure) return (body as { existed: boolean }).existed;
+    const found = await cluster.call({ method: "GET", path: this.#path }, deadline).catch((error: unknown) => {
+      if (!hasCode(error, "INDEX_UNKNOWN")) throw error;
+    });
+    return found ? this.#drop((found.body as { id: number }).id, deadline) : false;
+  }
+
+  /** With the id, a delayed or repeated request cannot drop a later index of the same name. */
+  async #drop(id: number, deadline: Deadline): Promise<boolean> {
+    const { cluster } = this.#caller;
+    const request = { method: "DELETE", path: this.#path, query: `&id=${id}` } as const;
+    const { failure, unknown } = await cluster.nodes.send(request, deadline);
+    if (!failure) return true;
     if (!unknown) throw refusal(failure, deadline);
-    const message = `${failure.message}; the index may have been dropped, so call drop again`;
-    throw new OutcomeUnknownError(message, causeOf(failure, deadline), (again) => this.drop(again));
+    const message = `${failure.message}; the index may have been dropped, so call settle()`;
+    const settle = async (options?: CallOptions): Promise<boolean> => this.#drop(id, cluster.deadline(options));
+    throw new OutcomeUnknownError(message, causeOf(failure, deadline), settle);
   }
 
   #pages(options: QueryOptions<K>, keysOnly: boolean, cursor?: string): AsyncGenerator<Page<RowJson>, void> {
@@ -104,8 +115,9 @@ export async function listIndexes(cluster: Cluster, keyspace: string, deadline: 
 }
 
 function statusOf(json: unknown): IndexStatus {
+  const { id: _id, ...fields } = json as { id: number };
   const camelCase = (name: string) => name.replace(/_(.)/g, (_, letter: string) => letter.toUpperCase());
   return Object.fromEntries(
-    Object.entries(json as object).map(([name, value]) => [camelCase(name), value]),
+    Object.entries(fields as object).map(([name, value]) => [camelCase(name), value]),
   ) as IndexStatus;
 }

@@ -179,23 +179,24 @@ test("ensure logs a long build, whose refusals are not retried", async (t) => {
   assert.deepEqual([polls, warn.mock.callCount()], [4, 2]);
 });
 
-test("a change of an index whose response is lost can be settled", async (t) => {
+test("lost changes of indexes can be settled, and a drop spares a later index", async (t) => {
   const proxy = await FaultyProxy.start(t);
   const far = client(proxy.url);
   const rows = far.keyspace(unique());
-  const changes = [
-    [(signal: AbortSignal) => far.ensure(rows.name, { mode: "strong", indexes }, { signal }), 1],
-    [(signal: AbortSignal) => rows.index("by-status").drop({ signal }), 0],
-  ] as const;
-  for (const [change, left] of changes) {
+  const unknown = async (lost: string, change: (signal: AbortSignal) => Promise<unknown>) => {
     const controller = new AbortController();
-    proxy.fault = () => (controller.signal.aborted ? undefined : "lose");
+    proxy.fault = ({ method }) => (method === lost && !controller.signal.aborted ? "lose" : undefined);
     proxy.onLost = () => controller.abort();
     const error = await change(controller.signal).catch((thrown: unknown) => thrown);
     assert.ok(error instanceof OutcomeUnknownError, String(error));
-    await error.settle();
-    assert.equal((await rows.indexes()).length, left);
-  }
+    return error;
+  };
+  await (await unknown("PUT", (signal) => far.ensure(rows.name, { mode: "strong", indexes }, { signal }))).settle();
+  assert.ok((await rows.index("by-status").status()).ready);
+  const drop = await unknown("DELETE", (signal) => rows.index("by-status").drop({ signal }));
+  await db.ensure(rows.name, { mode: "strong", indexes: { "by-status": ["/state"] } });
+  assert.equal(await drop.settle(), true);
+  assert.deepEqual((await rows.index("by-status").status()).fields, ["/state"]);
 });
 
 test("the manual's examples of indexes print what their comments say", async () => {

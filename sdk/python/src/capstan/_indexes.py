@@ -10,7 +10,7 @@ from urllib.parse import quote
 
 from ._call import Scope
 from ._codecs import Format
-from ._errors import OutcomeUnknownError
+from ._errors import OutcomeUnknownError, RefusedError
 from ._nodes import Failure, Request
 from ._queries import IndexValue, Query, conditions, within
 from ._values import Duration, IndexStatus, Json, K, Level, V, seconds
@@ -46,22 +46,31 @@ class Index(Generic[K, V]):
         return _status(await _get(self._scope, self._route, self._scope.deadline()))
 
     async def drop(self) -> bool:
-        cluster = self._scope.cluster
-        request = Request("DELETE", f"{self._scope.path}{self._route}?", cluster.nodes.headers)
-        return await self._drop(request, self._scope.timeout)
+        scope, deadline = self._scope, self._scope.deadline()
+        try:
+            found = await _get(scope, self._route, deadline)
+        except RefusedError as e:
+            if e.code != "INDEX_UNKNOWN":
+                raise
+            return False
+        # With the id, a delayed or repeated request cannot drop a later index of the same name.
+        request = Request("DELETE", f"{scope.path}{self._route}?id={found['id']}&", scope.cluster.nodes.headers)
+        return await self._drop(request, deadline)
 
-    async def _drop(self, request: Request, timeout: float) -> bool:
+    async def _drop(self, request: Request, deadline: float) -> bool:
         cluster = self._scope.cluster
-        outcome = await cluster.nodes.exchange(request, monotonic() + timeout)
+        outcome = await cluster.nodes.exchange(request, deadline)
         if not isinstance(outcome, Failure):
-            return bool(json.loads(outcome.body)["existed"])
+            return True
         if not request.in_doubt:
             raise outcome.error()
 
         def resume(limit: Duration | None) -> Any:
-            return cluster.io.expose(self._drop(request, seconds("timeout", limit or timeout)))
+            return cluster.io.expose(
+                self._drop(request, monotonic() + seconds("timeout", limit or self._scope.timeout))
+            )
 
-        message = f"the index '{self._name}' may have been dropped; call drop again ({outcome.error()})"
+        message = f"the index '{self._name}' may have been dropped; call settle() ({outcome.error()})"
         raise OutcomeUnknownError("OUTCOME_UNKNOWN", message, resume)
 
 
