@@ -21,6 +21,9 @@ public final class IndexDefinitions {
   /** The maximum number of fields of an index. */
   public static final int FIELDS_MAX = 8;
 
+  /** The maximum index work, in approximate bytes, of a batch or a transaction in one shard. */
+  public static final int INDEX_WORK_MAX = 16 << 20;
+
   /** The maximum length of an index name, in characters. */
   public static final int INDEX_NAME_MAX = 64;
 

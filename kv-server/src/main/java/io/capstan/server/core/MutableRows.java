@@ -84,6 +84,18 @@ public interface MutableRows {
 
     /** Returns true if the log entry has no room for more index entries of this keyspace. */
     boolean refusesWrites(int keyspaceIncarnation);
+
+    /** Returns true if the keyspace has an index, which the following methods require. */
+    boolean has(int keyspaceIncarnation);
+
+    /**
+     * Returns the work of giving a row this value, or of removing it for null. If that is the row's
+     * next change, it reuses what this call has read and extracted.
+     */
+    long measure(int keyspaceIncarnation, ByteString key, @Nullable ByteString value);
+
+    /** Returns the work of all entries of a value, and charges it to the log entry. */
+    long estimate(int keyspaceIncarnation, ByteString key, ByteString value);
   }
 
   /** Removes all rows and records of a keyspace incarnation. */

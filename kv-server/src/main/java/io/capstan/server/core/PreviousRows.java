@@ -8,6 +8,7 @@ import io.capstan.log.v1.Intent;
 import io.capstan.log.v1.TransactionStep;
 import io.capstan.log.v1.Write;
 import io.capstan.log.v1.WriteOutcome;
+import io.capstan.server.core.Quota.Admission;
 import io.capstan.server.core.transaction.Claim;
 import io.capstan.server.core.transaction.Steps;
 import java.util.Collection;
@@ -27,11 +28,6 @@ final class PreviousRows {
   /** The size after which an entry admits no more writes, and separately no more expiries. */
   private static final long ENTRY_BYTES_MAX = 16 << 20;
 
-  /**
-   * The limit for all intents together. Their commits cannot be refused, and may share an entry.
-   */
-  private static final long INTENT_BYTES_MAX = 2L * Limits.PREVIOUS_BYTES_MAX;
-
   private static final WriteOutcome BUSY =
       Outcomes.refused(
           Failure.OVERLOADED,
@@ -44,10 +40,7 @@ final class PreviousRows {
               + Limits.PREVIOUS_BYTES_MAX
               + " in one shard; change fewer large rows at once");
 
-  /** The refusal of a command, or else null and the size of its previous values. */
-  record Admission(@Nullable WriteOutcome refusal, int bytes) {
-    private static final Admission FREE = new Admission(null, 0);
-  }
+  private static final Quota QUOTA = new Quota(Limits.PREVIOUS_BYTES_MAX, BUSY, TOO_LARGE);
 
   private final IntPredicate isRecorded;
 
@@ -103,13 +96,7 @@ final class PreviousRows {
     }
     Admission own =
         measure(steps.stream().filter(this::isRecorded).map(Claim.Key::of).toList(), rows);
-    if (TOO_LARGE.equals(own.refusal())) {
-      // The part marks the error as one that the rows caused; see Steps.failedOnRows.
-      return new Admission(
-          TOO_LARGE.toBuilder().addParts(WriteOutcome.getDefaultInstance()).build(), 0);
-    }
-    long pending = intents.stream().mapToLong(Intent::getPreviousBytes).sum();
-    return pending + own.bytes() > INTENT_BYTES_MAX ? new Admission(BUSY, 0) : own;
+    return QUOTA.admitTransaction(own, intents.stream().mapToLong(Intent::getPreviousBytes).sum());
   }
 
   private boolean isRecorded(TransactionStep step) {
@@ -121,14 +108,7 @@ final class PreviousRows {
     if (writtenBytes >= ENTRY_BYTES_MAX) {
       return new Admission(BUSY, 0);
     }
-    int bytes = 0;
-    for (Claim.Key key : keys) {
-      bytes += size(charge(rows.get(key.keyspace(), key.key())));
-      if (bytes > Limits.PREVIOUS_BYTES_MAX) {
-        return new Admission(TOO_LARGE, 0);
-      }
-    }
-    return new Admission(null, bytes);
+    return QUOTA.measure(keys, key -> size(charge(rows.get(key.keyspace(), key.key()))));
   }
 
   /**

@@ -4,6 +4,7 @@ import io.capstan.error.Failure;
 import io.capstan.log.v1.AppliedRecord;
 import io.capstan.log.v1.Command;
 import io.capstan.log.v1.HistoryHead;
+import io.capstan.log.v1.IndexConfig;
 import io.capstan.log.v1.MigrationStep;
 import io.capstan.log.v1.OwnershipRecord;
 import io.capstan.log.v1.Puts;
@@ -274,7 +275,7 @@ public final class ShardState {
       case RAISE_VERSIONS -> raiseVersions(command.getRaiseVersions(), at, rows);
       case LOAD -> load(command, at);
       case CONFIGURE_FEED -> configureFeed(command, rows);
-      case CONFIGURE_INDEXES, BUILD_INDEX -> index(command, rows.indexes());
+      case CONFIGURE_INDEXES, BUILD_INDEX -> index(command, rows);
       case MARK -> Outcomes.DONE;
       case FIND_OUTCOME -> sessions.once(command, time.millis(), () -> Outcomes.FENCED);
       case TRANSACTION ->
@@ -295,7 +296,7 @@ public final class ShardState {
     return !droppedKeyspaces.contains(pack.getKeyspaceIncarnation())
         && !feeds.previous().areRecorded(pack.getKeyspaceIncarnation())
         && !transactions.blocks(pack)
-        && !rows.indexes().refusesWrites(pack.getKeyspaceIncarnation())
+        && IndexAdmission.admitsAll(pack.getKeyspaceIncarnation(), pack.getPuts(), rows.indexes())
         && (pack.getSession() == 0 || sessions.rememberIfAllNew(pack, first, time.millis()));
   }
 
@@ -330,15 +331,20 @@ public final class ShardState {
     return Outcomes.DONE;
   }
 
-  private WriteOutcome index(Command command, MutableRows.Indexes indexes) {
+  private WriteOutcome index(Command command, MutableRows rows) {
     int keyspace = command.getKeyspaceIncarnation();
     if (droppedKeyspaces.contains(keyspace)) {
       return Outcomes.DONE;
     }
-    int number =
-        command.hasBuildIndex()
-            ? indexes.build(keyspace, command.getBuildIndex().getRowsMax())
-            : indexes.configure(keyspace, command.getConfigureIndexes());
+    IndexConfig config = command.getConfigureIndexes();
+    int number;
+    if (command.hasBuildIndex()) {
+      number = rows.indexes().build(keyspace, command.getBuildIndex().getRowsMax());
+    } else if (IndexAdmission.admitsConfig(keyspace, config, transactions.intents(), rows)) {
+      number = rows.indexes().configure(keyspace, config);
+    } else {
+      number = config.getSettings().getIndexesCount(); // None is ready; the leader tries again.
+    }
     return Outcomes.DONE.toBuilder().setNumber(number).build();
   }
 
@@ -528,11 +534,14 @@ public final class ShardState {
   }
 
   private WriteOutcome writeBatch(Command command, LogVersion at, MutableRows rows) {
-
     int keyspace = command.getKeyspaceIncarnation();
     BatchApplied applied =
         Transition.applyBatch(
             command.getBatch(), key -> rows.get(keyspace, key), at, time.millis());
+    WriteOutcome refusal = IndexAdmission.refusal(keyspace, applied.effects(), rows.indexes());
+    if (refusal != null) {
+      return refusal;
+    }
     capture(rows).batch(keyspace, command.getBatch(), applied.effects(), at);
     applied.effects().forEach((key, effect) -> rows.change(keyspace, key, effect));
     return applied.outcome();

@@ -16,6 +16,7 @@ import io.capstan.server.core.transaction.Steps;
 import io.capstan.v1.FeedTransaction;
 import io.capstan.version.LogVersion;
 import io.capstan.version.Version;
+import java.util.Collection;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -157,6 +158,10 @@ public final class TransactionTable {
     return oldest;
   }
 
+  Collection<Intent> intents() {
+    return intents.values();
+  }
+
   boolean hasCommitRecords() {
     return !commits.isEmpty();
   }
@@ -208,11 +213,16 @@ public final class TransactionTable {
     if (!steps.outcome().getApplied()) {
       return steps.outcome();
     }
+    Quota.Admission indexes = IndexAdmission.admitIntent(steps.locks(), intents.values(), at.rows);
+    if (indexes.refusal() != null) {
+      return indexes.refusal();
+    }
     Intent.Builder intent =
         Intent.newBuilder()
             .setAttempt(message.getAttempt())
             .setIndex(at.index)
-            .setPreviousBytes(previous.bytes())
+            .setPreviousBytes(previous.cost())
+            .setIndexWork(indexes.cost())
             .setTimeMillis(at.clockMillis());
     if (command.hasSummary()) {
       intent.setSummary(command.getSummary());
@@ -246,6 +256,10 @@ public final class TransactionTable {
     Evaluation steps = evaluate(message, previous, at);
     if (!steps.outcome().getApplied()) {
       return steps.outcome();
+    }
+    WriteOutcome refusal = IndexAdmission.admitCommit(steps.locks(), at.rows.indexes()).refusal();
+    if (refusal != null) {
+      return refusal;
     }
     WriteOutcome outcome =
         Steps.merge(
@@ -329,16 +343,14 @@ public final class TransactionTable {
     }
   }
 
-  private Evaluation evaluate(TransactionCommand message, PreviousRows.Admission previous, At at) {
+  private Evaluation evaluate(TransactionCommand message, Quota.Admission previous, At at) {
     List<TransactionStep> steps = message.getStepsList();
     boolean hasRanges = false;
     for (TransactionStep step : steps) {
       if (at.dropped.contains(step.getKeyspaceIncarnation())) {
         return Evaluation.failed(step, Outcomes.dropped(step.getKeyspaceIncarnation()));
       }
-      if (message.hasDecide()
-          && Steps.writes(step)
-          && at.rows.indexes().refusesWrites(step.getKeyspaceIncarnation())) {
+      if (Steps.writes(step) && at.rows.indexes().refusesWrites(step.getKeyspaceIncarnation())) {
         return Evaluation.failed(step, Outcomes.INDEXES_BUSY);
       }
       hasRanges |= step.hasRange();

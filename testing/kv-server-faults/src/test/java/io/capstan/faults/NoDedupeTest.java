@@ -69,6 +69,21 @@ class NoDedupeTest {
     }
 
     @Override
+    public boolean has(int keyspaceIncarnation) {
+      return false;
+    }
+
+    @Override
+    public long measure(int keyspaceIncarnation, ByteString key, @Nullable ByteString value) {
+      throw new AssertionError("no keyspace of this test has an index");
+    }
+
+    @Override
+    public long estimate(int keyspaceIncarnation, ByteString key, ByteString value) {
+      throw new AssertionError("no keyspace of this test has an index");
+    }
+
+    @Override
     public boolean refusesWrites(int keyspaceIncarnation) {
       return false;
     }

@@ -13,7 +13,9 @@ import io.capstan.server.core.history.Records;
 import io.capstan.v1.IndexDefinition;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
@@ -23,9 +25,6 @@ import org.jspecify.annotations.Nullable;
  * thread.
  */
 public final class IndexWriter {
-  /** The work of a record beyond its bytes. It decides outcomes, so it must never change. */
-  private static final int RECORD_WORK = 64;
-
   /** The approximate size of an entry on disk, beyond its key among the index records. */
   private static final int ENTRY_OVERHEAD_BYTES = 14;
 
@@ -37,6 +36,11 @@ public final class IndexWriter {
   private IndexConfig config;
   private List<FieldExtractor> extractors;
   private long work;
+
+  /** The changes that have been measured, by row key, until their rows change. */
+  private final Map<ByteString, Measured> measured = new HashMap<>();
+
+  private record Measured(@Nullable ByteString value, Change change) {}
 
   /** A row's reverse record before and after a change. An absent one has no parts. */
   public record Change(ByteString key, ReverseRecord before, ReverseRecord after) {}
@@ -53,7 +57,7 @@ public final class IndexWriter {
     return !states.isEmpty();
   }
 
-  /** Returns the approximate number of bytes that this writer has read and changed. */
+  /** Returns the approximate number of bytes that this writer has read, parsed and changed. */
   public long work() {
     return work;
   }
@@ -65,6 +69,7 @@ public final class IndexWriter {
     }
     IndexHead before = head();
     config = next;
+    measured.clear();
     states.clear();
     for (IndexDefinition definition : next.getSettings().getIndexesList()) {
       IndexState kept = IndexHeads.state(before, definition);
@@ -94,29 +99,66 @@ public final class IndexWriter {
     }
   }
 
-  /** Gives a row the entries of its value, or none if the value is null. */
-  public Change index(ByteString key, @Nullable ByteString value) {
-    ByteString reverseKey = IndexKeys.reverseRecord(key);
+  public IndexWork costs() {
+    return new IndexWork(extractors, config.getHashTags());
+  }
+
+  /**
+   * Returns the work of {@link #index}, as if each changed index replaced all the row's entries.
+   */
+  public long measure(ByteString key, @Nullable ByteString value) {
+    long start = work;
+    Change change = plan(key, value);
+    measured.put(key, new Measured(value, change));
+    long total = work - start;
+    for (IndexState.Builder state : states) {
+      Part before = IndexHeads.part(change.before, state);
+      Part after = IndexHeads.part(change.after, state);
+      if (!Objects.equals(before, after)) {
+        total += costs().entries(key, encodings(before)) + costs().entries(key, encodings(after));
+      }
+    }
+    return total;
+  }
+
+  private static List<ByteString> encodings(@Nullable Part part) {
+    return part == null ? List.of() : part.getEncodingsList();
+  }
+
+  private Change plan(ByteString key, @Nullable ByteString value) {
     ReverseRecord before =
         Objects.requireNonNullElse(
-            records.get(reverseKey, ReverseRecord.parser()), ReverseRecord.getDefaultInstance());
+            records.get(IndexKeys.reverseRecord(key), ReverseRecord.parser()),
+            ReverseRecord.getDefaultInstance());
     ReverseRecord after = value == null ? ReverseRecord.getDefaultInstance() : extract(key, value);
-    work += RECORD_WORK + key.size() + before.getSerializedSize() + after.getSerializedSize();
+    work += IndexWork.RECORD + key.size() + IndexWork.of(before) + IndexWork.of(after);
+    return new Change(key, before, after);
+  }
+
+  /** Gives a row the entries of its value, or none if the value is null. */
+  public Change index(ByteString key, @Nullable ByteString value) {
+    Measured known = measured.isEmpty() ? null : measured.remove(key);
+    Change change =
+        known != null && Objects.equals(known.value, value) ? known.change : plan(key, value);
+    ReverseRecord before = change.before;
+    ReverseRecord after = change.after;
     if (!before.equals(after)) {
       ByteString tag = config.getHashTags() ? IndexKeys.tagOf(key) : null;
       for (IndexState.Builder state : states) {
         replace(state, key, tag, IndexHeads.part(before, state), IndexHeads.part(after, state));
       }
+      ByteString reverseKey = IndexKeys.reverseRecord(key);
       if (value == null) {
         records.delete(reverseKey, before.getSerializedSize());
       } else {
         records.put(reverseKey, after);
       }
     }
-    return new Change(key, before, after);
+    return change;
   }
 
   private ReverseRecord extract(ByteString key, ByteString value) {
+    work += costs().parsing(value);
     ReverseRecord.Builder record = ReverseRecord.newBuilder();
     for (int i = 0; i < states.size(); i++) {
       Extraction found = extractors.get(i).extract(key, value);
@@ -139,8 +181,8 @@ public final class IndexWriter {
     if (!Objects.equals(before, after)) {
       count(state, before, -1);
       count(state, after, 1);
-      List<ByteString> from = before == null ? List.of() : before.getEncodingsList();
-      List<ByteString> to = after == null ? List.of() : after.getEncodingsList();
+      List<ByteString> from = encodings(before);
+      List<ByteString> to = encodings(after);
       move(state, IndexKeys.entries(state.getId(), null), key, from, to);
       if (tag != null) {
         move(state, IndexKeys.entries(state.getId(), tag), key, from, to);
@@ -176,14 +218,14 @@ public final class IndexWriter {
       growth -= ENTRY_OVERHEAD_BYTES + fixedBytes + encoding.size();
       if (!contains(to, encoding)) {
         records.delete(prefix.concat(encoding).concat(key), ENTRY_VALUE_BYTES);
-        work += RECORD_WORK + fixedBytes + encoding.size();
+        work += IndexWork.RECORD + fixedBytes + encoding.size();
       }
     }
     for (ByteString encoding : to) {
       growth += ENTRY_OVERHEAD_BYTES + fixedBytes + encoding.size();
       if (several != (from.size() > 1) || !contains(from, encoding)) {
         records.put(prefix.concat(encoding).concat(key), entry);
-        work += RECORD_WORK + fixedBytes + encoding.size();
+        work += IndexWork.RECORD + fixedBytes + encoding.size();
       }
     }
     state.setEntryBytes(state.getEntryBytes() + growth);

@@ -15,9 +15,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Scans around a sample of the deleted rows, which fill the {@link EmptyRanges} while they form.
- * Otherwise, all readers that first reach a long run of tombstones would step over it at once.
- * Thread-safe.
+ * Scans around a sample of the deleted rows and index records, which fill the {@link EmptyRanges}
+ * while they form. Otherwise, all readers that first reach a long run of tombstones would step over
+ * it at once. Thread-safe.
  */
 final class DeletionProbes {
   private static final Logger LOG = LoggerFactory.getLogger(DeletionProbes.class);
@@ -29,7 +29,7 @@ final class DeletionProbes {
   /** Passes on the key of a change if it is to be probed once the change is visible. */
   void sample(Change change, Consumer<byte[]> sampled) {
     if (change instanceof Change.Delete delete
-        && RowKey.Kind.ROW.isKindOf(delete.key())
+        && (RowKey.Kind.ROW.isKindOf(delete.key()) || RowKey.Kind.INDEX.isKindOf(delete.key()))
         && delete.key().length >= RowKey.PREFIX_BYTES
         && deletes.incrementAndGet() % DELETES_PER_PROBE == 0) {
       sampled.accept(delete.key());

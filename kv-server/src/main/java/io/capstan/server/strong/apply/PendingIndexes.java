@@ -57,7 +57,8 @@ final class PendingIndexes implements MutableRows.Indexes {
     this.rows = rows;
   }
 
-  private boolean has(int keyspace) {
+  @Override
+  public boolean has(int keyspace) {
     IndexWriter writer = writers.isEmpty() ? null : writers.get(keyspace);
     return writer == null ? !stored.of(keyspace).isEmpty() : writer.hasIndexes();
   }
@@ -79,6 +80,22 @@ final class PendingIndexes implements MutableRows.Indexes {
     IndexWriter.Change change = writer.index(key, row == null ? null : row.payload());
     work += writer.work() - before;
     return change;
+  }
+
+  @Override
+  public long measure(int keyspace, ByteString key, @Nullable ByteString value) {
+    IndexWriter writer = writer(keyspace);
+    long before = writer.work();
+    long measured = writer.measure(key, value);
+    work += writer.work() - before;
+    return measured;
+  }
+
+  @Override
+  public long estimate(int keyspace, ByteString key, ByteString value) {
+    long estimated = writer(keyspace).costs().estimate(key, value);
+    work += estimated;
+    return estimated;
   }
 
   /** Returns true if an expiry or a range deletion must leave a keyspace's remaining rows. */
@@ -156,10 +173,16 @@ final class PendingIndexes implements MutableRows.Indexes {
     return reconfigured;
   }
 
-  /** Returns the old and the new entries of all changed rows, including entries that stay. */
-  List<ViewWindow.Entry> changedEntries() {
+  /**
+   * Returns the old and the new entries of all changed rows, including entries that stay. Omits the
+   * remaining rows once there are more entries than the limit.
+   */
+  List<ViewWindow.Entry> changedEntries(int limit) {
     List<ViewWindow.Entry> entries = new ArrayList<>();
     for (Changed changed : changes) {
+      if (entries.size() > limit) {
+        break;
+      }
       addEntries(changed, changed.change.before(), entries);
       if (!changed.change.after().equals(changed.change.before())) {
         addEntries(changed, changed.change.after(), entries);

@@ -83,7 +83,7 @@ public final class ViewWindow {
       return new Changes(
           keys,
           intents,
-          rows.indexes().changedEntries(),
+          rows.indexes().changedEntries(KEYS_MAX),
           decided,
           allRows || rows.indexes().isReconfigured(),
           timeMillis);

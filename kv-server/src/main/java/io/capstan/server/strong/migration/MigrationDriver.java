@@ -39,6 +39,7 @@ import org.jspecify.annotations.Nullable;
 final class MigrationDriver {
   private static final int CHUNK_BYTES = 384 << 10;
   private static final int CHUNK_ITEMS = 2000;
+  private static final int CHUNK_INDEX_WORK = 4 << 20;
 
   /** The number of rounds after which the slices are frozen even if many rows keep changing. */
   private static final int CATCH_UP_ROUNDS_MAX = 10;
@@ -90,6 +91,15 @@ final class MigrationDriver {
   private ClusterState state;
   private MigrationRun run;
   private int pendingBytes;
+  private long pendingIndexWork;
+  private final ChunkIndexWork indexWork = new ChunkIndexWork();
+
+  /** The epoch of the metadata from which {@link #indexWork} has its definitions. */
+  private long indexesEpoch = -1;
+
+  /** The export whose items are being sent. */
+  private @Nullable SliceExport exporting;
+
   private boolean mayResume;
 
   /** The state that the last accepted step reported. */
@@ -141,6 +151,10 @@ final class MigrationDriver {
         run = MigrationRun.start(migration);
         return;
       }
+      if (reported.hasBookmark()) {
+        indexWork.resume();
+      }
+      exporting = export;
       bookmarked = hasBookmarks(known) ? export : null;
       var unused = prepareIndexes(); // saves a new target the builds
       copy(export);
@@ -210,9 +224,17 @@ final class MigrationDriver {
   }
 
   private void send(Item item) {
+    ClusterState known = environment.known();
+    if (known.metadata().getEpoch() != indexesEpoch) {
+      indexesEpoch = known.metadata().getEpoch();
+      indexWork.learn(migratingKeyspaces(known).toList());
+    }
     pending.add(item);
+    pendingIndexWork += indexWork.of(item, exporting != null && exporting.isInPage());
     pendingBytes += item.getSerializedSize();
-    if (pendingBytes >= CHUNK_BYTES || pending.size() >= CHUNK_ITEMS) {
+    if (pendingBytes >= CHUNK_BYTES
+        || pending.size() >= CHUNK_ITEMS
+        || pendingIndexWork >= CHUNK_INDEX_WORK) {
       flush();
     }
   }
@@ -225,6 +247,7 @@ final class MigrationDriver {
     }
     pending.clear();
     pendingBytes = 0;
+    pendingIndexWork = 0;
     window.send(checked(step));
     run = run.accepted(reported);
   }

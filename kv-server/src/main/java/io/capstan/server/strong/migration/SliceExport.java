@@ -54,6 +54,8 @@ final class SliceExport implements AutoCloseable {
   /** All changes up to this entry have been exported, unless the scan will reach them. */
   private long exportedIndex;
 
+  private boolean inPage;
+
   /** Subscribes to the source's changes. See {@link MigratedItems} for {@code keyspaces}. */
   SliceExport(
       Migration migration,
@@ -102,12 +104,21 @@ final class SliceExport implements AutoCloseable {
     return Optional.ofNullable(cursor);
   }
 
+  /**
+   * Returns true if the item being passed to the consumer is one that the scan has just reached.
+   */
+  boolean isInPage() {
+    return inPage;
+  }
+
   void exportNextPage() {
     feeds.announce(this::exportExpiringRowsAgain);
+    inPage = true;
     for (Entry entry : nextPage(Objects.requireNonNull(cursor))) {
       cursor = RowKey.parse(RowKey.successor(entry.key()));
       items.of(RowKey.parse(entry.key()), key -> entry.value()).ifPresent(out);
     }
+    inPage = false;
   }
 
   /** Reads a page, or moves the cursor to the next keyspace and returns no entries. */

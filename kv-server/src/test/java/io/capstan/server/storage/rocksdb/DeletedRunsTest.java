@@ -106,6 +106,27 @@ class DeletedRunsTest {
   }
 
   @Test
+  void theFirstQueryFindsMostOfALongRunOfDeletedIndexEntriesKnown() {
+    List<byte[]> entries =
+        IntStream.range(0, 4 * ROWS)
+            .mapToObj(i -> KEYS.index(1, ByteString.copyFromUtf8("" + (ZERO + i))).toBytes())
+            .toList();
+    Batch puts = new Batch();
+    entries.forEach(entry -> puts.put(entry, VALUE));
+    store.write(puts);
+    var unused = store.snapshot();
+    for (int from = 0; from < entries.size(); from += 500) {
+      Batch deletes = new Batch();
+      entries.subList(from, from + 500).forEach(deletes::delete);
+      store.write(deletes);
+    }
+    try (View view = store.snapshot()) {
+      KeyRange all = KeyRange.of(KEYS.indexes(1));
+      assertCheap(10, () -> assertEquals(List.of(), scan(view, all, ScanOrder.FORWARD, 1)));
+    }
+  }
+
+  @Test
   void aDurablePutAppears() {
     deleteAllAndScan();
     store.putDurably(key(2000), VALUE);

@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.capstan.log.v1.MetadataCommand;
 import io.capstan.log.v1.MigrationStep;
+import io.capstan.log.v1.MigrationStep.Item;
 import io.capstan.protocol.Feature;
 import io.capstan.ring.SliceRanges;
 import io.capstan.server.core.Commands;
@@ -13,7 +14,12 @@ import io.capstan.server.core.index.IndexCommands;
 import io.capstan.server.strong.apply.StoredIndexes;
 import io.capstan.v1.CreateIndexRequest;
 import io.capstan.v1.SliceRange;
+import java.util.List;
 import java.util.Random;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Predicate;
+import java.util.stream.IntStream;
+import java.util.stream.LongStream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
@@ -70,6 +76,41 @@ class IndexMigrationTest {
 
     assertTrue(cluster.buildSteps > 1);
     assertIndexed(0, 1, target);
+  }
+
+  @Test
+  void rowsWithManyEntriesAndTheirDeletionsTravelInSmallChunks() {
+    String wide = "{\"n\":" + IntStream.range(0, 400).boxed().toList() + "}";
+    List<String> keys =
+        IntStream.range(0, 1000)
+            .mapToObj(i -> "w" + i)
+            .filter(key -> cluster.ownerOf(key) == 0)
+            .limit(250)
+            .toList();
+    keys.forEach(key -> cluster.apply(0, Commands.in(KEYSPACE, Commands.put(key, wide))));
+    createIndex(0, 1);
+    var deleted = new AtomicBoolean();
+    cluster.betweenSteps =
+        () -> {
+          if (itemsPerChunk(Item::hasRow).sum() >= 200 && !deleted.getAndSet(true)) {
+            keys.forEach(
+                key ->
+                    cluster.apply(
+                        cluster.ownerOf(key), Commands.in(KEYSPACE, Commands.delete(key))));
+          }
+        };
+    cluster.migrate(0, cluster.latest().nextShard(), SliceRanges.between(1, 128));
+
+    assertTrue(itemsPerChunk(Item::hasAbsent).sum() > 150);
+    assertTrue(itemsPerChunk(Item::hasAbsent).allMatch(items -> items < 150));
+    assertTrue(
+        itemsPerChunk(item -> item.getRow().getPayload().size() == wide.length())
+            .allMatch(items -> items < 150));
+  }
+
+  private LongStream itemsPerChunk(Predicate<Item> wanted) {
+    return cluster.steps.stream()
+        .mapToLong(step -> step.getChunk().getItemsList().stream().filter(wanted).count());
   }
 
   private void createIndex(int... builtShards) {
