@@ -99,7 +99,7 @@ public final class IndexRun {
       workers.add(new Worker(i, node, clients.get(i), recorder, Randoms.seeded(random.nextLong())));
     }
     CapstanClient operator =
-        CapstanClient.builder().seeds(target.addresses()).deadline(PROGRESS_MAX).build();
+        target.colocatedClient(target.nodes().get(0).id(), CapstanClient.builder());
     clients.add(operator);
     return new TaskKeyspace(operator);
   }

@@ -3,7 +3,10 @@ package io.capstan.jepsen.lab.index;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.capstan.client.CapstanClient;
+import io.capstan.client.RequestOptions;
+import io.capstan.client.Transactions;
 import io.capstan.error.CapstanException;
+import io.capstan.error.Failure;
 import io.capstan.jepsen.checker.Verdict;
 import io.capstan.jepsen.checker.index.Task;
 import io.capstan.jepsen.cluster.Await;
@@ -47,12 +50,13 @@ final class TaskKeyspace {
       putFiller(first);
     }
     for (Board board : Board.values()) {
-      client.transact(
-          tx -> {
-            for (int number = 0; number < Task.PER_BOARD; number++) {
-              tx.put(Board.KEYSPACE, board.key(number), board.row(new Task(number, 0)));
-            }
-          });
+      loading()
+          .run(
+              tx -> {
+                for (int number = 0; number < Task.PER_BOARD; number++) {
+                  tx.put(Board.KEYSPACE, board.key(number), board.row(new Task(number, 0)));
+                }
+              });
     }
     if (!buildAll().stream().allMatch(IndexStatus::getReady)) {
       throw new IllegalStateException("the indexes were not built within " + BUILD_MAX);
@@ -61,13 +65,18 @@ final class TaskKeyspace {
 
   /** Writes rows that sort before and between the boards, so that a cursor divides the tasks. */
   private void putFiller(int first) {
-    client.transact(
-        tx -> {
-          for (int i = first; i < first + ROWS_PER_TRANSACTION; i++) {
-            byte[] key = ((i % 2 == 0 ? "filler/" : "trailer/") + i).getBytes(UTF_8);
-            tx.put(Board.KEYSPACE, key, Board.row("filler", new Task(i, 0)));
-          }
-        });
+    loading()
+        .run(
+            tx -> {
+              for (int i = first; i < first + ROWS_PER_TRANSACTION; i++) {
+                byte[] key = ((i % 2 == 0 ? "filler/" : "trailer/") + i).getBytes(UTF_8);
+                tx.put(Board.KEYSPACE, key, Board.row("filler", new Task(i, 0)));
+              }
+            });
+  }
+
+  private Transactions loading() {
+    return client.transactions().with(RequestOptions.DEFAULT.withDeadline(BUILD_MAX));
   }
 
   /** Builds {@link Board#BY_LABEL} if it is missing, lets it serve for a while, and drops it. */
@@ -84,7 +93,9 @@ final class TaskKeyspace {
       }
     } catch (CompletionException e) {
       CapstanException error = CapstanException.from(e);
-      if (error.failure().definite() && !error.failure().retryable()) {
+      // An earlier drop of unknown outcome can take effect late.
+      boolean isDropped = error.failure() == Failure.INDEX_UNKNOWN;
+      if (error.failure().definite() && !error.failure().retryable() && !isDropped) {
         throw error;
       }
     }

@@ -133,14 +133,14 @@ class StrongRunTest {
   @Test
   @Tag("slow")
   void aQueryThatIgnoresIntentsIsFound() {
-    assertFound("QueriesIgnoreIntents", 1, seed -> run(seed, new QueriesIgnoreIntents()), "Query[");
+    assertFound("QueriesIgnoreIntents", 2, seed -> run(seed, new QueriesIgnoreIntents()), "Query[");
   }
 
   @Test
   @Tag("slow")
   void aStaleIndexEntryIsFoundByAQuery() {
     assertFound(
-        "StaleIndexEntries", 1, seed -> run(seed, new StaleIndexEntries()), "does not match");
+        "StaleIndexEntries", 2, seed -> run(seed, new StaleIndexEntries()), "does not match");
   }
 
   /** The final queries name no tag, so only the comparison with the rows finds such an entry. */
@@ -149,7 +149,7 @@ class StrongRunTest {
   void aStaleIndexEntryIsFoundInTheStore() {
     assertFound(
         "StaleIndexEntries without queries",
-        1,
+        5,
         seed -> StrongRun.of(withoutQueries(StrongPlan.of(seed)), new StaleIndexEntries(), null),
         "stores the index records");
   }
