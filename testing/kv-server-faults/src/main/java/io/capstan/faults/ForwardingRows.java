@@ -8,6 +8,8 @@ import io.capstan.server.strong.apply.PendingTransactions;
 import io.capstan.server.strong.apply.ReadView;
 import io.capstan.server.strong.apply.RowReader;
 import io.capstan.server.strong.apply.RowReader.At;
+import io.capstan.server.strong.apply.RowReader.IndexPage;
+import io.capstan.server.strong.apply.RowReader.IndexScan;
 import io.capstan.server.strong.apply.RowReader.Page;
 import io.capstan.server.strong.apply.RowReader.ScanLimit;
 import io.capstan.server.strong.apply.RowReader.ScanRange;
@@ -58,5 +60,10 @@ interface ForwardingRows extends RowReader {
   @Override
   default At<Page> scan(ScanRange range, ScanLimit limit) {
     return own().scan(range, limit);
+  }
+
+  @Override
+  default At<IndexPage> query(IndexScan scan, ScanLimit limit) {
+    return own().query(scan, limit);
   }
 }
