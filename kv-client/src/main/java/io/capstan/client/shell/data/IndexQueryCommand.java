@@ -19,7 +19,8 @@ import picocli.CommandLine.Parameters;
     name = "query",
     description = "Prints the rows that match, in the order of the index, as KEY, tab, VALUE.",
     footer = {
-      "%nExamples, for an index on /status and /created:",
+      "%nThe index in the examples is on /status and /created.",
+      "%nExamples:",
       "  kv index query orders by-status open",
       "  kv index query orders by-status open --from 2026-03-01 --to 2026-04-01",
       "  kv index query orders by-status open --reverse --limit 20",
