@@ -1,3 +1,5 @@
+import dataclasses
+import pickle
 import threading
 import time
 from concurrent.futures import ThreadPoolExecutor, wait
@@ -9,6 +11,7 @@ from proxy import Exchange, disk_full
 from test_outcomes import recreate
 
 import capstan
+from capstan._codecs import Format
 
 
 def test_a_watch_scans_follows_and_resumes(ks):
@@ -53,6 +56,20 @@ def test_watches_and_consumers_tell_no_previous_row_from_an_unknown_one(db, name
 
     consumer.listen(handle)
     assert seen == ["unknown", 1, 2, None]
+
+
+def test_changes_are_plain_data():
+    def copied(**fields):
+        change = Format(capstan.JSON, capstan.JSON).change({"op": "put", "key": "1", "value": "2", **fields})
+        assert list(dataclasses.asdict(change)) == ["op", "key", "value", "version", "cause", "time", "expires_at"]
+        return dataclasses.replace(pickle.loads(pickle.dumps(change)))
+
+    assert not copied().previous_known
+    assert copied(existed=False).previous is None
+    assert copied(existed=True, previous="1").previous == 1
+    undecodable = copied(existed=True, previous="{")
+    with pytest.raises(capstan.CodecError, match="cannot decode"):
+        _ = undecodable.previous
 
 
 def test_a_watch_misses_nothing_when_its_stream_is_cut(connect, proxy, ks):

@@ -31,11 +31,10 @@ export type Change<K, V> = ({ type: "put"; value: V } | { type: "delete"; value?
   /** False without the option `previous`, for a row of the initial scan, and if the feed did not record the value. */
   previousKnown: boolean;
   /**
-   * Returns the value that the change replaced or removed, or undefined if there was no row.
-   *
-   * @throws Error unless `previousKnown`
+   * The value that the change replaced or removed, or undefined if there was no row. Reading it throws
+   * unless `previousKnown`, and if the codec cannot decode it. A copy of the change lacks an unknown value.
    */
-  previous(): V | undefined;
+  readonly previous: V | undefined;
 };
 
 /**
@@ -59,9 +58,16 @@ export interface ChangeJson {
 /** A node sends an event every 10 seconds, so a longer silence means that it hangs or is cut off. */
 const SILENCE_MAX_MS = 15_000;
 
-const PREVIOUS_UNKNOWN =
-  "the previous value is unknown: the option previous was not passed, the row belongs to the initial scan, " +
-  "or the feed did not record it; check previousKnown first";
+/** The property `previous` of a change that lacks the value. It is not enumerable, so that copies omit it. */
+const PREVIOUS_UNKNOWN: PropertyDescriptor = {
+  enumerable: false,
+  get() {
+    throw new Error(
+      "the previous value is unknown: the option previous was not passed, the row belongs to the initial scan, " +
+        "or the feed did not record it; check previousKnown first",
+    );
+  },
+};
 
 /** @internal Returns a decoded change, or undefined for a row that is not the application's. */
 export function decodeChange<K, V>(rows: Rows<K, V>, json: ChangeJson): Change<K, V> | undefined {
@@ -70,15 +76,31 @@ export function decodeChange<K, V>(rows: Rows<K, V>, json: ChangeJson): Change<K
   if (rows.hides(key, value)) return undefined;
   const { version, cause } = json;
   const previousKnown = json.existed !== undefined;
-  const previous = () => {
-    if (!previousKnown) throw new Error(PREVIOUS_UNKNOWN);
-    return json.existed ? rows.decodeValue(key, field(json, "previous") ?? "") : undefined;
-  };
   const times = { time: date(json.time), expiresAt: date(json.expires_at) };
-  const rest = { key: rows.decodeKey(key), version, cause, ...times, previousKnown, previous };
-  return json.op === "put"
-    ? { type: "put", value: rows.decodeValue(key, value ?? ""), ...rest }
-    : { type: "delete", ...rest };
+  const rest = { key: rows.decodeKey(key), version, cause, ...times, previousKnown };
+  const change =
+    json.op === "put"
+      ? { type: "put", value: rows.decodeValue(key, value ?? ""), ...rest }
+      : { type: "delete", ...rest };
+  return Object.defineProperty(change, "previous", previousKnown ? previous(rows, json) : PREVIOUS_UNKNOWN) as Change<
+    K,
+    V
+  >;
+}
+
+function previous<K, V>(rows: Rows<K, V>, json: ChangeJson): PropertyDescriptor {
+  try {
+    const value = json.existed ? rows.decodeValue(keyOf(json), field(json, "previous") ?? "") : undefined;
+    return { enumerable: true, value };
+  } catch (error) {
+    // Only code that reads or copies the value fails. A copy without it would claim that there was no row.
+    return {
+      enumerable: true,
+      get() {
+        throw error;
+      },
+    };
+  }
 }
 
 /** @internal */
@@ -117,7 +139,7 @@ export async function* watch<K, V>(
           signal?.throwIfAborted();
           const change = decodeChange(rows, json);
           // An id stands for its whole event, so only the last change may carry it.
-          if (change) yield { ...change, bookmark: json === changes.at(-1) ? id : bookmark };
+          if (change) yield Object.assign(change, { bookmark: json === changes.at(-1) ? id : bookmark });
         }
         bookmark = id || bookmark;
         if (event === "scanned" || event === "progress" || (event === "ready" && !started)) {

@@ -55,8 +55,9 @@ test("watches and consumers tell no previous row from an unknown one", async () 
   const watched: unknown[] = [];
   for await (const event of rows.watch({ start: "oldest", previous: true })) {
     if (event.type !== "put" && event.type !== "delete") continue;
-    if (!event.previousKnown) assert.throws(() => event.previous(), /unknown/);
-    if (watched.push(event.previousKnown ? event.previous() : "unknown") === 4) break;
+    if (!event.previousKnown) assert.throws(() => event.previous, /unknown/);
+    assert.deepEqual(structuredClone(event), event);
+    if (watched.push(event.previousKnown ? event.previous : "unknown") === 4) break;
   }
   assert.deepEqual(watched, expected);
 
@@ -64,11 +65,25 @@ test("watches and consumers tell no previous row from an unknown one", async () 
   const controller = new AbortController();
   await db.consumer(unique(), rows, { start: "oldest", previous: true }).listen(
     (change) => {
-      if (consumed.push(change.previousKnown ? change.previous() : "unknown") === 4) controller.abort();
+      const copy = structuredClone(change);
+      if (consumed.push(copy.previousKnown ? copy.previous : "unknown") === 4) controller.abort();
     },
     { signal: controller.signal },
   );
   assert.deepEqual(consumed, expected);
+});
+
+test("a previous value that cannot be decoded fails only its reader", async () => {
+  const name = await create({ ...FEED, feedPrevious: true });
+  await db.keyspace(name).put("a", "{");
+  const rows = db.keyspace(name, { codec: json<number>() });
+  for await (const event of rows.watch({ previous: true })) {
+    if (event.type === "ready") await rows.put("a", 1);
+    if (event.type !== "put") continue;
+    assert.equal(event.value, 1);
+    assert.throws(() => event.previous, { code: "CODEC" });
+    break;
+  }
 });
 
 test("a consumer counts each change once despite lost responses, a failing change and a restart", async (t) => {

@@ -17,7 +17,7 @@ from typing import Any, Generic, Protocol
 from uuid import UUID
 
 from ._errors import CodecError
-from ._values import Change, Json, K, Row, T, V, field_bytes, instant
+from ._values import Change, Json, K, Previous, Row, T, V, field_bytes, instant
 
 
 class Codec(Protocol[T]):
@@ -195,7 +195,6 @@ class Format(Generic[K, V]):
 
     def change(self, fields: Json) -> Change[K, V]:
         key, value = field_bytes(fields, "key") or b"", field_bytes(fields, "value")
-        old = field_bytes(fields, "previous")
         return Change(
             fields["op"],
             self.key(key),
@@ -204,8 +203,14 @@ class Format(Generic[K, V]):
             fields.get("cause"),
             instant(fields.get("time")),
             instant(fields.get("expires_at")),
-            (lambda: None if old is None else self.value(key, old)) if "existed" in fields else None,
+            self._previous(key, field_bytes(fields, "previous")) if "existed" in fields else None,
         )
+
+    def _previous(self, key: bytes, value: bytes | None) -> Previous[V]:
+        try:
+            return Previous(None if value is None else self.value(key, value))
+        except CodecError as e:
+            return Previous(error=e.message)
 
     def is_visible(self, fields: Json) -> bool:
         """Returns false for a row of a lock, queue or rate limiter that the codecs cannot decode.

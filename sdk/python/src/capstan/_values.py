@@ -6,10 +6,11 @@ import base64
 import binascii
 import json
 import math
-from collections.abc import Callable
-from dataclasses import KW_ONLY, dataclass, field
+from dataclasses import KW_ONLY, InitVar, dataclass
 from datetime import datetime, timedelta
 from typing import Any, Generic, Literal, TypeVar
+
+from ._errors import CodecError
 
 K = TypeVar("K")
 V = TypeVar("V")
@@ -82,6 +83,14 @@ class Written:
 
 
 @dataclass(frozen=True)
+class Previous(Generic[V]):
+    """A recorded previous value, or the reason why the codec cannot decode it."""
+
+    value: V | None = None
+    error: str | None = None
+
+
+@dataclass(frozen=True)
 class Change(Generic[K, V]):
     """A put or delete that a watch or consumer reports. `cause` and `time` need a change feed."""
 
@@ -92,12 +101,16 @@ class Change(Generic[K, V]):
     cause: str | None
     time: datetime | None
     expires_at: datetime | None
-    _previous: Callable[[], V | None] | None = field(default=None, repr=False, compare=False)
+    _previous: InitVar[Previous[V] | None] = None
+
+    def __post_init__(self, _previous: Previous[V] | None) -> None:
+        # It is not a field, so dataclasses.asdict omits it, but copies and pickles keep it.
+        vars(self)["_previous"] = _previous
 
     @property
     def previous_known(self) -> bool:
         """False without `previous=True`, for a row of the initial scan, and if the feed did not record the value."""
-        return self._previous is not None
+        return vars(self)["_previous"] is not None
 
     @property
     def previous(self) -> V | None:
@@ -105,12 +118,15 @@ class Change(Generic[K, V]):
 
         Raises RuntimeError unless `previous_known`, and CodecError if the value cannot be decoded.
         """
-        if self._previous is None:
+        previous: Previous[V] | None = vars(self)["_previous"]
+        if previous is None:
             raise RuntimeError(
                 f"the previous value of {self.key!r} is unknown: previous=True was not passed, the row belongs to"
                 " the initial scan, or the feed did not record it; check previous_known first"
             )
-        return self._previous()
+        if previous.error is not None:
+            raise CodecError("CODEC", previous.error)
+        return previous.value
 
 
 @dataclass(frozen=True)
