@@ -63,6 +63,14 @@ class LimitsPageTest {
             .toList());
   }
 
+  @Test
+  void theLimitOfPreviousValuesIsAmongThoseOfBatches() throws IOException {
+    String template = Files.readString(TEMPLATE);
+    int heading = template.lastIndexOf("\n## ", template.indexOf("#PREVIOUS_BYTES_MAX"));
+    assertEquals(
+        "## Batches and transactions", template.substring(heading + 1).lines().findFirst().orElseThrow());
+  }
+
   /** Returns a constant's value, which for a duration is in milliseconds. */
   private static long constant(String className, String name) {
     try {
