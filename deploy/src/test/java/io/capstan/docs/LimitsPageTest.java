@@ -68,7 +68,8 @@ class LimitsPageTest {
     String template = Files.readString(TEMPLATE);
     int heading = template.lastIndexOf("\n## ", template.indexOf("#PREVIOUS_BYTES_MAX"));
     assertEquals(
-        "## Batches and transactions", template.substring(heading + 1).lines().findFirst().orElseThrow());
+        "## Batches and transactions",
+        template.substring(heading + 1).lines().findFirst().orElseThrow());
   }
 
   /** Returns a constant's value, which for a duration is in milliseconds. */

@@ -338,6 +338,27 @@ class NamedConsumerTest {
 
   @Test
   @Tag("slow")
+  void theRemovalOfARowThatADeadInstanceScannedHasItsPreviousValue() {
+    test.client.keyspaces().ensure(test.spec().feedPrevious(true));
+    source.put("a", "1");
+    Capstan dying = test.open(test.builder());
+    test.consumer(dying).fromScan().withPrevious().listen(this::recordAndBlock);
+    awaitEvent();
+    dying.close();
+    source.delete("a");
+
+    test.consumer()
+        .withPrevious()
+        .listen(
+            event ->
+                test.effects.put(
+                    event.key(), event.isPreviousKnown() ? event.previous().orElse("none") : "?"));
+    test.awaitCaughtUp();
+    assertEquals(Optional.of("1"), test.effects.get("a"));
+  }
+
+  @Test
+  @Tag("slow")
   void afterAGapAnInstanceWaitsForAResetAndStopsAtADelete() {
     ConsumerHandle handle = test.consumer(test.client).listen(this::record);
     test.client.keyspaces().drop(test.name);

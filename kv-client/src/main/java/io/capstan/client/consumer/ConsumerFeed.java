@@ -140,7 +140,7 @@ public final class ConsumerFeed {
     }
     FeedBookmark left = anchored(bookmark);
     while (left.getCursorsCount() > 0) {
-      ChangesResult page = readKeys(left, 1);
+      ChangesResult page = read(left, 1, /* withPrevious= */ false);
       FeedBookmark next = page.getFeed().getNext();
       boolean found = page.getChangesCount() > 0;
       if (found && page.getChanges(0).getEvent().getTimeMillis() > 0) {
@@ -159,6 +159,9 @@ public final class ConsumerFeed {
   /**
    * Adds the deletions and expiries that a page omits because the scan had not reached their keys.
    * An instance may have handled such a row, and died before it stored its bookmark.
+   *
+   * <p>The removals are among the changes that the shard examined for the page. It limits their
+   * bytes, including previous values.
    */
   public Feed.Page withUnscannedRemovals(Feed.Page page) {
     if (!FeedBookmarks.isScanning(page.from())) {
@@ -169,7 +172,7 @@ public final class ConsumerFeed {
         ConsumerCursors.behind(FeedBookmarks.scannedTo(page.from(), null), page.next());
     FeedBookmark end = FeedBookmarks.scannedTo(page.next(), null);
     while (left.getCursorsCount() > 0) {
-      ChangesResult all = readKeys(left, 0);
+      ChangesResult all = read(left, 0, previous);
       changes.addAll(ConsumerCursors.unscannedRemovals(all.getChangesList(), page.from(), end));
       left = ConsumerCursors.behind(FeedBookmarks.update(left, all.getFeed().getNext()), end);
     }
@@ -183,12 +186,14 @@ public final class ConsumerFeed {
         page.sentNanos());
   }
 
-  private ChangesResult readKeys(FeedBookmark from, int limit) {
+  /** Reads a page for its keys, or for its previous values too. */
+  private ChangesResult read(FeedBookmark from, int limit, boolean withPrevious) {
     if (Backlog.isIn(from)) {
-      return backlog.read(from, /* previous= */ false);
+      return backlog.read(from, withPrevious);
     }
-    FeedRead.Builder read = FeedRead.newBuilder().setFrom(from).setKeysOnly(true).setLimit(limit);
-    return explained(feed.read(request(read).build()));
+    FeedRead.Builder read =
+        FeedRead.newBuilder().setFrom(from).setKeysOnly(!withPrevious).setLimit(limit);
+    return explained(feed.read(request(read).setWantBefore(withPrevious).build()));
   }
 
   private <T> T explained(CompletionStage<T> read) {

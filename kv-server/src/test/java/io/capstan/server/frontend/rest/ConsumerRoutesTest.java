@@ -217,6 +217,28 @@ class ConsumerRoutesTest {
   }
 
   @Test
+  void theRemovalsOfUnscannedRowsHavePreviousValuesInPagesOfBoundedSize() {
+    api.ensure(source, "{'mode':'strong','feed_previous':true}").expect(200);
+    String large = "x".repeat(Limits.VALUE_BYTES_MAX);
+    int perPage = Limits.SCAN_BYTES_MAX / large.length();
+    int rows = 2 * perPage + 1; // one of the two shards has more than a page
+    IntStream.range(0, rows).forEach(i -> api.put(source + "/keys/k" + i, large).expect(200));
+    PollingInstance instance = instance(1, ",'from':'scan','at_least_once':true,'previous':true");
+    assertEquals(List.of("existing"), instance.next(1).column("cause"));
+    IntStream.range(0, rows).forEach(i -> api.delete(source + "/keys/k" + i).expect(200));
+
+    for (int left = rows; left > 0; ) {
+      Polled page = instance.next(100);
+      List<String> previous = page.column("previous");
+      assertTrue(previous.stream().allMatch(large::equals));
+      assertTrue(previous.size() <= perPage, previous.size() + " values in a page");
+      instance.commit(page).expect(200);
+      left -= previous.size();
+    }
+    assertEquals(List.of(), instance.poll(10).keys());
+  }
+
+  @Test
   void theNodeStoresProgressPastOtherKeys() {
     PollingInstance instance = started(1, ",'prefix':'own'");
     String share = row("share/" + instance.id());

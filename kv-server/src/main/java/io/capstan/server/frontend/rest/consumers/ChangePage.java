@@ -1,5 +1,6 @@
 package io.capstan.server.frontend.rest.consumers;
 
+import io.capstan.limits.Limits;
 import io.capstan.v1.Change;
 import io.capstan.v1.ChangesResult;
 import io.capstan.v1.FeedBookmark;
@@ -32,6 +33,15 @@ record ChangePage(FeedBookmark from, List<Change> changes, FeedBookmark next, bo
             changes.subList(0, limit),
             FeedBookmarks.after(from, changes.get(limit - 1)),
             false);
+  }
+
+  /** Returns the page that ends with the change that fills it, as a page of a scan does. */
+  ChangePage withinBytes() {
+    int count = 0;
+    for (long bytes = 0; count < changes.size() && bytes < Limits.SCAN_BYTES_MAX; count++) {
+      bytes += changes.get(count).getSerializedSize();
+    }
+    return first(count);
   }
 
   /** Returns the latest bookmark that skips none of the changes. */

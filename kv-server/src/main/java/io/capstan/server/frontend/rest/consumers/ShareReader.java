@@ -108,33 +108,39 @@ record ShareReader(
   }
 
   private CompletionStage<ChangePage> page(FeedBookmark from, int limit, boolean keysOnly) {
+    boolean previous = poll.previous() && !keysOnly;
     return fetch(from, limit, keysOnly)
         .thenCompose(
             page ->
                 poll.atLeastOnce() && FeedBookmarks.isScanning(page.from())
-                    ? withRemovals(page, FeedBookmarks.scannedTo(page.from(), null), limit)
+                    ? withRemovals(
+                        page, FeedBookmarks.scannedTo(page.from(), null), limit, previous)
                     : completedFuture(page.first(limit)));
   }
 
   /**
    * Adds the {@linkplain ConsumerCursors#unscannedRemovals removals} from a bookmark to the end of
-   * a page.
+   * a page, optionally with their previous values.
    */
-  private CompletionStage<ChangePage> withRemovals(ChangePage page, FeedBookmark from, int limit) {
+  private CompletionStage<ChangePage> withRemovals(
+      ChangePage page, FeedBookmark from, int limit, boolean previous) {
     FeedBookmark end = FeedBookmarks.scannedTo(page.next(), null);
     FeedBookmark left = ConsumerCursors.behind(from, end);
     if (left.getCursorsCount() == 0) {
       return completedFuture(page.first(limit));
     }
-    return fetch(left, 0, /* keysOnly= */ true)
+    return fetch(left, 0, /* keysOnly= */ !previous)
         .thenCompose(
             all -> {
               List<Change> removals =
                   ConsumerCursors.unscannedRemovals(all.changes(), page.from(), end);
               List<Change> merged = ConsumerCursors.merged(removals, page.changes());
               // A page that is cut short ends earlier, which also limits the remaining reads.
-              ChangePage cut = new ChangePage(page.from(), merged, page.next(), false).first(limit);
-              return withRemovals(cut, FeedBookmarks.update(left, all.next()), limit);
+              ChangePage cut =
+                  new ChangePage(page.from(), merged, page.next(), false)
+                      .first(limit)
+                      .withinBytes();
+              return withRemovals(cut, FeedBookmarks.update(left, all.next()), limit, previous);
             });
   }
 
