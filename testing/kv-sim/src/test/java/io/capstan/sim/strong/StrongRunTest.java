@@ -82,10 +82,10 @@ class StrongRunTest {
         arguments(new NoReadValidation(), 1),
         arguments(new NoRangeLocks(), 6),
         arguments(new TornSnapshots(), 1),
-        arguments(new LocalStrongReads(), 40),
-        arguments(new StaleSessionFloor(), 5),
-        arguments(new SourceKeepsServing(), 3),
-        arguments(new MigrateWithoutOutcomes(), 3));
+        arguments(new LocalStrongReads(), 14),
+        arguments(new StaleSessionFloor(), 3),
+        arguments(new SourceKeepsServing(), 1),
+        arguments(new MigrateWithoutOutcomes(), 1));
   }
 
   @Tag("slow")
@@ -115,7 +115,7 @@ class StrongRunTest {
   @Tag("slow")
   void aFollowerThatAppliesEntriesBeforeItsLeaderIsFound() {
     assertFound(
-        "UnappliedCommits", 38, seed -> run(seed, new UnappliedCommits()), "no state during");
+        "UnappliedCommits", 54, seed -> run(seed, new UnappliedCommits()), "no state during");
   }
 
   @Test

@@ -108,7 +108,10 @@ public final class Documents {
     if (literal.startsWith("\"")) {
       return literal.substring(1, literal.length() - 1);
     }
-    return literal.equals("true") ? Boolean.TRUE : new BigDecimal(literal);
+    if (literal.equals("true")) {
+      return true;
+    }
+    return new BigDecimal(literal);
   }
 
   /** Orders booleans before numbers, and numbers before text. */

@@ -44,7 +44,7 @@ final class Execution {
       return has(cell, read.value());
     }
     if (action instanceof Action.Match match) {
-      return cell != null && match.span().contains(match.key(), cell.value)
+      return (cell != null && match.span().contains(match.key(), cell.value))
           ? has(cell, match.isFound() ? cell.value : null)
           : !match.isFound();
     }
