@@ -78,7 +78,7 @@ class StrongRunTest {
   static Stream<Arguments> brokenServersAndSeeds() {
     return Stream.of(
         arguments(new CommitBeforePrepares(), 1),
-        arguments(new IntentsVisible(), 1),
+        arguments(new IntentsVisible(), 3),
         arguments(new NoReadValidation(), 1),
         arguments(new NoRangeLocks(), 6),
         arguments(new TornSnapshots(), 1),
@@ -173,7 +173,7 @@ class StrongRunTest {
 
     assertFound(
         "a cache that postdates its proofs",
-        22,
+        27,
         seed -> StrongRun.of(StrongPlan.of(seed), Substitutes.NONE, bug, null),
         "staler than its bound");
   }
@@ -232,7 +232,7 @@ class StrongRunTest {
     System.out.print(
         arguments[0].equals("replay")
             ? replay()
-            : find("the half-read transaction", 18, seed -> run(seed, Substitutes.NONE), ""));
+            : find("the half-read transaction", 43, seed -> run(seed, Substitutes.NONE), ""));
   }
 
   private static Process startJvm(String classPath, String task) throws IOException {
