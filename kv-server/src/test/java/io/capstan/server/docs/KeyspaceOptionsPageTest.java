@@ -124,6 +124,10 @@ class KeyspaceOptionsPageTest {
                     properties.put(name, schema(OptionType.SIZE) + description(written, name, "")));
       }
     }
+    properties.put(
+        "indexes",
+        "\"type\": \"array\", \"items\": {\"$ref\": \"#/components/schemas/IndexDefinition\"}"
+            + description(written, "indexes", ""));
     String lines =
         properties.entrySet().stream()
             .map(each -> "          \"%s\": {%s}".formatted(each.getKey(), each.getValue()))
