@@ -70,6 +70,26 @@ public final class FieldExtractor {
         : arrayEntries(json, fields, array, overhead);
   }
 
+  /**
+   * Returns each field's JSON text for messages, or an empty list unless the value has them all.
+   */
+  public List<String> written(ByteString value) {
+    byte[] json = value.toByteArray();
+    var fields = new FieldScanner(json, pointers, steps);
+    if (!fields.scan()) {
+      return List.of();
+    }
+    List<String> texts = new ArrayList<>();
+    for (int field = 0; field < pointers.length; field++) {
+      int start = fields.start(field);
+      if (start == FieldScanner.ABSENT) {
+        return List.of();
+      }
+      texts.add(value.substring(start, JsonTokens.validValueEnd(json, start)).toStringUtf8());
+    }
+    return texts;
+  }
+
   private Extraction oneEntry(byte[] json, FieldScanner fields, int budget) {
     ValueEncoder values = encode(json, fields, 0, pointers.length);
     return values.isOversized() || values.size() > budget

@@ -81,11 +81,11 @@ final class QueryBounds {
   }
 
   /**
-   * Returns a prefix unchanged, so that a partial time such as 2026-03-05T10:15 matches that whole
+   * Does not complete a partial time, so that a prefix such as 2026-03-05T10:15 matches that whole
    * minute of UTC. A complete time in another form would silently miss the rows that have it.
    */
   private static byte[] prefix(String prefix) {
-    byte[] text = utf8(prefix);
+    byte[] text = TimeText.withT(utf8(prefix));
     if (TimeText.isInstant(text) && !Arrays.equals(text, TimeText.normalize(text))) {
       throw invalid(
           ("the prefix %s is a complete time; query for that value or for a range, or give the"

@@ -5,10 +5,11 @@ import static java.nio.charset.StandardCharsets.US_ASCII;
 /**
  * The normalization of ISO 8601 times, whose text does not sort correctly if offsets or precisions
  * differ. A time with an offset becomes the text of its instant in a tuple key: UTC, with nine
- * fraction digits. A time without one gets the same form, but no Z.
+ * fraction digits. A time without one gets the same form, but no Z. A space after the date, as SQL
+ * and Python write it, is equivalent to the T.
  */
 final class TimeText {
-  private static final int SHORTEST = "2026-03-05T10:15".length();
+  private static final int SHORTEST = "2026-03-05 ".length();
   private static final int DAY_SECONDS = 86_400;
   private static final int DAYS_IN_400_YEARS = 146_097;
 
@@ -29,13 +30,28 @@ final class TimeText {
     this.text = text;
   }
 
-  /** Returns the normal form of a time. Any other text is returned unchanged. */
+  /** Returns the normal form of a time. Any other text only passes through {@link #withT}. */
   static byte[] normalize(byte[] text) {
     if (text.length < SHORTEST || text[0] > '9') {
       return text;
     }
     var time = new TimeText(text);
-    return time.parse() ? time.format() : text;
+    return time.parse() ? time.format() : withT(text);
+  }
+
+  /**
+   * Replaces a space after a leading date with T, whatever follows. Partial times, and times in
+   * forms that are not parsed, then sort among the others, and a text's prefixes still match it.
+   */
+  static byte[] withT(byte[] text) {
+    var time = new TimeText(text);
+    time.date();
+    if (!time.valid || !time.take(' ')) {
+      return text;
+    }
+    byte[] changed = text.clone();
+    changed[time.offset - 1] = 'T';
+    return changed;
   }
 
   /** Returns true if the text is a time with Z or another offset. */
@@ -46,7 +62,7 @@ final class TimeText {
 
   private boolean parse() {
     seconds = date() * DAY_SECONDS;
-    expect('T');
+    valid &= take('T') || take(' ');
     seconds += twoDigits(0, 23) * 3600L;
     expect(':');
     seconds += twoDigits(0, 59) * 60L;

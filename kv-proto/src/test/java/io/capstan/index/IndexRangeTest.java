@@ -101,6 +101,28 @@ class IndexRangeTest {
   }
 
   @Test
+  void aSpaceAfterADateIsEquivalentToTInRowsBoundsAndPrefixes() {
+    List<Row> rows =
+        Stream.of(
+                "2026-03-05T09:59Z",
+                "2026-03-05 12:00:00+02",
+                "2026-03-05T10:15Z",
+                "2026-03-05 10:30:00,123",
+                "2026-03-05 11:00:00+00:00",
+                "2026-03-05 notes")
+            .map(time -> new Row(ByteString.copyFromUtf8(time), text(time), List.of(text(""))))
+            .toList();
+    List<ByteString> keys = rows.stream().map(Row::key).toList();
+    assertEquals(keys.subList(1, 4), read(rows, between("2026-03-05 10:00", "2026-03-05 11")));
+    assertEquals(keys.subList(1, 4), read(rows, all().setStartsWith("2026-03-05 10").build()));
+    assertEquals(keys, read(rows, all().setStartsWith("2026-03-05 ").build()));
+    assertEquals(keys.subList(5, 6), read(rows, all().setStartsWith("2026-03-05 n").build()));
+    assertEquals(
+        keys.subList(2, 3), read(rows, all().addEqual(text("2026-03-05 10:15:00+00")).build()));
+    invalid("complete time", all().setStartsWith("2026-03-05 10:15:00+00"));
+  }
+
+  @Test
   void aQueryThatCannotBeAnsweredIsRefused() {
     IndexValue a = text("a");
     invalid("has 2 fields (/0, /1)", all().addEqual(a).addEqual(a).addEqual(a));

@@ -36,6 +36,7 @@ class TimeTextTest {
       assertEquals(expected, normal(time.atOffset(ZoneOffset.ofTotalSeconds(offset))));
       assertEquals(expected, normal(time.atZone(ZoneId.of(ZONES.get(random.nextInt(5))))));
       assertEquals(expected, normal(expected));
+      assertEquals(expected, normal(time.toString().replace('T', ' ')));
       assertEquals(
           expected.replace("Z", ""), normal(LocalDateTime.ofInstant(time, ZoneOffset.UTC)));
     }
@@ -71,7 +72,7 @@ class TimeTextTest {
     for (int i = 0; i < time.length() - "03:30".length(); i++) {
       for (char other : "0369 x/é".toCharArray()) {
         String text = time.substring(0, i) + other + time.substring(i + 1);
-        assertEquals(byJdk(text), normal(text));
+        assertEquals(byJdk(text.replace("29 23", "29T23")), normal(text));
       }
     }
   }
