@@ -106,6 +106,6 @@ public record ScanPosition(int range, ByteString key) {
   private static CapstanException malformed() {
     return CapstanException.of(
         Failure.TOKEN_MALFORMED,
-        "the scan position is invalid or corrupt; pass the complete text that the scan returned");
+        "the position is invalid or incomplete; pass the whole text that the previous page returned");
   }
 }

@@ -29,16 +29,34 @@ class IndexQueryCommandTest {
   static void start(TestNode node) {
     address = node.address;
     try (var client = Capstan.builder().seeds(address).deadline(Duration.ofSeconds(30)).build()) {
-      client.keyspaces().ensure(KeyspaceSpec.strong("k").hashTags().index("i", "/a", "/b"));
+      client
+          .keyspaces()
+          .ensure(
+              KeyspaceSpec.strong("k")
+                  .hashTags()
+                  .index("i", "/a", "/b")
+                  .index("time", "/t")
+                  .index("n", "/n")
+                  .index("odd", "/odd")
+                  .index("typo", "/A"));
       client
           .keyspace("k")
           .putAll(
               Map.of(
-                  "{ann#}x#", "{\"a\":\"open\",\"b\":-5}",
-                  "y", "{\"a\":\"open\",\"b\":9}",
-                  "z", "{\"a\":\"open\",\"b\":10}",
-                  "text", "{\"a\":\"42\",\"b\":\"true\"}",
-                  "number", "{\"a\":7,\"b\":true}"))
+                  "{ann#}x#",
+                  "{\"a\":\"open\",\"b\":-5}",
+                  "y",
+                  "{\"a\":\"open\",\"b\":9}",
+                  "z",
+                  "{\"a\":\"open\",\"b\":10}",
+                  "text",
+                  "{\"a\":\"42\",\"b\":\"true\"}",
+                  "number",
+                  "{\"a\":7,\"b\":true}",
+                  "other",
+                  "{\"t\":\"2026-03-05T10:15Z\",\"n\":12,\"odd\":\"\u009b"
+                      + "x".repeat(99)
+                      + "\"}"))
           .orThrow();
     }
   }
@@ -83,14 +101,56 @@ class IndexQueryCommandTest {
 
   @Test
   void anEmptyResultSucceedsAndNamesAReadingThatWouldMatch() {
-    assertEquals(new Run(0, "", "no rows match\n"), query("i 43"));
     assertPrints("", "i 43 --json");
     assertAdvises("the text '\"42\"' instead of 42", "i 42");
     assertAdvises("7 instead of the text '\"7\"'", "i \"7\"");
     assertAdvises(
         "the text '\"42\"' instead of 42 and the text '\"true\"' instead of true", "i 42 true");
-    assertAdvises("the text '\"40\"' instead of 40", "i --from 40");
+    assertAdvises("--starts-with 2026-03-05 instead of that value", "time 2026-03-05");
     assertAdvises("a # after the tag, as tuple keys have it", "i --tag ann");
+  }
+
+  @Test
+  void anEmptyResultShowsWhatTheIndexHoldsAndOmits() {
+    String time = "in one row of the index, /t is \"2026-03-05T10:15Z\"";
+    String omitted =
+        "the index omits 5 rows with a missing, null or oversized field; see: kv index list k";
+    assertNotes("time --from 1772323200", time, omitted);
+    assertNotes("time 2026-03-06 --keys-only", time, omitted);
+    assertNotes(
+        "time null",
+        time,
+        "null was read as text; no query finds a row whose field is null",
+        omitted);
+    assertNotes(
+        "n --starts-with 1",
+        "in one row of the index, /n is 12",
+        "--starts-with matches only text; for numbers, use --from and --to",
+        omitted);
+    assertNotes(
+        "odd y", "in one row of the index, /odd is \"\\u009b" + "x".repeat(58) + "...", omitted);
+    assertTrue(query("i 43").err().contains("/a is 7, /b is true\n    the index omits 1 row with"));
+  }
+
+  private static void assertNotes(String words, String... notes) {
+    String expected = "no rows match\n    " + String.join("\n    ", notes) + "\n";
+    assertEquals(new Run(0, "", expected), query(words));
+  }
+
+  @Test
+  void aQueryThatCannotMatchWarnsOfTheReason() {
+    Map.of(
+            "n --from 20 --to 3", "the bounds are swapped",
+            "n --from 12 --to 12.0 --json", "--from equals --to",
+            "typo open", "no row has all the fields of the index (/A)")
+        .forEach(
+            (words, reason) -> {
+              Run run = query(words);
+              assertEquals(0, run.exit());
+              assertTrue(
+                  run.err().startsWith("kv: warning: no rows match, because " + reason),
+                  run::toString);
+            });
   }
 
   private static void assertAdvises(String advice, String words) {
@@ -105,6 +165,7 @@ class IndexQueryCommandTest {
             "i open 1 2", "has 2 fields",
             "i \"open", "not a JSON string",
             "i --starts-with a --to b", "cannot be combined",
+            "i open --continue abc", "leave out --continue",
             "i --limit -1", "negative")
         .forEach(
             (words, reason) -> {

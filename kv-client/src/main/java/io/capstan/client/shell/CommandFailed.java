@@ -25,6 +25,12 @@ public final class CommandFailed extends RuntimeException {
     return new CommandFailed(Exit.USAGE, Failure.INVALID_ARGUMENT, message, hint);
   }
 
+  /** Creates a failure for a refused argument, with a more specific hint than its code has. */
+  public static CommandFailed usage(CapstanException refusal, String hint) {
+    return new CommandFailed(
+        Exit.USAGE, refusal.failure(), String.valueOf(refusal.getMessage()), hint);
+  }
+
   /**
    * Throws a usage error unless {@code value} is between {@code min} and {@code max}, inclusive.
    */

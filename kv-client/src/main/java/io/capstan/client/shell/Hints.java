@@ -59,8 +59,7 @@ final class Hints {
       case WRONG_CLUSTER ->
           "start the intended cluster with kv up, or select another with --dir or --server";
       case TOKEN_MALFORMED, TOKEN_FOREIGN ->
-          "with --continue, give the position that the last scan printed; otherwise run with"
-              + " --session none";
+          "run with --session none, or with another --session FILE";
       case INTERNAL -> "this is a bug; the nodes' logs have the details: kv logs";
       default -> "see: kv help";
     };

@@ -280,7 +280,7 @@ final class CommandsTest {
             "scan -k k --start a --continue x",
             2,
             "(?s)kv: --start and --continue are mutually exclusive.*"),
-        fails("scan -k k --continue x", 2, "(?s).*TOKEN_MALFORMED.*"),
+        fails("scan -k k --continue x", 2, "(?s).*TOKEN_MALFORMED.*leave out --continue.*"),
         prints("scan -k k b --values-only", 0, "2"),
         prints("scan -k k --count", 0, "3"),
         new Case("scan -k k --count --receipt", 0, "3", RECEIPT),

@@ -93,13 +93,14 @@ public final class IndexQueryCommand implements Callable<Integer> {
   public Integer call() {
     output.check();
     IndexQuery query = query();
-    ScanPosition after = position == null ? null : ScanPosition.parse(position);
+    ScanPosition after = position == null ? null : PagedOutput.position(position);
     return client.withClient(
         terminal,
         connected -> {
           AsyncKeyspace rows = connected.keyspace(keyspace).with(client.options()).async();
           if (print(rows, query, after) == 0 && after == null) {
-            explainAbsence(rows, query);
+            new EmptyResult(connected.admin(), keyspace, rows, query)
+                .explain(terminal, client.json());
           }
           return Exit.OK.code();
         });
@@ -140,26 +141,5 @@ public final class IndexQueryCommand implements Callable<Integer> {
             held -> held.scanner(rows, query, limit, after))) {
       return output.print(terminal, client.json(), open.scanner(), false);
     }
-  }
-
-  private void explainAbsence(AsyncKeyspace rows, IndexQuery query) {
-    for (QueryWords.Reading reading : QueryWords.otherReadings(query)) {
-      if (findsRows(rows, reading.query())) {
-        terminal.warn("no rows match, but some would with " + reading.advice());
-        return;
-      }
-    }
-    if (!client.json()) {
-      terminal.say("no rows match");
-    }
-  }
-
-  /** Ignores a failure, because the query that the user asked for has succeeded. */
-  private static boolean findsRows(AsyncKeyspace rows, IndexQuery query) {
-    return rows.query(query.toBuilder().setKeysOnly(true).build(), 1, null)
-        .nextPage()
-        .handle((page, failure) -> failure == null && !page.rows().isEmpty())
-        .toCompletableFuture()
-        .join();
   }
 }

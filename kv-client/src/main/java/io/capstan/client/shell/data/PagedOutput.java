@@ -8,6 +8,7 @@ import io.capstan.client.Scanner;
 import io.capstan.client.shell.CommandFailed;
 import io.capstan.client.shell.Terminal;
 import io.capstan.client.shell.output.TuplesFlag;
+import io.capstan.error.CapstanException;
 import io.capstan.limits.Limits;
 import io.capstan.util.JsonWriter;
 import java.util.ArrayList;
@@ -111,6 +112,16 @@ final class PagedOutput {
       page.next().ifPresent(next -> printContinuation(terminal, json, next));
     }
     return total;
+  }
+
+  /** Parses the argument of {@code --continue}. */
+  static ScanPosition position(String text) {
+    try {
+      return ScanPosition.parse(text);
+    } catch (CapstanException malformed) {
+      throw CommandFailed.usage(
+          malformed, "copy it from the last run's output, or leave out --continue to start over");
+    }
   }
 
   private static void printContinuation(Terminal terminal, boolean json, ScanPosition next) {

@@ -4,6 +4,7 @@ import com.fasterxml.jackson.core.JsonFactory;
 import com.fasterxml.jackson.core.JsonParser;
 import com.google.protobuf.ByteString;
 import io.capstan.client.shell.CommandFailed;
+import io.capstan.client.shell.output.ShellWords;
 import io.capstan.v1.IndexQuery;
 import io.capstan.v1.IndexValue;
 import java.io.IOException;
@@ -12,12 +13,13 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.regex.Pattern;
-import java.util.stream.Stream;
 
 /** The interpretation of a query's command-line arguments, which have no types. */
 final class QueryWords {
   private static final Pattern NUMBER =
       Pattern.compile("-?(0|[1-9]\\d*)(\\.\\d+)?([eE][-+]?\\d+)?");
+
+  private static final Pattern PERIOD = Pattern.compile("\\d{4}-\\d\\d[-\\dT :]*");
 
   /** The terminator of a tuple's component, which is part of its hash tag. */
   private static final ByteString TERMINATOR = ByteString.copyFromUtf8("#");
@@ -70,7 +72,10 @@ final class QueryWords {
     return braced ? ByteString.copyFrom(given, 1, given.length - 2) : ByteString.copyFrom(given);
   }
 
-  /** Returns the queries in which one argument has its other reading, and then all values have. */
+  /**
+   * Returns the queries in which one argument has another reading, or all values have. Bounds have
+   * none, because a range of another type can find rows without being what the user meant.
+   */
   static List<Reading> otherReadings(IndexQuery query) {
     List<Reading> readings = new ArrayList<>();
     IndexQuery.Builder all = query.toBuilder();
@@ -82,12 +87,11 @@ final class QueryWords {
         readings.add(new Reading(changed, advice(query.getEqual(i), other.get())));
       }
     }
-    otherBounds(query).ifPresent(readings::add);
     if (readings.size() > 1) {
-      IndexQuery changed = otherBounds(all.build()).map(Reading::query).orElseGet(all::build);
       var advice = readings.stream().map(Reading::advice).toList();
-      readings.add(new Reading(changed, String.join(" and ", advice)));
+      readings.add(new Reading(all.build(), String.join(" and ", advice)));
     }
+    asPeriod(query).ifPresent(readings::add);
     if (query.hasTag() && !query.getTag().endsWith(TERMINATOR)) {
       IndexQuery ofTuples = query.toBuilder().setTag(query.getTag().concat(TERMINATOR)).build();
       readings.add(new Reading(ofTuples, "a # after the tag, as tuple keys have it"));
@@ -95,17 +99,17 @@ final class QueryWords {
     return readings;
   }
 
-  /** Changes both bounds together, because they must be of one kind. */
-  private static Optional<Reading> otherBounds(IndexQuery query) {
-    IndexQuery.Builder changed = query.toBuilder();
-    other(query.getStart()).ifPresent(changed::setStart);
-    other(query.getEnd()).ifPresent(changed::setEnd);
-    List<String> advice =
-        Stream.of(query.getStart(), query.getEnd())
-            .flatMap(bound -> other(bound).map(other -> advice(bound, other)).stream())
-            .toList();
-    return Optional.of(new Reading(changed.build(), String.join(" and ", advice)))
-        .filter(reading -> !advice.isEmpty());
+  /** Reads the last value as a prefix, if it is a day or another part of a time. */
+  private static Optional<Reading> asPeriod(IndexQuery query) {
+    int last = query.getEqualCount() - 1;
+    if (last < 0 || query.hasStart() || query.hasEnd() || query.hasStartsWith()) {
+      return Optional.empty();
+    }
+    String period = query.getEqual(last).getText();
+    IndexQuery changed = query.toBuilder().removeEqual(last).setStartsWith(period).build();
+    String advice = "--starts-with %s instead of that value".formatted(ShellWords.quoted(period));
+    return Optional.of(new Reading(changed, advice))
+        .filter(reading -> PERIOD.matcher(period).matches());
   }
 
   private static Optional<IndexValue> other(IndexValue value) {

@@ -1,7 +1,6 @@
 package io.capstan.client.shell.data;
 
 import io.capstan.client.Keyspace;
-import io.capstan.client.ScanPosition;
 import io.capstan.client.ScanRange;
 import io.capstan.client.TransactionContext;
 import io.capstan.client.shell.CommandFailed;
@@ -123,7 +122,7 @@ public final class ScanCommand implements Callable<Integer>, TransactionStep {
             .reverse(reverse);
     range = start == null ? range : range.from(form.bytes(start));
     range = end == null ? range : range.to(form.bytes(end));
-    return position == null ? range : range.from(ScanPosition.parse(position));
+    return position == null ? range : range.from(PagedOutput.position(position));
   }
 
   private int scan(Keyspace rows, ScanRange range) {
