@@ -73,6 +73,7 @@ class IndexRoutesTest {
     assertEquals(List.of("c"), keys(OPEN + "&start=9007199254740993"));
     assertEquals(List.of("d"), keys(OPEN + "&start='2026-03-05T11:20:00+01:00'"));
     assertEquals(List.of("{ann}1"), keys("tag=ann"));
+    assertEquals(List.of("{ann}1"), keys("tag={ann}"));
     assertEquals(List.of("{ann}1"), keys("tag_base64=YW5u"));
     assertEquals(List.of(bob), keys("tag_tuple=['bob']"));
     assertEquals(List.of(bob), keys("tag_tuple=[['bob']]"));
@@ -88,6 +89,7 @@ class IndexRoutesTest {
     for (String other : List.of("equal=['paid']", OPEN + "&reverse=true", OPEN + "&tag=ann")) {
       query(other + cursor).expect(400, "not from this query");
     }
+    query(OPEN + cursor.substring(0, cursor.length() - 4)).expect(400, "is incomplete");
     api.get("orders/keys?" + cursor).expect(400, "not from this scan");
   }
 
@@ -121,7 +123,8 @@ class IndexRoutesTest {
     query("equal=[1,2,3]").expect(400, "has 2 fields");
     query("equal=['" + "x".repeat(2000) + "']").expect(413, "ENTRY_BYTES_MAX");
     query("start_tuple=[1]").expect(400, "unexpected parameter");
-    query("tag={ann}").expect(400, "braces");
+    query("tag={ann}1").expect(400, "braces");
+    query("tag={}").expect(400, "empty");
     query("tag_tuple=[['bob'],2]").expect(400, "no others");
     query("tag_tuple=[['bob',null]]").expect(400, "all components");
     api.get(ORDERS + "/rows?starts_with=%FF").expect(400, "UTF-8");

@@ -19,10 +19,10 @@ import java.util.zip.CRC32C;
  */
 record Cursors(String keyspace, Purpose purpose, ByteString selection, ByteString snapshot) {
   enum Purpose {
-    SCAN(0, "scan; send it with the same prefix, start, end and reverse"),
-    REVERSE_SCAN(1, "scan; send it with the same prefix, start, end and reverse"),
-    DELETION(2, "deletion; send it with the same prefix, start and end"),
-    QUERY(3, "query; send it with the same index, equal, starts_with, tag and reverse");
+    SCAN(0, "scan; send all of it with the same prefix, start, end and reverse"),
+    REVERSE_SCAN(1, "scan; send all of it with the same prefix, start, end and reverse"),
+    DELETION(2, "deletion; send all of it with the same prefix, start and end"),
+    QUERY(3, "query; send all of it with the same index, equal, starts_with, tag and reverse");
 
     private final int code;
     private final String advice;
@@ -52,7 +52,9 @@ record Cursors(String keyspace, Purpose purpose, ByteString selection, ByteStrin
   ByteString bound(String text) {
     ByteString cursor = Scalars.decodeBase64(fields(text)[0]).orElse(ByteString.EMPTY);
     ByteString bound = cursor.substring(Math.min(Integer.BYTES, cursor.size()));
-    Errors.require(cursor.equals(cursor(bound)), "the cursor is not from this " + purpose.advice);
+    Errors.require(
+        cursor.equals(cursor(bound)),
+        "the cursor is incomplete, or not from this " + purpose.advice);
     return bound;
   }
 

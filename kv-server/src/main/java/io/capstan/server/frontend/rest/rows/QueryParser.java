@@ -110,15 +110,16 @@ final class QueryParser {
     return given.text(name);
   }
 
-  /** Accepts a tuple as the tag's components, or as a key that consists of its complete tag. */
+  /** Accepts text or a tuple as the tag alone, or as a key that consists of its complete tag. */
   private static ByteString tag(Query given) {
-    String tag = given.text("tag");
-    if (!given.isTuple("tag") || !tag.startsWith("{")) {
-      return given.bytes("tag");
+    ByteString tag = given.bytes("tag");
+    String text = given.text("tag");
+    if (!text.startsWith("{") || !(given.isText("tag") || given.isTuple("tag"))) {
+      return tag;
     }
     Errors.require(
-        tag.endsWith("}"),
+        given.isText("tag") || text.endsWith("}"),
         "tag_tuple must have all components of the hash tag and no others, as in [\"acme\"]");
-    return ByteString.copyFromUtf8(tag.substring(1, tag.length() - 1));
+    return text.endsWith("}") ? tag.substring(1, tag.size() - 1) : tag;
   }
 }
