@@ -185,6 +185,14 @@ def test_ensure_creates_only_what_is_missing_and_never_drops(db, name):
             call()
 
 
+def test_ensure_warns_of_an_index_that_skips_every_row(db, name, caplog):
+    db.keyspace(name).batch([capstan.Put("a", '{"status":"open","n":1}'), capstan.Put("b", "text")])
+    db.ensure(name, indexes={**BY_STATUS, "typo": ["/staus"]})
+    db.ensure(name, indexes=BY_STATUS)
+    [warning] = caplog.messages
+    assert f"'typo' of '{name}' is empty" in warning and "/staus" in warning
+
+
 def test_a_long_build_is_logged_and_its_refusals_are_not_retried(connect, proxy, name, caplog, monkeypatch):
     db = connect(proxy.url)
     db.ensure(name, indexes=BY_STATUS)

@@ -2,7 +2,7 @@ import type { KeyspaceSpec } from "./client.js";
 import type { Cluster } from "./cluster.js";
 import { isOutage, OutcomeUnknownError } from "./errors.js";
 import type { HttpRequest } from "./http.js";
-import { listIndexes } from "./indexes.js";
+import { type IndexStatus, listIndexes } from "./indexes.js";
 import { causeOf, refusal } from "./nodes.js";
 import { CALL, type CallOptions, checkOptions, keyspacePath } from "./options.js";
 import type { Deadline } from "./time.js";
@@ -48,7 +48,7 @@ async function awaitBuilds(
       if (!isOutage(error)) throw error;
       return [];
     });
-    for (const { name, ready } of found) if (ready) waiting.delete(name);
+    for (const each of found) if (each.ready && waiting.delete(each.name)) warnIfEmpty(keyspace, each);
     const unknown = found.filter(
       (each) => waiting.has(each.name) && each.readyShards + each.silentShards.length >= each.shards,
     );
@@ -60,4 +60,10 @@ async function awaitBuilds(
       return console.warn(`Capstan: the indexes ${names} are not known to be ready, and ${effect}`);
     }
   }
+}
+
+function warnIfEmpty(keyspace: string, index: IndexStatus) {
+  if (index.skippedRows === 0 || index.indexedRows + index.oversizedRows > 0) return;
+  const reason = `no row has all of its fields ${JSON.stringify(index.fields)}; check their spelling and case`;
+  console.warn(`Capstan: the index ${index.name} of ${keyspace} is empty, because ${reason}`);
 }

@@ -153,6 +153,16 @@ test("ensure creates only what is missing, and needs the admin role only for tha
   await assert.rejects(all(rows.index("by-x").query()), { name: "RefusedError", code: "INDEX_UNKNOWN" });
 });
 
+test("ensure warns of an index that skips every row", async (t) => {
+  const warn = t.mock.method(console, "warn", () => {});
+  const rows = db.keyspace(await create());
+  await Promise.all([rows.put("a", '{"status":"open","n":1}'), rows.put("b", "text")]);
+  await db.ensure(rows.name, { mode: "strong", indexes: { ...indexes, typo: ["/staus"] } });
+  await db.ensure(rows.name, { mode: "strong", indexes });
+  assert.equal(warn.mock.callCount(), 1);
+  assert.match(warn.mock.calls[0]?.arguments[0], /typo .* is empty.*staus/);
+});
+
 test("ensure logs a long build, whose refusals are not retried", async (t) => {
   const warn = t.mock.method(console, "warn", () => {});
   const name = await create({ indexes });

@@ -11,7 +11,7 @@ from ._errors import OutcomeUnknownError, RefusedError
 from ._indexes import list_indexes
 from ._io import backoff, log
 from ._nodes import OUTAGES, Failure, Request
-from ._values import Duration, Json, seconds, to_json
+from ._values import Duration, IndexStatus, Json, seconds, to_json
 
 Indexes = Mapping[str, Sequence[str]]
 
@@ -55,7 +55,10 @@ class Ensure:
             except RefusedError as e:
                 if e.code not in OUTAGES:
                     raise
-            waiting -= {each.name for each in found if each.ready}
+            for each in found:
+                if each.ready and each.name in waiting:
+                    waiting.remove(each.name)
+                    _warn_if_empty(self._scope.name, each)
             if not waiting:
                 return
             unknown = {each.name for each in found if each.ready_shards + len(each.silent_shards) >= each.shards}
@@ -68,6 +71,16 @@ class Ensure:
             "The indexes %s of '%s' are not known to be ready, and refuse queries until built; see kv index list",
             sorted(waiting),
             self._scope.name,
+        )
+
+
+def _warn_if_empty(keyspace: str, index: IndexStatus) -> None:
+    if index.skipped_rows and not index.indexed_rows and not index.oversized_rows:
+        log.warning(
+            "The index '%s' of '%s' is empty, because no row has all of its fields %s; check their spelling and case",
+            index.name,
+            keyspace,
+            index.fields,
         )
 
 

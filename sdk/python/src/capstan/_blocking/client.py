@@ -167,14 +167,15 @@ class Session:
         timeout: Duration | None = None,
         **options: str | int | bool,
     ) -> bool:
-        """Creates a keyspace unless it exists, and returns true if it is new.
+        """Creates a keyspace unless it exists, and returns true if the keyspace is new.
 
         `feed` is how long to keep a change feed. Other options have their JSON names, such as
         `hash_tags=True`. Raises RefusedError with the code KEYSPACE_EXISTS if the existing options differ.
 
         `indexes` maps names to JSON pointers, such as `{"by-status": ["/status", "/created"]}`. Missing indexes
         are created, and none is dropped. One with other fields raises RefusedError with the code INDEX_EXISTS.
-        The call waits for builds until its timeout, and then logs a warning and returns.
+        The call waits for builds until its timeout, and then logs a warning and returns. It also warns of an index
+        whose fields no row has. Creating an index does not affect the result.
 
         Only a change needs the admin role. After a failure, some changes may have been made; call it again.
         """

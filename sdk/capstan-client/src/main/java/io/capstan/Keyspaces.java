@@ -94,9 +94,22 @@ public final class Keyspaces {
             .map(spec -> admin.provideIndexes(spec.name(), spec.indexes(), end.left()))
             .toList();
     for (var indexes : started) {
-      await("ensure of indexes", () -> indexes).stream()
-          .filter(index -> !index.getReady())
-          .forEach(Keyspaces::warnOfUnready);
+      await("ensure of indexes", () -> indexes).forEach(Keyspaces::warnIfUnusable);
+    }
+  }
+
+  private static void warnIfUnusable(io.capstan.v1.IndexStatus index) {
+    if (!index.getReady()) {
+      warnOfUnready(index);
+    } else if (index.getSkippedRows() > 0
+        && index.getIndexedRows() + index.getOversizedRows() == 0) {
+      LOG.log(
+          System.Logger.Level.WARNING,
+          "Index '%s' of keyspace '%s' is empty, because no row has all of its fields %s; check their spelling and case"
+              .formatted(
+                  index.getDefinition().getName(),
+                  index.getKeyspace(),
+                  index.getDefinition().getFieldsList()));
     }
   }
 

@@ -23,7 +23,7 @@ final class CapturedLog extends Handler implements AutoCloseable {
     return find(text).orElseThrow();
   }
 
-  private Optional<Thread> find(String text) {
+  Optional<Thread> find(String text) {
     return messages.entrySet().stream()
         .filter(m -> m.getKey().contains(text))
         .map(Map.Entry::getValue)

@@ -75,6 +75,19 @@ class KeyspaceIndexesTest {
   }
 
   @Test
+  void ensureWarnsOfAnIndexThatSkipsEveryRow() {
+    KeyspaceSpec spec = KeyspaceSpec.strong("pets").index("right", "/age").index("typo", "/aeg");
+    try (var log = new CapturedLog()) {
+      keyspaces.ensure(spec);
+      assertTrue(log.find("is empty").isEmpty());
+      client.keyspace("pets").putAll(Map.of("rex", "{\"age\":7}", "tom", "{}")).orThrow();
+      keyspaces.ensure(spec);
+      log.await("'typo' of keyspace 'pets' is empty, because no row has all of its fields [/aeg]");
+      assertTrue(log.find("'right'").isEmpty());
+    }
+  }
+
+  @Test
   void anIndexWithOtherFieldsIsRefusedUntilItIsDropped() {
     KeyspaceSpec plain = KeyspaceSpec.strong("tasks");
     keyspaces.ensure(plain.index("due", "/due"));
