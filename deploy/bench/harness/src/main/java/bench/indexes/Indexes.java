@@ -24,6 +24,13 @@ public final class Indexes {
   private static final int ROW_BYTES = 1000;
   private static final int WARM_UP_INTERVALS = 4;
   private static final int INTERVALS = 6;
+
+  /** Long enough to include the flush of a memtable, as the build does. */
+  private static final int INTERVALS_BEFORE_BUILD = 40;
+
+  /** Long enough to bring the large keyspace into the operating system's cache. */
+  private static final int INTERVALS_TO_CACHE = 15;
+
   private static final String PUTS = "0:" + ROW_BYTES + ":uniform:256";
   private static final String STEADY_PUTS = "0:" + ROW_BYTES + ":uniform:4096@1000";
   private static final String PAGES = "scan:" + ROW_BYTES + ":uniform:64";
@@ -57,6 +64,7 @@ public final class Indexes {
     compare(PAGES, "20-row queries/s", small, "20-row scans/s", load("small", rows / 10, false));
     Load large = filled("large", rows, true);
     measureBuild(large, rows);
+    unused = large.rate(PAGES, INTERVALS_TO_CACHE * seconds);
     compare(PAGES, "queries/s among " + rows + " rows", large, "among " + rows / 10, small);
   }
 
@@ -92,7 +100,7 @@ public final class Indexes {
 
   private void measureBuild(Load load, int rows) throws InterruptedException {
     var unused = load.p99Until(STEADY_PUTS, afterIntervals(WARM_UP_INTERVALS));
-    double before = load.p99Until(STEADY_PUTS, afterIntervals(2 * INTERVALS));
+    double before = load.p99Until(STEADY_PUTS, afterIntervals(INTERVALS_BEFORE_BUILD));
     CompletableFuture<Double> built = build("large");
     double during = load.p99Until(STEADY_PUTS, built);
     System.out.printf(

@@ -29,13 +29,16 @@ final class IndexBuilds {
   private static final Logger LOG = LoggerFactory.getLogger(IndexBuilds.class);
   private static final Duration WRITE_TIMEOUT = Duration.ofSeconds(10);
 
-  /** The time between two rows of a node, which makes 12,500 rows per second. */
+  /** The least time between two rows of a node, which makes 12,500 rows per second. */
   private static final long ROW_NANOS = 80_000;
 
-  /** The pause after a step, for each building replica of the node. */
+  /** The least pause after a step, for each building replica of the node. */
   private static final long PAUSE_NANOS = Duration.ofMillis(4).toNanos();
 
-  /** Only long round trips and busy shards reach this size. */
+  /** The most that a slow step adds to that pause, so that a busy shard still finishes. */
+  private static final long BACKOFF_NANOS_MAX = Duration.ofMillis(20).toNanos();
+
+  /** Only long round trips reach this size. */
   private static final int STEP_ROWS_MAX = 500;
 
   private final Map<Integer, LocalShard> shards;
@@ -87,6 +90,7 @@ final class IndexBuilds {
     private int steps;
     private int rows = 1;
     private long startedNanos;
+    private long fastestNanos = Long.MAX_VALUE;
 
     Run(int shard, LocalShard local) {
       this.shard = shard;
@@ -117,12 +121,18 @@ final class IndexBuilds {
           });
     }
 
-    /** Sizes the next step for the time that this one takes. It at most doubles. */
+    /**
+     * Sizes the next step for the fastest one so far, which took about a round trip. Any further
+     * time was spent working or waiting behind requests, so the pause is longer by that much.
+     */
     private void pause() {
       long replicas =
           Math.max(1, shards.values().stream().filter(each -> !building(each).isEmpty()).count());
-      long pauseNanos = replicas * PAUSE_NANOS;
-      long due = (runtime.ticker().nanos() - startedNanos + pauseNanos) / (replicas * ROW_NANOS);
+      long stepNanos = runtime.ticker().nanos() - startedNanos;
+      fastestNanos = Math.min(fastestNanos, stepNanos);
+      long pauseNanos =
+          replicas * (PAUSE_NANOS + Math.min(stepNanos - fastestNanos, BACKOFF_NANOS_MAX));
+      long due = (fastestNanos + replicas * PAUSE_NANOS) / (replicas * ROW_NANOS);
       rows = (int) Math.min(due, Math.min(2L * rows, STEP_ROWS_MAX));
       var unused =
           runtime
