@@ -3,6 +3,8 @@ package io.capstan.index;
 import static io.capstan.index.IndexDefinitions.invalid;
 
 import com.google.protobuf.ByteString;
+import io.capstan.error.CapstanException;
+import io.capstan.error.Failure;
 import io.capstan.limits.Limits;
 import io.capstan.ring.KeyRanges;
 import io.capstan.v1.IndexDefinition;
@@ -114,11 +116,19 @@ public final class IndexRange {
     return id.concat(sortKey);
   }
 
-  /** Returns the sort key of a position, or throws INVALID_ARGUMENT if it is of another index. */
+  /**
+   * Returns the sort key of a position. One of another index is refused with INDEX_UNKNOWN, because
+   * that index may have been dropped since, or be newer than this node's metadata.
+   */
   public ByteString sortKey(ByteString position) {
     int sizeMax = id.size() + FieldExtractor.ENTRY_BYTES_MAX + Limits.KEY_BYTES_MAX;
-    if (position.size() <= id.size() || position.size() > sizeMax || !position.startsWith(id)) {
-      throw invalid(
+    int sizeMin = id.size() + 2; // a value and a key
+    if (position.size() < sizeMin || position.size() > sizeMax) {
+      throw invalid("the cursor is malformed; start from the first page");
+    }
+    if (!position.startsWith(id)) {
+      throw CapstanException.of(
+          Failure.INDEX_UNKNOWN,
           ("the cursor is not from the index %s, or the index has been dropped and created again;"
                   + " start from the first page")
               .formatted(index.getName()));

@@ -150,8 +150,11 @@ class IndexRangeTest {
     ByteString sortKey = row.entries().get(0).concat(row.key());
     ByteString position = IndexRange.of(INDEX, all().build()).position(sortKey);
     IndexRange recreated = IndexRange.of(INDEX.toBuilder().setId(8).build(), all().build());
-    invalid("not from the index by-a", all().setAfter(recreated.position(sortKey)));
-    invalid("not from the index by-a", all().setAfter(position.substring(0, 4)));
+    refused(
+        Failure.INDEX_UNKNOWN,
+        "not from the index by-a",
+        all().setAfter(recreated.position(sortKey)));
+    invalid("malformed", all().setAfter(position.substring(0, 4)));
     invalid("other values", all().addEqual(text("a")).setAfter(position));
 
     IndexRange later = IndexRange.of(INDEX, all().setStart(text("c")).setAfter(position).build());

@@ -51,7 +51,7 @@ final class Indexes {
     }
   }
 
-  boolean wasDropped(String keyspace, Index index) {
+  private boolean wasDropped(String keyspace, Index index) {
     return dropped.contains(new Named(keyspace, index));
   }
 

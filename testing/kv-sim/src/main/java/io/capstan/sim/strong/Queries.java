@@ -71,7 +71,7 @@ final class Queries {
 
   /** Reads page by page. Each page is a read of its own at the level. */
   CompletionStage<Void> inPages(Level level) {
-    return toleratingReplacement(readPages(rows(level).query(request, 0, null), level));
+    return countingBuilds(readPages(rows(level).query(request, 0, null), level));
   }
 
   private CompletionStage<Void> readPages(Scanner scanner, Level level) {
@@ -89,7 +89,7 @@ final class Queries {
   CompletionStage<Void> bounded() {
     Duration bound = Duration.ofMillis(random.nextInt(1, 2_000));
     Call call = begin();
-    return toleratingReplacement(
+    return countingBuilds(
         rows(Level.bounded(bound))
             .query(request, 0, null)
             .nextPage()
@@ -104,7 +104,7 @@ final class Queries {
   /** Reads all rows at level STRONG, as one snapshot. */
   CompletionStage<Void> whole() {
     Call call = begin();
-    return toleratingReplacement(
+    return countingBuilds(
         rows(Level.STRONG)
             .query(request, 0, null)
             .remaining()
@@ -115,7 +115,7 @@ final class Queries {
   CompletionStage<Void> inHeldSnapshot() {
     Call call = begin();
     AsyncKeyspace rows = application.keyspace(keyspace);
-    return toleratingReplacement(
+    return countingBuilds(
         Snapshot.openAsync(Duration.ofMillis(random.nextInt(200, 8_000)), List.of(rows))
             .thenCompose(
                 snapshot -> {
@@ -193,20 +193,14 @@ final class Queries {
     application.session.read(call, claims);
   }
 
-  /** Counts refusals, and accepts that an index is no longer that of an earlier page. */
-  private CompletionStage<Void> toleratingReplacement(CompletionStage<Void> calls) {
-    return calls.exceptionallyCompose(
-        thrown -> {
-          if (!(Futures.unwrap(thrown) instanceof CapstanException error)) {
-            return calls;
+  private CompletionStage<Void> countingBuilds(CompletionStage<Void> calls) {
+    return calls.whenComplete(
+        (done, thrown) -> {
+          if (thrown != null
+              && Futures.unwrap(thrown) instanceof CapstanException error
+              && error.failure() == Failure.INDEX_BUILDING) {
+            run.verdict.count(Count.QUERIES_IN_BUILDS);
           }
-          Failure failure = error.failure();
-          run.verdict.count(Count.QUERIES_IN_BUILDS, failure == Failure.INDEX_BUILDING ? 1 : 0);
-          boolean isReplaced =
-              failure == Failure.INVALID_ARGUMENT
-                  && pagesRead > 0
-                  && run.indexes.wasDropped(keyspace, query.index());
-          return isReplaced ? Application.done() : calls;
         });
   }
 
