@@ -109,6 +109,9 @@ final class SimCommand implements Callable<Integer> {
         totals.add(outcome);
         if (outcome.isBroken()) {
           progress.close();
+          terminal
+              .err()
+              .println("seed " + outcome.seed() + " failed; shrinking it can take minutes");
           print(outcome.seed(), simulation.shrink(outcome.seed()));
         }
         progress.show("seed %d, %d violated a guarantee".formatted(outcome.seed(), totals.broken));
