@@ -85,8 +85,9 @@ final class MergedScan {
       int rowsLeft = range.getRowsMax() - page.getRowsCount();
       int bytesLeft = range.getBytesMax() - bytes;
       ScanResult.Row row = item.row;
-      if (rowsLeft == 0 || bytesLeft <= 0 || (row == null && refillsLeft == 0)) {
-        page.setNext(next(item));
+      boolean isFull = rowsLeft == 0 || bytesLeft <= 0;
+      if (isFull || (row == null && refillsLeft == 0)) {
+        page.setNext(next(item, isFull));
         break;
       }
       if (row == null) {
@@ -99,12 +100,16 @@ final class MergedScan {
     return CompletableFuture.completedFuture(page.build());
   }
 
-  /** Returns the cursor of a page that ends before an item. */
-  private ByteString next(Item item) {
+  /**
+   * Returns the cursor of a page that ends before an item. A query's full page ends at its last
+   * row, although a shard may have examined further entries, so that the next page has what follows
+   * that row.
+   */
+  private ByteString next(Item item, boolean isFull) {
     if (!range.hasQuery()) {
       return range.getReverse() ? KeyRanges.successor(item.key) : item.key;
     }
-    return item.row == null ? item.key : page.getRows(page.getRowsCount() - 1).getPosition();
+    return isFull ? page.getRows(page.getRowsCount() - 1).getPosition() : item.key;
   }
 
   private SnapshotCommand.Range.Builder from(ByteString next) {
