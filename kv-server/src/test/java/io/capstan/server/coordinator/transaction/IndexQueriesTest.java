@@ -172,6 +172,19 @@ class IndexQueriesTest extends FaultyNodeFixture {
   }
 
   @Test
+  void aFullPageEndsAtItsLastRowAndNotAtAReplacedEntry() {
+    write(row(b, 3), row(node.keyIn(1), 9));
+    node.awaitFinished();
+    node.dropped = TransactionCommand::hasResolve;
+    write(row(a, 50), row(b, 1));
+
+    ScanResult first = page(STRONG, between(0, 10).setLimit(1));
+
+    assertEquals(List.of(b), keys(first));
+    assertEquals(first.getRows(0).getPosition(), first.getNext());
+  }
+
+  @Test
   void aQueryWithinATagSeesOnlyThatTagsCommittedIntents() {
     node.dropped = TransactionCommand::hasResolve;
     // The primary writes its own rows with the decision, so it must be another shard.
