@@ -32,8 +32,8 @@ public final class Unique<K, V> {
   }
 
   /**
-   * Gives a value to an owner. If the owner already has the value, the call only removes the claim
-   * row's TTL, and so confirms a reservation.
+   * Claims a value for an owner. If the owner already has the value, the call only removes the
+   * claim row's TTL, and so confirms a reservation.
    *
    * @throws ValueTakenException if the value has another owner; this call has then written nothing
    */

@@ -65,9 +65,10 @@ public final class IndexTransition {
   }
 
   /**
-   * Gives a replacement the indexes of the keyspace whose name it takes. They displace its own if a
-   * name or the room requires that, because running applications depend on them. A restore builds
-   * them beforehand, unless its release lacks indexes or they have just changed.
+   * Copies the index definitions of a replaced keyspace to its replacement. They displace the
+   * replacement's own if names collide or the limit on indexes is reached, because running
+   * applications depend on them. A restore builds them beforehand, unless its release lacks indexes
+   * or they have just changed.
    */
   static void inherit(Keyspace.Builder replacement, Keyspace replaced, long epoch) {
     if (!isIndexable(replacement)) {

@@ -122,7 +122,10 @@ public final class OfflineShards {
     rewrite(new ShardKeys(shard).sessions(), (entry, batch) -> batch.delete(entry.key()));
   }
 
-  /** Also deletes the keyspace's secondary indexes, which the shard's leader then builds again. */
+  /**
+   * Keeps only the given slices, and deletes the keyspace's secondary indexes, which the shard's
+   * leader then builds again.
+   */
   private void retain(Keyspace keyspace, int shard, BitSet slices) {
     RowKey indexes = prefix(Kind.INDEX, keyspace, shard);
     store.write(new RowStore.Batch().deleteRange(indexes.toBytes(), indexes.toPrefixEndBytes()));

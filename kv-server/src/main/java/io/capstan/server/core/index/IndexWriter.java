@@ -135,7 +135,7 @@ public final class IndexWriter {
     return new Change(key, before, after);
   }
 
-  /** Gives a row the entries of its value, or none if the value is null. */
+  /** Replaces a row's entries with those of its value. A null value removes them. */
   public Change index(ByteString key, @Nullable ByteString value) {
     Measured known = measured.isEmpty() ? null : measured.remove(key);
     Change change =

@@ -180,7 +180,7 @@ final class MigrationDriver {
   }
 
   /**
-   * Gives the target the definitions of indexes, and returns true if it will serve their queries
+   * Sends the index definitions to the target, and returns true if it will serve their queries
    * after the switch (protocols/indexes.md R35).
    */
   private boolean prepareIndexes() {

@@ -33,7 +33,7 @@ import picocli.CommandLine.Parameters;
       "  kv index create orders by-city --field /address/city --no-wait"
     })
 final class IndexCreateCommand implements Callable<Integer> {
-  /** How long a shard may fail to report before the command stops waiting. */
+  /** The timeout for a shard's report, after which the command stops waiting. */
   private static final Duration SILENCE_MAX = Duration.ofSeconds(30);
 
   @Mixin private ConnectionFlags connection = new ConnectionFlags();

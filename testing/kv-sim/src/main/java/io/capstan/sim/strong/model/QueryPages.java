@@ -39,7 +39,7 @@ public final class QueryPages {
 
   /**
    * Checks the order of the next page, and returns its claims: each row has its value, and no other
-   * row lies in the span that the page covers. Without values, a page must be the only one.
+   * row is in the span that the page covers. Without values, a page must be the only one.
    */
   public List<Action> claims(List<Found> rows, boolean isLast) {
     Query.Place after = reached;
