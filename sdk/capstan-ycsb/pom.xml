@@ -18,7 +18,8 @@
   <dependencies>
     <dependency>
       <groupId>io.capstan</groupId>
-      <artifactId>kv-client</artifactId>
+      <artifactId>capstan-client</artifactId>
+      <version>${project.version}</version>
     </dependency>
     <dependency>
       <groupId>site.ycsb</groupId>

@@ -1,19 +1,12 @@
 package io.capstan.ycsb;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-
-import io.capstan.client.CapstanClient;
-import io.capstan.client.Expected;
-import io.capstan.client.Keyspace;
-import io.capstan.client.Level;
-import io.capstan.client.Quorum;
-import io.capstan.client.RequestOptions;
-import io.capstan.client.Row;
-import io.capstan.client.ScanRange;
-import io.capstan.client.Value;
-import io.capstan.error.CapstanException;
+import io.capstan.Capstan;
+import io.capstan.CapstanException;
+import io.capstan.Codec;
+import io.capstan.Keyspace;
+import io.capstan.Level;
+import io.capstan.Quorum;
 import java.util.HashMap;
-import java.util.Iterator;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -21,9 +14,9 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.Vector;
-import java.util.concurrent.CompletionException;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Function;
+import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 import site.ycsb.ByteArrayByteIterator;
 import site.ycsb.ByteIterator;
@@ -33,7 +26,8 @@ import site.ycsb.Status;
 
 /**
  * The YCSB binding for Capstan. A YCSB table maps to an existing keyspace, and a record to one row.
- * The binding's properties are described in docs/operations/measuring.md.
+ * The binding uses the library that applications use, and its properties are described in
+ * docs/operations/measuring.md.
  *
  * <p>Thread safety: YCSB creates one instance per thread. All instances share one client.
  */
@@ -42,23 +36,22 @@ public final class CapstanDb extends DB {
   private static final Set<String> REPORTED = ConcurrentHashMap.newKeySet();
 
   // Guarded by LOCK.
-  private static @Nullable CapstanClient shared;
+  private static @Nullable Capstan shared;
   private static int users;
 
-  private final Map<String, Keyspace> tables = new HashMap<>();
+  private final Map<String, Keyspace<String, byte[]>> tables = new HashMap<>();
   private final Map<String, Boolean> eventual = new HashMap<>();
-  private @Nullable CapstanClient client;
-  private RequestOptions options = RequestOptions.DEFAULT;
+  private @Nullable Capstan client;
+  private Level level = Level.STRONG;
+  private @Nullable Quorum quorum;
 
   public CapstanDb() {}
 
   @Override
   public void init() throws DBException {
     try {
-      options =
-          RequestOptions.DEFAULT
-              .withLevel(level(getProperties().getProperty("capstan.level", "strong")))
-              .withQuorum(quorum(getProperties().getProperty("capstan.quorum")));
+      level = level(getProperties().getProperty("capstan.level", "strong"));
+      quorum = quorum(getProperties().getProperty("capstan.quorum"));
       client =
           share(
               getProperties().getProperty("capstan.seeds", "127.0.0.1:7400"),
@@ -79,9 +72,9 @@ public final class CapstanDb extends DB {
     };
   }
 
-  private static Quorum quorum(@Nullable String name) {
+  private static @Nullable Quorum quorum(@Nullable String name) {
     if (name == null) {
-      return RequestOptions.DEFAULT.quorum();
+      return null;
     }
     if (!List.of("one", "majority", "all", "local-majority", "each-majority").contains(name)) {
       throw new IllegalArgumentException(
@@ -91,10 +84,10 @@ public final class CapstanDb extends DB {
     return Quorum.valueOf(name.replace('-', '_').toUpperCase(Locale.ROOT));
   }
 
-  private static CapstanClient share(String seeds, String region) {
+  private static Capstan share(String seeds, String region) {
     synchronized (LOCK) {
       if (shared == null) {
-        var builder = CapstanClient.builder().seeds(seeds.split(",", -1));
+        var builder = Capstan.builder().seeds(seeds.split(",", -1));
         shared = (region.isEmpty() ? builder : builder.region(region)).build();
       }
       users++;
@@ -125,8 +118,8 @@ public final class CapstanDb extends DB {
     return in(
         table,
         rows -> {
-          Optional<Value> row = rows.get(key.getBytes(UTF_8)).value();
-          row.ifPresent(found -> result.putAll(select(found.bytes(), fields)));
+          Optional<byte[]> row = rows.get(key);
+          row.ifPresent(found -> result.putAll(select(found, fields)));
           return row.isPresent() ? Status.OK : Status.NOT_FOUND;
         });
   }
@@ -142,39 +135,39 @@ public final class CapstanDb extends DB {
     return in(
         table,
         rows -> {
-          Iterator<Row> found = rows.scan(ScanRange.all().from(start.getBytes(UTF_8)).limit(count));
-          found.forEachRemaining(row -> result.add(new HashMap<>(select(row.value(), fields))));
+          rows.range(start, "")
+              .page(count)
+              .items()
+              .forEach(row -> result.add(new HashMap<>(select(row.value(), fields))));
           return Status.OK;
         });
   }
 
-  /** Updates fields with a read-modify-write, which is atomic except in an EVENTUAL keyspace. */
+  /**
+   * Updates fields with a read-modify-write, which is atomic except in an EVENTUAL keyspace.
+   * Concurrent updates of a STRONG record may share one write, and each returns once that write is
+   * durable.
+   */
   @Override
   public Status update(String table, String key, Map<String, ByteIterator> values) {
     if (Boolean.parseBoolean(getProperties().getProperty("writeallfields"))) {
       return insert(table, key, values);
     }
     Map<String, byte[]> changes = bytes(values);
-    return in(table, rows -> update(rows, key.getBytes(UTF_8), changes));
+    return in(
+        table, rows -> update(rows, key, row -> row.map(found -> Fields.with(found, changes))));
   }
 
-  private Status update(Keyspace rows, byte[] key, Map<String, byte[]> changes) {
-    while (true) {
-      Optional<Value> row = rows.get(key).value();
-      if (row.isEmpty()) {
-        return Status.NOT_FOUND;
-      }
-      Map<String, byte[]> fields = Fields.decode(row.get().bytes());
-      fields.putAll(changes);
-      byte[] value = Fields.encode(fields);
-      if (eventual.computeIfAbsent(rows.name(), this::isEventual)) {
-        var unused = rows.put(key, value);
-        return Status.OK;
-      }
-      if (rows.compareAndSet(key, Expected.version(row.get().version()), value).value().applied()) {
-        return Status.OK;
-      }
+  private Status update(
+      Keyspace<String, byte[]> rows, String key, UnaryOperator<Optional<byte[]>> change) {
+    Optional<byte[]> updated;
+    if (eventual.computeIfAbsent(rows.name(), this::isEventual)) {
+      updated = change.apply(rows.get(key));
+      updated.ifPresent(value -> rows.put(key, value));
+    } else {
+      updated = rows.update(key, change);
     }
+    return updated.isPresent() ? Status.OK : Status.NOT_FOUND;
   }
 
   @Override
@@ -182,7 +175,7 @@ public final class CapstanDb extends DB {
     return in(
         table,
         rows -> {
-          var unused = rows.put(key.getBytes(UTF_8), Fields.encode(bytes(values)));
+          rows.put(key, Fields.encode(bytes(values)));
           return Status.OK;
         });
   }
@@ -192,7 +185,7 @@ public final class CapstanDb extends DB {
     return in(
         table,
         rows -> {
-          var unused = rows.delete(key.getBytes(UTF_8));
+          rows.delete(key);
           return Status.OK;
         });
   }
@@ -201,10 +194,9 @@ public final class CapstanDb extends DB {
    * Runs an operation on a table. A failure becomes a status named after its error code, which YCSB
    * counts; the first failure with each code is printed.
    */
-  private Status in(String table, Function<Keyspace, Status> work) {
+  private Status in(String table, Function<Keyspace<String, byte[]>, Status> work) {
     try {
-      return work.apply(
-          tables.computeIfAbsent(table, name -> client().keyspace(name).with(options)));
+      return work.apply(tables.computeIfAbsent(table, this::open));
     } catch (CapstanException | IllegalArgumentException e) {
       String name = e instanceof CapstanException error ? error.failure().name() : "BAD_REQUEST";
       if (REPORTED.add(name)) {
@@ -214,15 +206,17 @@ public final class CapstanDb extends DB {
     }
   }
 
-  private boolean isEventual(String table) {
-    try {
-      return client().cluster().toCompletableFuture().join().isEventual(table);
-    } catch (CompletionException e) {
-      throw CapstanException.from(e);
-    }
+  private Keyspace<String, byte[]> open(String table) {
+    Keyspace<String, byte[]> rows = client().keyspace(table, Codec.utf8(), Codec.bytes()).at(level);
+    return quorum == null ? rows : rows.waitingFor(quorum);
   }
 
-  private CapstanClient client() {
+  private boolean isEventual(String table) {
+    return client().keyspaces().list().stream()
+        .anyMatch(keyspace -> keyspace.name().equals(table) && !keyspace.isStrong());
+  }
+
+  private Capstan client() {
     return Objects.requireNonNull(client, "init() has not been called");
   }
 

@@ -39,6 +39,13 @@ final class Fields {
     return fields;
   }
 
+  /** Returns an encoded record with some of its fields replaced or added. */
+  static byte[] with(byte[] value, Map<String, byte[]> changes) {
+    Map<String, byte[]> fields = decode(value);
+    fields.putAll(changes);
+    return encode(fields);
+  }
+
   private static byte[] lengthPrefixed(ByteBuffer in) {
     int length = in.remaining() < Integer.BYTES ? -1 : in.getInt();
     if (length < 0 || length > in.remaining()) {

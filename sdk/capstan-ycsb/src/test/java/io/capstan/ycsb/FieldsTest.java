@@ -21,6 +21,15 @@ final class FieldsTest {
   }
 
   @Test
+  void anUpdateKeepsTheOtherFields() {
+    byte[] row = Fields.encode(Map.of("kept", new byte[] {1}, "changed", new byte[] {2}));
+    Map<String, byte[]> fields = Fields.decode(Fields.with(row, Map.of("changed", new byte[] {3})));
+    assertEquals(Set.of("kept", "changed"), fields.keySet());
+    assertArrayEquals(new byte[] {1}, fields.get("kept"));
+    assertArrayEquals(new byte[] {3}, fields.get("changed"));
+  }
+
+  @Test
   void malformedRowsAreRefused() {
     for (String row : List.of("x", "hello, world", "\0\0\0\1a")) {
       assertThrows(IllegalArgumentException.class, () -> Fields.decode(row.getBytes(UTF_8)), row);
