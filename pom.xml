@@ -609,6 +609,7 @@
         <module>deploy/bench/peers/libraries/cassandra</module>
         <module>deploy/bench/peers/libraries/etcd</module>
         <module>deploy/bench/peers/libraries/ignite</module>
+        <module>deploy/bench/peers/libraries/mongodb</module>
         <module>deploy/bench/peers/libraries/rheakv</module>
         <module>deploy/bench/peers/libraries/valkey</module>
         <module>deploy/bench/peers/libraries/ycsb</module>

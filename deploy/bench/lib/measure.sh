@@ -35,7 +35,7 @@ generate_load() {
 # expand_cases LIST: converts put:1,95:256:zipf to the load generator's 0:100:uniform:1,...
 expand_cases() {
   local items item expanded=()
-  local syntax='^(put|get|scan|mixed|ycsb-[a-f]|ttl[1-9][0-9]{0,5}|100|[1-9]?[0-9]):([1-9][0-9]{0,4})(:zipf)?(@max|@[1-9][0-9]{0,6})?$'
+  local syntax='^(put|get|scan|mixed|transfer|ycsb-[a-f]|ttl[1-9][0-9]{0,5}|100|[1-9]?[0-9]):([1-9][0-9]{0,4})(:zipf)?(@max|@[1-9][0-9]{0,6})?$'
   IFS=, read -ra items <<<"$1"
   for item in "${items[@]}"; do
     if [ "$item" = idle ]; then

@@ -30,12 +30,16 @@ Only if named, with three shards and a blocking thread for each operation in fli
   web-eventual        the same in an EVENTUAL keyspace
   web-tls             web-strong with TLS and a token    beside web-strong
   http                the HTTP API, STRONG keyspace
-  ycsb-strong         YCSB through its binding, with the cases ycsb-a:THREADS to ycsb-f:THREADS
-  ycsb-eventual       the same in an EVENTUAL keyspace   beside ycsb-strong
+  ycsb-strong         YCSB's own client, with the cases ycsb-a:THREADS to ycsb-f:THREADS; beside
+                      ycsb-strong-1 (one shard), ycsb-mongodb and ycsb-cassandra
+  ycsb-eventual       the same in an EVENTUAL keyspace   beside ycsb-strong, ycsb-cassandra
+  ycsb-start          the first seconds of a new cluster with one shard, beside its steady rate
+  transfers-strong    transactions on two accounts, with the case transfer:THREADS; beside
+                      transfers-mongodb
   gc-g1               one node with the G1 collector
   gc-serial, gc-z     the same with another collector    beside gc-g1
 etcd needs etcd on the PATH, valkey needs valkey-server and valkey-cli, and cassandra needs Java 17
-(or CASSANDRA_JAVA=/path/to/java). Everything else is downloaded by Maven.
+(or CASSANDRA_JAVA=/path/to/java). MongoDB needs mongod. Everything else is downloaded by Maven.
 
 Options:
   --quick             a rough result in minutes: fewer stores, cases and keys
@@ -83,8 +87,9 @@ EOF
 }
 
 capstan_stores=(strong etcd-api session local eventual eventual-{majority,one,interval,quorums} failover limited
-  web-{strong,eventual,tls} http ycsb-{strong,eventual} gc-{g1,serial,z})
-other_stores=({rheakv,ignite,cassandra}{,-defaults} etcd valkey{,-interval} echo)
+  web-{strong,eventual,tls} http ycsb-{strong,strong-1,eventual,start} transfers-strong gc-{g1,serial,z})
+other_stores=({rheakv,ignite,cassandra}{,-defaults} etcd valkey{,-interval} echo ycsb-{mongodb,cassandra}
+  transfers-mongodb)
 
 is_capstan() {
   [[ $1 =~ ^strong-[0-9]+(ms)?$ ]] || [[ $1 != *' '* && " ${capstan_stores[*]} " == *" $1 "* ]]
@@ -194,12 +199,16 @@ check_cases() {
 # check_store STORE CASES
 check_store() {
   local advice="give it cases of its own, such as $1"
-  if [[ $1 =~ ^(web|http|ycsb) ]]; then
+  if [[ $1 =~ ^(web|http|ycsb|transfers) ]]; then
     [ -z "$harness" ] || fail 2 "an external harness cannot run $1"
     [[ $2 != *@* ]] || fail 2 "$1 has blocking threads, which cannot keep a rate; omit the @"
   fi
   if [[ $1 = ycsb-* ]]; then
     [[ $2 =~ ^(ycsb-.:[0-9]+,?)*$ ]] || fail 2 "$1 runs only YCSB's workloads; $advice=ycsb-a:64"
+  elif [[ $1 = transfers-* ]]; then
+    [[ $2 =~ ^(transfer:[0-9]+,?)*$ ]] || fail 2 "$1 runs only transfers; $advice=transfer:64"
+  elif [[ $2 = *transfer* ]]; then
+    fail 2 "$1 cannot run transfers; $advice=put:256,get:256"
   elif [[ $2 = *ycsb* ]]; then
     fail 2 "$1 cannot run YCSB's workloads; $advice=put:256,get:256"
   elif [[ $2 =~ scan|mixed|ttl ]] && { ! is_capstan "$1" || [[ $1 =~ ^(etcd|web|http) ]]; }; then
@@ -218,7 +227,7 @@ check_intervals() {
   check_number --intervals "$intervals" 1 1000
   [ "$rounds" = 1 ] || fail 2 "--intervals replaces --rounds; give only one of them"
   [ ${#stores[@]} -gt 0 ] || fail 2 "--intervals runs all clusters at once, so name the stores"
-  [[ ! " ${stores[*]} " =~ \ (failover|echo|strong-[0-9]+ms)\  ]] ||
+  [[ ! " ${stores[*]} " =~ \ (failover|echo|ycsb-start|strong-[0-9]+ms)\  ]] ||
     fail 2 "${BASH_REMATCH[1]} cannot be measured with --intervals"
   [[ ! ${stores[*]} =~ ignite.*ignite|cassandra.*cassandra ]] ||
     fail 2 "two clusters of Ignite or Cassandra would need the same ports; use --rounds"
@@ -236,6 +245,7 @@ check_options() {
   for list in ${cases:+"$cases"} "${store_cases[@]}"; do check_cases "$list"; done
   for index in "${!stores[@]}"; do check_store "${stores[index]}" "${store_cases[index]:-$cases}"; done
   [[ ${#stores[@]} -gt 0 || $cases != *ycsb* ]] || fail 2 "YCSB's workloads need ycsb-strong or ycsb-eventual"
+  [[ ${#stores[@]} -gt 0 || $cases != *transfer* ]] || fail 2 "transfers need transfers-strong or transfers-mongodb"
   [[ -z $share || -n $intervals ]] || fail 2 "--share needs --intervals"
   [ -z "$intervals" ] || check_intervals
   [[ -z $harness || -z $intervals$tagged$reuse ]] ||

@@ -49,6 +49,12 @@
     </dependency>
     <dependency>
       <groupId>io.capstan.bench</groupId>
+      <artifactId>mongodb</artifactId>
+      <version>1</version>
+      <type>pom</type>
+    </dependency>
+    <dependency>
+      <groupId>io.capstan.bench</groupId>
       <artifactId>rheakv</artifactId>
       <version>1</version>
       <type>pom</type>

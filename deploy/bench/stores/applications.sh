@@ -35,15 +35,3 @@ run_http() {
   use_client "$side" http
   measure_capstan http "$application_cases" --prop "endpoints=$(addresses http:// $((base_port + 200)))"
 }
-
-# run_ycsb strong|eventual: the workloads that insert records run last, as YCSB recommends.
-run_ycsb() {
-  start_capstan --strong-shards 3
-  use_keyspace "ycsb-$1" --mode "$1"
-  use_client ycsb ycsb
-  ADAPTER_CP+=:$(class_path "$side")
-  measure "ycsb-$1" ycsb-a:64,ycsb-b:64,ycsb-c:64,ycsb-f:64,ycsb-d:64,ycsb-e:64 \
-    --prop db=io.capstan.ycsb.CapstanDb --prop "table=ycsb-$1" \
-    --prop "recordcount=${keys:-100000}" --prop "fieldlength=$value_bytes" \
-    --prop "capstan.seeds=$(addresses '' "$base_port")" --prop "capstan.level=$1"
-}

@@ -1,7 +1,8 @@
 # shellcheck shell=bash
 # shellcheck disable=SC2154 # Variables are shared with the other files that compare sources.
 # Apache Cassandra on 127.0.0.1 to 127.0.0.3, assembled from its jars. The commit log is in batch
-# mode, because the default mode acknowledges a write before it is on disk.
+# mode, because the default mode acknowledges a write before it is on disk. The memtables and
+# SSTables are those that Cassandra 5 recommends for new clusters, and timeouts allow for a cold JVM.
 
 cassandra_java=${CASSANDRA_JAVA:-$java}
 
@@ -25,6 +26,15 @@ storage_port: 7000
 native_transport_port: 9042
 commitlog_sync: batch
 commitlog_segment_size: 32MiB
+memtable: {configurations: {default: {class_name: TrieMemtable}}}
+memtable_allocation_type: offheap_objects
+sstable: {selected_format: bti}
+storage_compatibility_mode: NONE
+concurrent_writes: 64
+read_request_timeout: 15s
+range_request_timeout: 15s
+write_request_timeout: 15s
+slow_query_log_timeout: 0ms
 disk_failure_policy: stop
 commit_failure_policy: stop
 EOF
@@ -51,7 +61,7 @@ start_cassandra() {
     -cp "$lib/*" org.apache.cassandra.service.CassandraDaemon
 }
 
-run_cassandra() {
+start_cassandra_ring() {
   local i
   require_free_ports 7000 7199 7200 7201 9042
   choose_jvm_options "$cassandra_java"
@@ -61,6 +71,10 @@ run_cassandra() {
     start_cassandra "$i"
     await all_logged 'Startup complete'
   done
+}
+
+run_cassandra() {
+  start_cassandra_ring
   use_client cassandra cassandra
   keys=${keys:-20000}
   measure "cassandra-majority$defaults" "$quorum_cases" --prop cl=QUORUM

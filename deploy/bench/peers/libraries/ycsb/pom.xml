@@ -8,7 +8,7 @@
   <artifactId>ycsb</artifactId>
   <version>1</version>
   <packaging>pom</packaging>
-  <description>YCSB's workload generator, without its tracing and exporters</description>
+  <description>YCSB's client, without its JSON exporters; the harness provides HdrHistogram</description>
 
   <dependencies>
     <dependency>
@@ -17,7 +17,11 @@
       <version>0.17.0</version>
       <exclusions>
         <exclusion>
-          <groupId>*</groupId>
+          <groupId>org.codehaus.jackson</groupId>
+          <artifactId>*</artifactId>
+        </exclusion>
+        <exclusion>
+          <groupId>org.hdrhistogram</groupId>
           <artifactId>*</artifactId>
         </exclusion>
       </exclusions>

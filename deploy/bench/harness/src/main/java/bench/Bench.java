@@ -103,6 +103,7 @@ public final class Bench implements Callable<Integer> {
         for (int i = 0; i < cases.size(); i++) {
           runner.measure(
               cases.get(i), i == 0 ? firstWarmUp : laterWarmUp, seconds, windows, this::record);
+          store.check();
         }
       }
       return 0;
@@ -165,7 +166,9 @@ public final class Bench implements Callable<Integer> {
     runner.awaitQuiet();
     System.out.println("ready");
     for (String line = requests.readLine(); line != null; line = requests.readLine()) {
-      record(runner.interval(cases.get(Integer.parseInt(line)), seconds));
+      Measurement interval = runner.interval(cases.get(Integer.parseInt(line)), seconds);
+      runner.store().check();
+      record(interval);
       System.out.println("ready");
     }
   }

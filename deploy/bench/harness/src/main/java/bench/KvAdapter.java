@@ -40,10 +40,17 @@ public interface KvAdapter extends AutoCloseable {
   /** Reads a value. The stage completes with null if the key is absent. */
   CompletionStage<?> get(byte[] key);
 
-  /** Runs the next operation of a YCSB workload, such as {@code ycsb-a}. */
+  /** Runs the next operation of a YCSB workload such as {@code ycsb-a}, or the next transfer. */
   default CompletionStage<?> ycsb(String workload) {
     throw new UnsupportedOperationException("this adapter has no YCSB binding");
   }
+
+  /**
+   * Checks the store's rows after a case or an interval, when no operation is in flight.
+   *
+   * @throws IllegalStateException if they are wrong
+   */
+  default void check() {}
 
   /** Returns true if each call completes its operation before it returns. */
   default boolean blocks() {

@@ -7,7 +7,7 @@ package bench;
  * @param inserts puts of new keys, which expire after {@code ttlSeconds}
  */
 record Mix(String name, int gets, int scans, int deletes, int inserts, int ttlSeconds) {
-  static final String SYNTAX = "100|\\d{1,2}|scan|mixed|ycsb-[a-f]|ttl[1-9]\\d{0,5}";
+  static final String SYNTAX = "100|\\d{1,2}|scan|mixed|transfer|ycsb-[a-f]|ttl[1-9]\\d{0,5}";
 
   static final Mix IDLE = new Mix("idle", 0, 0, 0, 0, 0);
 
@@ -17,7 +17,7 @@ record Mix(String name, int gets, int scans, int deletes, int inserts, int ttlSe
     DELETE,
     INSERT,
     PUT,
-    /** An operation that YCSB chooses. */
+    /** An operation that the adapter chooses: one of YCSB, or a transfer. */
     YCSB;
 
     boolean isRead() {
@@ -30,7 +30,7 @@ record Mix(String name, int gets, int scans, int deletes, int inserts, int ttlSe
     if (text.startsWith("ttl")) {
       return new Mix(text, 0, 0, 0, 100, Integer.parseInt(text.substring(3)));
     }
-    if (text.startsWith("ycsb")) {
+    if (text.startsWith("ycsb") || text.equals("transfer")) {
       return new Mix(text, 0, 0, 0, 0, 0);
     }
     return switch (text) {
@@ -50,8 +50,9 @@ record Mix(String name, int gets, int scans, int deletes, int inserts, int ttlSe
     return new Mix(name, percent, 0, 0, 0, 0);
   }
 
+  /** Returns true if the adapter chooses the operations, which it also does for transfers. */
   boolean isYcsb() {
-    return name.startsWith("ycsb");
+    return name.startsWith("ycsb") || name.equals("transfer");
   }
 
   /** Returns the operation for a uniformly distributed number from 0 to 99. */

@@ -63,7 +63,7 @@ record Workload(Mix mix, int valueBytes, boolean zipfian, int inFlight, int rate
 
   /** Returns the name of the key distribution in results. */
   String distribution() {
-    if (mix.isYcsb()) {
+    if (mix.name().startsWith("ycsb")) {
       return "ycsb";
     }
     return zipfian ? "zipf" : "uniform";

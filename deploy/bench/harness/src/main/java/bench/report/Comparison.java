@@ -25,7 +25,10 @@ record Comparison(Summary subject, Summary reference) {
           Map.entry("gc-serial", List.of("gc-g1")),
           Map.entry("gc-z", List.of("gc-g1")),
           Map.entry("web-tls", List.of("web-strong")),
-          Map.entry("ycsb-eventual", List.of("ycsb-strong")),
+          Map.entry("ycsb-eventual", List.of("ycsb-strong", "ycsb-cassandra")),
+          Map.entry("ycsb-strong", List.of("ycsb-strong-1", "ycsb-mongodb", "ycsb-cassandra")),
+          Map.entry("ycsb-start", List.of("ycsb-steady")),
+          Map.entry("transfers-strong", List.of("transfers-mongodb")),
           Map.entry("local", List.of("echo", "valkey")));
 
   /** Returns every pair of summaries that can be compared. */

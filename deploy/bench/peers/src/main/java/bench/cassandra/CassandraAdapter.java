@@ -28,9 +28,17 @@ public final class CassandraAdapter implements KvAdapter {
   @Initializer
   @Override
   public void open(Map<String, String> properties) {
-    session =
+    session = connect(properties.getOrDefault("cl", "QUORUM"));
+    session.execute("CREATE TABLE IF NOT EXISTS bench.kv (k blob PRIMARY KEY, v blob)");
+    insert = session.prepare("INSERT INTO bench.kv (k, v) VALUES (?, ?)");
+    select = session.prepare("SELECT v FROM bench.kv WHERE k = ?");
+  }
+
+  /** Connects, and creates the keyspace {@code bench} unless it exists. */
+  public static CqlSession connect(String consistency) {
+    CqlSession session =
         CqlSession.builder()
-            .withConfigLoader(configuration(properties.getOrDefault("cl", "QUORUM")))
+            .withConfigLoader(configuration(consistency))
             .withLocalDatacenter("datacenter1")
             .addContactPoints(
                 Stream.of("127.0.0.1", "127.0.0.2", "127.0.0.3")
@@ -40,9 +48,7 @@ public final class CassandraAdapter implements KvAdapter {
     session.execute(
         "CREATE KEYSPACE IF NOT EXISTS bench"
             + " WITH replication = {'class': 'SimpleStrategy', 'replication_factor': 3}");
-    session.execute("CREATE TABLE IF NOT EXISTS bench.kv (k blob PRIMARY KEY, v blob)");
-    insert = session.prepare("INSERT INTO bench.kv (k, v) VALUES (?, ?)");
-    select = session.prepare("SELECT v FROM bench.kv WHERE k = ?");
+    return session;
   }
 
   private static DriverConfigLoader configuration(String consistency) {

@@ -1,8 +1,8 @@
 package bench.ycsb;
 
+import bench.Initializer;
 import java.util.HashMap;
 import java.util.Map;
-import java.util.Properties;
 import java.util.Set;
 import java.util.Vector;
 import site.ycsb.ByteIterator;
@@ -11,35 +11,39 @@ import site.ycsb.DBException;
 import site.ycsb.Status;
 import site.ycsb.StringByteIterator;
 
-/** A YCSB binding that throws on failure, because YCSB's workloads ignore the returned status. */
-final class CheckedDb extends DB {
+/**
+ * A wrapper of the YCSB binding that the property {@code binding} names. It throws if an operation
+ * fails or finds nothing, because YCSB's workloads ignore the outcome.
+ */
+public final class CheckedDb extends DB {
   private static final int INSERT_ATTEMPTS = 4;
 
-  private final DB binding;
+  private DB binding;
 
-  private CheckedDb(DB binding) {
-    this.binding = binding;
-  }
-
-  static CheckedDb open(Properties properties) {
+  /** Exits with 1 on failure, because YCSB would drop the thread, and later exit with 0. */
+  @Initializer
+  @Override
+  @SuppressWarnings("SystemExitOutsideMain")
+  public void init() {
     try {
-      DB binding =
-          Class.forName(properties.getProperty("db"))
+      binding =
+          Class.forName(getProperties().getProperty("binding"))
               .asSubclass(DB.class)
               .getConstructor()
               .newInstance();
-      binding.setProperties(properties);
+      binding.setProperties(getProperties());
       binding.init();
-      return new CheckedDb(binding);
-    } catch (ReflectiveOperationException | DBException e) {
-      throw new IllegalStateException(e);
+    } catch (ReflectiveOperationException | DBException | RuntimeException | LinkageError e) {
+      System.err.println("cannot open the YCSB binding: " + e);
+      System.exit(1);
     }
   }
 
   @Override
   public Status read(
       String table, String key, Set<String> fields, Map<String, ByteIterator> result) {
-    return check(binding.read(table, key, fields, result));
+    Status status = binding.read(table, key, fields, result);
+    return check(status.isOk() && result.isEmpty() ? Status.NOT_FOUND : status);
   }
 
   @Override
@@ -50,7 +54,9 @@ final class CheckedDb extends DB {
       int count,
       Set<String> fields,
       Vector<HashMap<String, ByteIterator>> result) {
-    return check(binding.scan(table, start, count, fields, result));
+    // Every scan starts at an existing record.
+    Status status = binding.scan(table, start, count, fields, result);
+    return check(status.isOk() && result.isEmpty() ? Status.NOT_FOUND : status);
   }
 
   @Override
@@ -87,11 +93,7 @@ final class CheckedDb extends DB {
   }
 
   @Override
-  public void cleanup() {
-    try {
-      binding.cleanup();
-    } catch (DBException e) {
-      throw new IllegalStateException(e);
-    }
+  public void cleanup() throws DBException {
+    binding.cleanup();
   }
 }

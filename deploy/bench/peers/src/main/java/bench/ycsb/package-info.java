@@ -1,4 +1,4 @@
-/** The adapter for YCSB's core workloads. */
+/** The adapter for YCSB's client. */
 @NullMarked
 package bench.ycsb;
 

@@ -1,0 +1,5 @@
+/** The replica set of MongoDB, and its adapter for transfers. */
+@NullMarked
+package bench.mongodb;
+
+import org.jspecify.annotations.NullMarked;
