@@ -1,18 +1,12 @@
 package io.capstan.server.frontend.grpc;
 
 import com.google.protobuf.TextFormat;
-import io.capstan.error.CapstanException;
-import io.capstan.error.Failure;
 import io.capstan.log.v1.MetadataCommand;
-import io.capstan.protocol.EventualTags;
-import io.capstan.protocol.Feature;
-import io.capstan.ring.KeyRanges;
 import io.capstan.server.cluster.admin.LocalAdministration;
 import io.capstan.server.cluster.admin.LocalNode;
 import io.capstan.server.cluster.resharding.EarlierClientDetector;
 import io.capstan.server.cluster.resharding.ShardChanges;
 import io.capstan.server.config.Settings;
-import io.capstan.server.coordinator.request.RewrittenKeys;
 import io.capstan.server.coordinator.snapshot.ReadViewTable;
 import io.capstan.server.metadata.ClusterState;
 import io.capstan.server.metadata.IndexSurvey;
@@ -60,7 +54,6 @@ import io.capstan.v1.GetNodeStatusResponse;
 import io.capstan.v1.GetTimeRequest;
 import io.capstan.v1.GetTimeResponse;
 import io.capstan.v1.HeldSnapshots;
-import io.capstan.v1.Keyspace;
 import io.capstan.v1.ListConflictsRequest;
 import io.capstan.v1.ListConflictsResponse;
 import io.capstan.v1.ListIndexesRequest;
@@ -72,7 +65,6 @@ import io.capstan.v1.MarkRequest;
 import io.capstan.v1.MarkResponse;
 import io.capstan.v1.MeasureUsageRequest;
 import io.capstan.v1.MeasureUsageResponse;
-import io.capstan.v1.Mode;
 import io.capstan.v1.OverrideSettingRequest;
 import io.capstan.v1.OverrideSettingResponse;
 import io.capstan.v1.RaiseVersionsRequest;
@@ -104,7 +96,6 @@ import io.capstan.v1.SetUserResponse;
 import io.capstan.v1.WatchDropsRequest;
 import io.capstan.v1.WatchDropsResponse;
 import io.grpc.stub.StreamObserver;
-import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
@@ -112,14 +103,18 @@ import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 
-/** The gRPC service for cluster status and administration. Thread-safe; calls run on workers. */
+/**
+ * The gRPC service for cluster status and administration. It states the role that each call needs,
+ * unless the call's handler does, and delegates the work. Thread-safe; calls run on workers.
+ */
 public final class AdminService extends AdminGrpc.AdminImplBase {
   private final ClusterDiscovery discovery;
   private final DigestStreams digests;
   private final Supplier<ClusterState> cluster;
-  private final MetadataGroup metadata;
   private final KeyspaceChanges keyspaces;
   private final ConversionChanges conversions;
+  private final ShardAdjustments adjustments;
+  private final EventualJournals journals;
   private final MemberChanges members;
   private final ShardChanges shardChanges;
   private final Function<RecoverShardsRequest, CompletionStage<RecoveryReport>> recovery;
@@ -150,11 +145,12 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
     this.discovery = new ClusterDiscovery(self, cluster, metadata, local, earlierClients);
     this.digests = new DigestStreams(admin, access, workers);
     this.cluster = cluster;
-    this.metadata = metadata;
     this.keyspaces =
         new KeyspaceChanges(cluster, metadata, rollout, indexes, access, users, drops, workers);
     this.conversions =
         new ConversionChanges(cluster, metadata, access, () -> admin.clockMillis(), workers);
+    this.adjustments = new ShardAdjustments(metadata, admin);
+    this.journals = new EventualJournals(cluster, admin);
     this.members = members;
     this.shardChanges = shardChanges;
     this.recovery = recovery;
@@ -330,52 +326,15 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
 
   @Override
   public void raiseVersions(RaiseVersionsRequest request, StreamObserver<AdjustedShards> answer) {
-    String action = "raise the versions of keyspace " + request.getKeyspace();
-    // All keyspaces of a shard share its versions, which can never be lowered again.
-    Need need =
-        admin.isAheadOfClock(request.getAbove())
-            ? Need.admin(action + " ahead of the clock")
-            : new Need(Role.ROLE_ADMIN, request.getKeyspace(), action);
-    onWorker(
-        need.withDetails("above=" + request.getAbove()),
-        () ->
-            metadata
-                .latestWith(Feature.VERSION_FLOORS)
-                .thenApply(state -> requireKnownShards(request, state))
-                .thenCompose(
-                    state ->
-                        admin.raiseVersions(
-                            request.getShardsList(),
-                            state.keyspace(request.getKeyspace(), 0),
-                            request.getAbove()))
-                .thenApply(AdminService::adjusted),
-        answer);
-  }
-
-  /** Refuses a caller that would raise versions only in the initial shards. */
-  private static ClusterState requireKnownShards(RaiseVersionsRequest request, ClusterState state) {
-    if (state.layout().hasChanged() && !request.getKnowsSplits()) {
-      throw CapstanException.of(
-          Failure.VERSION_UNSUPPORTED,
-          "this cluster's shards have been split or merged, and the caller knows only the initial shards; restore with the kv of the cluster's release");
-    }
-    return state;
+    onWorker(adjustments.needOf(request), () -> adjustments.raiseVersions(request), answer);
   }
 
   @Override
   public void resetShardTime(ResetShardTimeRequest request, StreamObserver<AdjustedShards> answer) {
     onWorker(
         Need.admin("reset shard time").withDetails(AuditDetails.fields(request)),
-        () ->
-            metadata
-                .latestWith(Feature.TIME_RESET)
-                .thenCompose(state -> admin.resetTime(request.getShardsList()))
-                .thenApply(AdminService::adjusted),
+        () -> adjustments.resetTime(request),
         answer);
-  }
-
-  private static AdjustedShards adjusted(List<Integer> shards) {
-    return AdjustedShards.newBuilder().addAllShards(shards).build();
   }
 
   @Override
@@ -573,12 +532,7 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
       ListConflictsRequest request, StreamObserver<ListConflictsResponse> answer) {
     onWorker(
         unlessNode(Need.of(Role.ROLE_READ, request.getKeyspace())),
-        () -> {
-          Keyspace keyspace = cluster.get().keyspace(request.getKeyspace(), 0);
-          requireJournal(keyspace);
-          return CompletableFuture.completedFuture(
-              admin.conflicts(keyspace.getIncarnation(), request));
-        },
+        () -> journals.conflicts(request),
         answer);
   }
 
@@ -586,18 +540,7 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
   public void readMerges(ReadMergesRequest request, StreamObserver<ReadMergesResponse> answer) {
     onWorker(
         unlessNode(Need.of(Role.ROLE_READ, request.getKeyspace())),
-        () -> {
-          Keyspace keyspace =
-              cluster.get().keyspace(request.getKeyspace(), request.getKeyspaceIncarnation());
-          HistoryValidation.check(request, keyspace);
-          RewrittenKeys.check(keyspace, request.getKeys());
-          if (KeyRanges.isOne(request.getKeys()) && !request.getKnowsEventualTags()) {
-            EventualTags.requireUntagged(keyspace);
-          }
-          return admin
-              .merges(keyspace.getIncarnation(), request)
-              .thenApply(page -> page.toBuilder().setEpoch(cluster.get().epoch()).build());
-        },
+        () -> journals.merges(request),
         answer);
   }
 
@@ -606,20 +549,6 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
    */
   private static Need unlessNode(Need need) {
     return Caller.current().proof() == Caller.Proof.NODE ? Need.KNOWN : need;
-  }
-
-  private static void requireJournal(Keyspace keyspace) {
-    if (keyspace.getMode() != Mode.MODE_EVENTUAL) {
-      throw CapstanException.of(
-          Failure.OPERATION_UNSUPPORTED,
-          "keyspace '%s' is STRONG, so it has no write conflicts".formatted(keyspace.getName()));
-    }
-    if (keyspace.getOptions().getConflictJournal() == 0) {
-      throw CapstanException.of(
-          Failure.OPERATION_UNSUPPORTED,
-          "keyspace '%s' has no conflict journal; enable one with kv keyspace alter %s --conflict-journal 10000"
-              .formatted(keyspace.getName(), keyspace.getName()));
-    }
   }
 
   private <R> void onWorker(
