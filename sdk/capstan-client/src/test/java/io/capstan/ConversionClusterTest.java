@@ -16,6 +16,7 @@ import io.capstan.runtime.Threads;
 import io.capstan.server.testing.Await;
 import io.capstan.server.testing.ThreeNodes;
 import io.capstan.v1.AlterKeyspaceRequest;
+import io.capstan.v1.ChangeShardsRequest;
 import io.capstan.v1.Conversion;
 import io.capstan.v1.IndexDefinition;
 import io.capstan.v1.IndexQuery;
@@ -200,6 +201,52 @@ class ConversionClusterTest {
     Await.result(keyspace.setReadOnly(false));
     Await.result(rows.put(bytes("c"), bytes("v")));
     assertEquals(101, keyspace.contents().size());
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void aConvertedKeyspaceStaysReadOnlyThroughASplitAndConvertsBack(boolean eventual) {
+    ConvertedKeyspace keyspace = create(eventual);
+    keyspace.fill(10);
+    keyspace.rows().put(bytes("expiring"), bytes("v"), Duration.ofHours(1));
+    Map<String, String> expected = keyspace.contents();
+
+    assertEquals(!eventual, isEventual(keyspace.convert(layout(!eventual))));
+    Await.result(keyspace.setReadOnly(true));
+    split(eventual ? 0 : 1);
+    assertRefusesWrites(keyspace, expected);
+    assertEquals(eventual, isEventual(keyspace.convert(layout(eventual))));
+    assertRefusesWrites(keyspace, expected);
+
+    Await.result(keyspace.setReadOnly(false));
+    keyspace.fill(11);
+    assertEquals(1101, keyspace.contents().size());
+  }
+
+  private static boolean isEventual(io.capstan.v1.Keyspace keyspace) {
+    return keyspace.getMode() == Mode.MODE_EVENTUAL;
+  }
+
+  private static void split(int shard) {
+    int before = Await.result(client.admin().latestCluster()).shards().size();
+    var split = ChangeShardsRequest.Split.newBuilder().setShard(shard);
+    Await.result(
+        client.admin().changeShards(ChangeShardsRequest.newBuilder().setSplit(split).build()));
+    Await.untilPollingSlowly(
+        "the split has ended",
+        () -> {
+          var view = Await.result(client.admin().latestCluster());
+          return view.shards().size() > before && view.toProto().getMigrationsCount() == 0;
+        });
+  }
+
+  /** Tries to delete every row, so that the new shard gets writes too. */
+  private static void assertRefusesWrites(ConvertedKeyspace keyspace, Map<String, String> rows) {
+    for (String key : rows.keySet()) {
+      assertEquals(
+          Failure.OPERATION_UNSUPPORTED, Await.code(keyspace.rows().async().delete(bytes(key))));
+    }
+    assertEquals(rows, keyspace.contents());
   }
 
   private static ConvertedKeyspace create(boolean eventual) {
