@@ -1,5 +1,8 @@
+from contextlib import nullcontext
+
 import pytest
 from conftest import refused
+from proxy import Exchange
 
 import capstan
 
@@ -48,3 +51,27 @@ def test_a_scan_continues_across_conversions_but_not_a_drop(db, name, node, monk
     node.kv("keyspace", "create", name)
     with refused("KEYSPACE_GONE"):
         next(scan)
+
+
+@pytest.mark.parametrize("any_layout", [True, False])
+def test_ensure_notices_a_swap_during_its_wait_for_indexes(connect, proxy, name, node, caplog, monkeypatch, any_layout):
+    def swap_first(exchange):
+        if "/indexes?" in exchange.path:
+            proxy.fault = Exchange.forward
+            node.kv("keyspace", "convert", name, "--mode", "eventual", "--yes")
+        exchange.forward()
+
+    db = connect(proxy.url)
+    proxy.fault = swap_first
+    monkeypatch.setattr("capstan._ensure.backoff", lambda polls, *_: 0 if polls < 5 else 3600)
+    with nullcontext() if any_layout else refused("KEYSPACE_EXISTS"):
+        db.ensure(name, indexes={"by-n": ["/n"]}, any_layout=any_layout)
+    assert [method for method, _, _ in proxy.requests] == ["PUT", "GET", "PUT"]
+    assert caplog.text == ""
+
+
+def test_ensure_continues_if_a_swap_overtakes_its_request_for_the_indexes(connect, proxy, name):
+    faults = [Exchange.forward, lambda it: it.refuse("KEYSPACE_GONE", retryable=False)]
+    proxy.fault = lambda it: faults.pop(0)(it) if faults else it.forward()
+    connect(proxy.url).ensure(name, indexes={"by-n": ["/n"]})
+    assert [method for method, _, _ in proxy.requests][:4] == ["PUT", "GET", "PUT", "GET"]

@@ -1,6 +1,6 @@
 import type { KeyspaceSpec } from "./client.js";
 import type { Cluster } from "./cluster.js";
-import { isOutage, OutcomeUnknownError } from "./errors.js";
+import { isOutage, OutcomeUnknownError, RefusedError } from "./errors.js";
 import type { HttpRequest } from "./http.js";
 import { type IndexStatus, listIndexes } from "./indexes.js";
 import { causeOf, refusal } from "./nodes.js";
@@ -10,8 +10,15 @@ import type { Deadline } from "./time.js";
 /** Creates a keyspace and its indexes. The node makes the changes that are needed, so settling repeats the call. */
 export async function ensure(cluster: Cluster, name: string, spec: KeyspaceSpec, options: CallOptions = {}) {
   checkOptions(options, CALL);
-  const request: HttpRequest = { method: "PUT", path: keyspacePath(name), body: toJson(spec) };
   const deadline = cluster.deadline(options);
+  const provide = () => put(cluster, name, spec, deadline);
+  const { strong, created } = await provide();
+  if (!strong) return; // With `anyLayout`, the node has ignored the indexes.
+  await awaitBuilds(cluster, name, new Set(Object.keys(spec.indexes ?? {})), created, provide, deadline);
+}
+
+async function put(cluster: Cluster, name: string, spec: KeyspaceSpec, deadline: Deadline) {
+  const request: HttpRequest = { method: "PUT", path: keyspacePath(name), body: toJson(spec) };
   let outcome = await cluster.nodes.send(request, deadline);
   if (outcome.failure?.code === "KEYSPACE_EXISTS" && (spec.feedMs ?? spec.feedMaxBytes) !== undefined) {
     // Only a second request has `feed_at_least`, because a node of release 4 refuses that field.
@@ -25,8 +32,7 @@ export async function ensure(cluster: Cluster, name: string, spec: KeyspaceSpec,
     const message = `${failure.message}; the keyspace may have been created or changed, so call ensure again`;
     throw new OutcomeUnknownError(message, causeOf(failure, deadline), (again) => ensure(cluster, name, spec, again));
   }
-  if (!cluster.learn(name, reply).strong) return; // With `anyLayout`, the node has ignored the indexes.
-  await awaitBuilds(cluster, name, new Set(Object.keys(spec.indexes ?? {})), reply.status === 201, deadline);
+  return { strong: cluster.learn(name, reply).strong, created: reply.status === 201 };
 }
 
 function toJson({ indexes = {}, ...options }: KeyspaceSpec & { feedAtLeast?: boolean }): string {
@@ -48,13 +54,16 @@ async function awaitBuilds(
   keyspace: string,
   waiting: Set<string>,
   created: boolean,
+  provide: () => Promise<{ strong: boolean }>,
   deadline: Deadline,
 ) {
   for (let round = 2; waiting.size > 0; round++) {
-    const found = await listIndexes(cluster, keyspace, deadline).catch((error: unknown) => {
+    const listed = await listIndexes(cluster, keyspace, deadline).catch((error: unknown) => {
+      if (error instanceof RefusedError && error.code === "KEYSPACE_GONE") return [];
       if (!isOutage(error)) throw error;
-      return [];
+      return undefined;
     });
+    const found = listed ?? [];
     for (const each of found) if (each.ready && waiting.delete(each.name)) warnIfEmpty(keyspace, each);
     const unknown = found.filter(
       (each) => waiting.has(each.name) && each.readyShards + each.silentShards.length >= each.shards,
@@ -66,6 +75,9 @@ async function awaitBuilds(
       const effect = "refuse queries until built; see kv index list";
       return console.warn(`Capstan: the indexes ${names} are not known to be ready, and ${effect}`);
     }
+    // A conversion may have replaced the keyspace, which the node must then judge again.
+    const vanished = listed && [...waiting].some((name) => !listed.some((each) => each.name === name));
+    if (vanished && !(await provide()).strong) return;
   }
 }
 

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { execFile } from "node:child_process";
 import { promisify } from "node:util";
-import { create, db, test } from "./support.js";
+import { client, create, db, test, url } from "./support.js";
 
 const convert = (name: string, mode: string) =>
   promisify(execFile)(process.env.KV as string, ["keyspace", "convert", name, "--mode", mode, "--yes"]);
@@ -38,3 +38,22 @@ test("a scan continues across a conversion", async () => {
   }
   assert.deepEqual(seen, keys);
 });
+
+for (const anyLayout of [true, false]) {
+  test(`ensure notices a swap during its wait for indexes, with anyLayout: ${anyLayout}`, async (t) => {
+    const warn = t.mock.method(console, "warn", () => {});
+    const name = await create();
+    const methods: unknown[] = [];
+    const now = performance.now.bind(performance);
+    t.mock.method(performance, "now", () => now() + (methods.length < 6 ? 0 : 3_600_000));
+    const swapping = client(url, {
+      fetch: async (target, init) => {
+        if (methods.push(init.method) === 2) await convert(name, "eventual");
+        return fetch(target, init);
+      },
+    });
+    const ensured = swapping.ensure(name, { mode: "strong", indexes: { "by-n": ["/n"] }, anyLayout });
+    await (anyLayout ? ensured : assert.rejects(ensured, { code: "KEYSPACE_EXISTS" }));
+    assert.deepEqual([methods.slice(-2), warn.mock.callCount()], [["GET", "PUT"], 0]);
+  });
+}

@@ -32,7 +32,15 @@ class Ensure:
 
     async def run(self, timeout: float) -> bool:
         """Returns true if the keyspace is new."""
-        scope, deadline = self._scope, monotonic() + timeout
+        deadline = monotonic() + timeout
+        strong, created = await self._put(timeout, deadline)
+        if self._indexes and strong:  # With `any_layout`, an EVENTUAL keyspace is accepted without them.
+            await self._await_builds(created, timeout, deadline)
+        return created
+
+    async def _put(self, timeout: float, deadline: float) -> tuple[bool, bool]:
+        """Returns whether the keyspace is STRONG, and whether it is new."""
+        scope = self._scope
         outcome = await scope.cluster.nodes.exchange(self._request, deadline)
         if isinstance(outcome, Failure) and outcome.code == "KEYSPACE_EXISTS" and self._extension is not None:
             # Only a second request has `feed_at_least`, because a node of release 4 refuses that field.
@@ -52,21 +60,19 @@ class Ensure:
 
             message = f"the keyspace '{scope.name}' may have been created or changed; call ensure again"
             raise OutcomeUnknownError("OUTCOME_UNKNOWN", f"{message} ({outcome.error()})", resume)
-        found = scope.cluster.learn(scope.name, outcome)
-        created = outcome.status == 201
-        if self._indexes and found.strong:  # With `any_layout`, an EVENTUAL keyspace is accepted without them.
-            await self._await_builds(created, deadline)
-        return created
+        return scope.cluster.learn(scope.name, outcome).strong, outcome.status == 201
 
-    async def _await_builds(self, created: bool, deadline: float) -> None:
+    async def _await_builds(self, created: bool, timeout: float, deadline: float) -> None:
         """Waits for the builds. Unless the keyspace is new, a shard that is down does not delay an application."""
         waiting, polls = set(self._indexes), 0
         while True:
             found = []
             try:
                 found = await list_indexes(self._scope, deadline)
+                vanished = not waiting <= {each.name for each in found}
             except RefusedError as e:
-                if e.code not in OUTAGES:
+                vanished = e.code == "KEYSPACE_GONE"
+                if not vanished and e.code not in OUTAGES:
                     raise
             for each in found:
                 if each.ready and each.name in waiting:
@@ -80,6 +86,10 @@ class Ensure:
                 break
             polls += 1
             await self._scope.cluster.io.sleep(pause)
+            if vanished:  # A conversion may have replaced the keyspace, which the node must then judge again.
+                strong, _ = await self._put(timeout, deadline)
+                if not strong:
+                    return
         log.warning(
             "The indexes %s of '%s' are not known to be ready, and refuse queries until built; see kv index list",
             sorted(waiting),
