@@ -91,6 +91,21 @@ tests:
         eval_time: 5m
         exp_samples: [{ labels: '{alertname="CapstanKeyspaceOverLimit", keyspace="ill"}', value: 1 }]
 
+  - name: CapstanConversionStuck, across a change of the metadata leader, and CapstanIndexBuildStalled
+    interval: 1m
+    input_series:
+      - { series: 'capstan_conversion_stuck_boolean{instance="n1", keyspace="well"}', values: "1x9 0 1x9" }
+      - { series: 'capstan_conversion_stuck_boolean{instance="n1", keyspace="ill"}', values: "1x9 0x10" }
+      - { series: 'capstan_conversion_stuck_boolean{instance="n2", keyspace="ill"}', values: "0x9 1x10" }
+      - { series: 'capstan_index_build_idle_seconds{instance="n1", keyspace="well"}', values: "0x12 0+60x7" }
+      - { series: 'capstan_index_build_idle_seconds{instance="n1", keyspace="ill"}', values: "0+60x20" }
+    promql_expr_test:
+      - expr: sum by (alertname, keyspace) (ALERTS{alertstate="firing"})
+        eval_time: 18m
+        exp_samples:
+          - { labels: '{alertname="CapstanConversionStuck", keyspace="ill"}', value: 1 }
+          - { labels: '{alertname="CapstanIndexBuildStalled", keyspace="ill"}', value: 1 }
+
   - name: CapstanReplicaLags
     interval: 1m
     input_series:

@@ -73,6 +73,22 @@ groups:
           summary: "Keyspace {{ $labels.keyspace }} is over its size limit"
           description: "It refuses writes that add data until it is below 90% of the limit, or the limit is raised."
 
+      # Only the metadata leader reports a wait, so the instance changes with an election.
+      - alert: CapstanConversionStuck
+        expr: max by (cluster, keyspace) (capstan_conversion_stuck_boolean) == 1
+        for: 15m
+        labels: { severity: warning }
+        annotations:
+          summary: "The conversion or copy of keyspace {{ $labels.keyspace }} has failed or is waiting"
+          description: "The keyspace serves unchanged. kv doctor says which it is, and what to do."
+
+      - alert: CapstanIndexBuildStalled
+        expr: capstan_index_build_idle_seconds > 600
+        labels: { severity: warning }
+        annotations:
+          summary: "An index build in keyspace {{ $labels.keyspace }} makes no progress on {{ $labels.instance }}"
+          description: "Queries fail until the index is built. Look for a shard without a leader, or a nearly full disk."
+
       - alert: CapstanReplicaLags
         expr: capstan_raft_applied_lag_entries > 1000
         for: 5m

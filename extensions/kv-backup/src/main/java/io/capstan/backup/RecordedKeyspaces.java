@@ -32,6 +32,7 @@ record RecordedKeyspaces(Consumer<String> warnings) {
             .clearReplacingEpoch()
             .clearOverLimit()
             .clearConversion()
+            .clearConversionAbandoned()
             .clearOrigin()
             .clearFenceEpoch()
             .clearFormerName();

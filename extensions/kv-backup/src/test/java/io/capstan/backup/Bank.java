@@ -101,11 +101,13 @@ final class Bank implements AutoCloseable {
     launch(Integer.parseInt(node.substring(1)), seams);
   }
 
+  /** Returns the metrics of the first node. */
+  String metrics() {
+    return nodes.get(0).page("/metrics").body();
+  }
+
   boolean hasPurgedRows() {
-    return nodes
-        .get(0)
-        .page("/metrics")
-        .body()
+    return metrics()
         .lines()
         .filter(line -> line.startsWith("capstan_eventual_purged_rows_total"))
         .anyMatch(line -> Double.parseDouble(line.substring(line.lastIndexOf(' '))) > 0);

@@ -42,7 +42,13 @@ class ConversionCommandsTest {
 
   @BeforeAll
   static void start() throws IOException {
-    bank = new Bank(root.resolve("shared"), 1, Seams.system(), "--strong-shards=2");
+    bank =
+        new Bank(
+            root.resolve("shared"),
+            1,
+            Seams.system(),
+            "--strong-shards=2",
+            "--limit-keyspace-rates=mail=5,reports=200");
   }
 
   @AfterAll
@@ -171,6 +177,14 @@ class ConversionCommandsTest {
     assertContains(kv(3, "keyspace rename never second --yes"), "no keyspace");
   }
 
+  @Test
+  void thePlanOfARenameWarnsOfARateLimitThatNamesTheKeyspace() {
+    kv(0, "keyspace create reports");
+    kv(0, "keyspace create report");
+    assertContains(kv(0, "keyspace rename reports x --plan"), "limit-keyspace-rates of n0");
+    assertFalse(kv(0, "keyspace rename report x --plan").contains("limit-keyspace-rates"));
+  }
+
   private static void createRewritten(String name) {
     kv(0, "keyspace create " + name);
     kv(0, "put -k " + name + " t1#a# v");
@@ -270,6 +284,7 @@ class ConversionCommandsTest {
     assertContains(refusal.getMessage(), "start from the first page");
     Scanner again = bank.client().keyspaceAsync("tasks").query(query, 0, null);
     assertEquals(2, Await.result(again.remaining()).rows().size());
+    assertContains(bank.metrics(), "capstan_index_build_idle_seconds{keyspace=\"tasks\"} 0");
   }
 
   @Test
@@ -285,7 +300,9 @@ class ConversionCommandsTest {
     assertContains(kv(3, "keyspace convert mixed --tag-parts 1 --yes"), "failed", "'middle'");
     assertContains(kv(0, "keyspace describe mixed"), "conversion failed");
     assertEquals("v", bank.rows("mixed").get("a#1#"));
+    assertContains(bank.metrics(), "capstan_conversion_stuck_boolean{keyspace=\"mixed\"} 1");
     kv(0, "keyspace convert mixed --cancel");
+    assertFalse(bank.metrics().contains("stuck_boolean{keyspace=\"mixed\"}"));
     assertFalse(keyspace("mixed").hasConversion());
   }
 
@@ -294,16 +311,19 @@ class ConversionCommandsTest {
   void aConversionThatWaitsForANodeCanBeCanceledOrFollowed() throws IOException {
     try (Bank three = new Bank(root.resolve("three"), 3, Seams.system())) {
       kv(three, 0, "put -k strong a 1");
+      kv(three, 0, "keyspace convert strong --pin --yes");
       three.stop("n2");
       String begin = "keyspace convert strong --mode eventual --yes --no-wait";
       assertContains(kv(three, 0, begin), "down   n2", "is running");
       assertContains(kv(three, 0, "keyspace list"), "converting to EVENTUAL");
       assertContains(kv(three, 3, "keyspace convert strong --hash-tags"), "which is running");
       assertContains(kv(three, 0, "keyspace convert strong --cancel"), "canceled");
+      assertContains(kv(three, 3, "keyspace convert strong"), "was canceled", "is STRONG");
 
       kv(three, 0, begin);
       three.restart("n2");
       kv(three, 0, "keyspace convert strong --mode eventual");
+      kv(three, 0, "keyspace convert strong");
       assertTrue(three.cluster().isEventual("strong"));
       assertEquals("1", three.rows("strong").get("a"));
     }

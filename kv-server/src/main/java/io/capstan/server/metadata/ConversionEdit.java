@@ -106,6 +106,9 @@ final class ConversionEdit {
   }
 
   ConversionEdit cancel() {
+    if (source().getConversion().getCopyTo().isEmpty()) {
+      editSource().setConversionAbandoned(true);
+    }
     drop(end());
     return this;
   }

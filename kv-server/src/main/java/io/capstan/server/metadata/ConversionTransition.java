@@ -2,12 +2,14 @@ package io.capstan.server.metadata;
 
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
+import io.capstan.log.v1.AppliedRecord;
 import io.capstan.log.v1.ClusterMetadata;
 import io.capstan.log.v1.ConversionChange;
 import io.capstan.log.v1.ConversionRecord;
 import io.capstan.log.v1.MetadataResult;
 import io.capstan.protocol.Conversions;
 import io.capstan.protocol.Feature;
+import io.capstan.server.core.VersionFloor;
 import io.capstan.v1.CancelConversionRequest;
 import io.capstan.v1.Conversion;
 import io.capstan.v1.ConvertKeyspaceRequest;
@@ -178,9 +180,12 @@ public final class ConversionTransition {
    * Repeats the swaps that lost metadata has committed. A shard drops a paused source at the swap,
    * and failing that conversion would drop the only other copy of the rows.
    *
-   * @param dropped the incarnations that a surviving shard has dropped
+   * @param shards the states of the surviving replicas
    */
-  public static ClusterMetadata withMissedSwaps(ClusterMetadata state, List<Integer> dropped) {
+  public static ClusterMetadata withMissedSwaps(
+      ClusterMetadata state, List<AppliedRecord> shards, long nowMillis) {
+    List<Integer> dropped =
+        shards.stream().flatMap(shard -> shard.getDroppedKeyspacesList().stream()).toList();
     ClusterMetadata.Builder after = state.toBuilder();
     for (ConversionRecord record : state.getConversionsList()) {
       var edit = new ConversionEdit(after, record);
@@ -189,13 +194,21 @@ public final class ConversionTransition {
           && !dropped.contains(record.getTarget())
           && Conversions.isPaused(edit.source())
           && conversion.getCopyTo().isEmpty()) {
-        edit.swap(
-            ConversionChange.Swap.newBuilder()
-                .setTimeMillis(conversion.getStartedMillis())
-                .build());
+        edit.swap(lostSwap(shards, nowMillis));
       }
     }
     return after.build();
+  }
+
+  /** Returns a swap whose time and floors are upper bounds for those of the lost one. */
+  private static ConversionChange.Swap lostSwap(List<AppliedRecord> shards, long nowMillis) {
+    long latestVersion =
+        shards.stream().mapToLong(it -> it.getIndex() + it.getVersionOffset()).max().orElse(0);
+    return ConversionChange.Swap.newBuilder()
+        .setTimeMillis(nowMillis)
+        .setLatestStampMillis(nowMillis)
+        .setLatestVersionIndex(VersionFloor.above(latestVersion, nowMillis))
+        .build();
   }
 
   private static CapstanException invalid(String message) {

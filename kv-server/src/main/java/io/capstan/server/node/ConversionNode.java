@@ -18,6 +18,7 @@ import io.capstan.server.cluster.conversion.StrongSource;
 import io.capstan.server.cluster.conversion.StrongTarget;
 import io.capstan.server.metadata.ClusterState;
 import io.capstan.server.metadata.MemberCalls;
+import io.capstan.server.observability.metrics.Metric;
 import io.capstan.server.strong.shard.ShardCalls;
 import io.capstan.server.strong.shard.ShardReplica;
 import io.capstan.v1.ConversionProgress;
@@ -91,13 +92,16 @@ public final class ConversionNode implements AutoCloseable {
             () -> Instant.ofEpochMilli(components.runtime.shardClock().millis()),
             seams.timers(),
             components.threads.workers());
-    return new ConversionNode(
-        context,
-        components.transactions.leaders(),
-        components.strong.local()::replica,
-        components.eventual.conversions(),
-        seams.substitutes(),
-        0);
+    var node =
+        new ConversionNode(
+            context,
+            components.transactions.leaders(),
+            components.strong.local()::replica,
+            components.eventual.conversions(),
+            seams.substitutes(),
+            0);
+    components.metrics.watchByKeyspace(Metric.CONVERSION_STUCK, node.driver::stuck, Math::max);
+    return node;
   }
 
   /** Starts to drive conversions whenever this node leads the metadata group. */

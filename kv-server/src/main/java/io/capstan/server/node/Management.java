@@ -3,6 +3,7 @@ package io.capstan.server.node;
 import io.capstan.runtime.Timers;
 import io.capstan.server.cluster.status.FeedGauges;
 import io.capstan.server.cluster.status.HealthChecks;
+import io.capstan.server.cluster.status.IndexBuildGauge;
 import io.capstan.server.cluster.status.NodeAdministration;
 import io.capstan.server.cluster.status.NodeSpace;
 import io.capstan.server.cluster.status.NodeStatus;
@@ -41,6 +42,11 @@ record Management(
         new NodeSpace(components.view, components.storage.strong(), components.storage.eventual());
     space.watch(components.metrics);
     new FeedGauges(components.view, strong.local()).watch(components.metrics);
+    new IndexBuildGauge(
+            components.view,
+            shard -> strong.local().find(shard).map(local -> local.applier().indexes()),
+            seams.ticker())
+        .watch(components.metrics);
     var compactions =
         new RequestedCompactions(
             space, disk::usableBytes, seams.random()::nextLong, components.threads.compacting());

@@ -16,6 +16,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.capstan.log.v1.AppliedRecord;
 import io.capstan.log.v1.ClusterMetadata;
 import io.capstan.log.v1.MetadataCommand;
 import io.capstan.protocol.Conversions;
@@ -157,6 +158,21 @@ class ConversionTransitionTest {
   }
 
   @Test
+  void anAbandonedConversionIsRememberedUntilAnotherFinishes() {
+    cluster.apply(cluster.begin("strong", STRONG, "copy"));
+    assertFalse(cluster.apply(cancel("strong", cluster.record().getId())).getConversionAbandoned());
+    cluster.apply(cluster.begin("strong", EVENTUAL, ""));
+    assertTrue(cluster.apply(cancel("strong", cluster.record().getId())).getConversionAbandoned());
+    assertFalse(cluster.convert("strong", TAGGED).getConversionAbandoned());
+
+    cluster.apply(cluster.begin("strong", EVENTUAL, ""));
+    cluster.apply(cluster.step(it -> it.setFail("a reason")));
+    cluster.apply(cluster.begin("strong", STRONG, "copy"));
+    assertFalse(cluster.apply(cluster.pause()).getConversionAbandoned());
+    assertTrue(cluster.keyspace("strong").getConversionAbandoned());
+  }
+
+  @Test
   void aCopyReservesItsNameAndLeavesTheSourceAsItWas() {
     cluster.grantRead("shop", "strong");
     Keyspace before = cluster.apply(alter("strong", it -> it.setReadOnly(true)));
@@ -240,13 +256,37 @@ class ConversionTransitionTest {
   void aRecoveryRepeatsASwapWhoseSourceAShardHasDropped() {
     cluster.apply(cluster.begin("strong", EVENTUAL, ""));
     int target = cluster.record().getTarget();
-    List<Integer> dropped = List.of(cluster.record().getSource());
-    assertEquals(cluster.state, ConversionTransition.withMissedSwaps(cluster.state, dropped));
+    var dropped = AppliedRecord.newBuilder().addDroppedKeyspaces(cluster.record().getSource());
+    assertEquals(cluster.state, recovered(dropped));
     cluster.pause();
-    assertEquals(cluster.state, ConversionTransition.withMissedSwaps(cluster.state, List.of()));
+    assertEquals(cluster.state, recovered(AppliedRecord.newBuilder()));
 
-    cluster.state = ConversionTransition.withMissedSwaps(cluster.state, dropped);
+    cluster.state = recovered(dropped);
 
     assertEquals(target, cluster.keyspace("strong").getIncarnation());
+  }
+
+  @Test
+  void aRepeatedSwapKeepsVersionsRisingAndRetriesRecognized() {
+    cluster.apply(cluster.begin("strong", EVENTUAL, ""));
+    cluster.pause();
+    cluster.nowMillis += KeyspaceOrigins.PREDECESSOR_LIFETIME.toMillis();
+    var shard = AppliedRecord.newBuilder().setIndex(7).setVersionOffset(1L << 50);
+    cluster.state = recovered(shard.addDroppedKeyspaces(cluster.record().getSource()));
+
+    KeyspaceOrigin origin = cluster.keyspace("strong").getOrigin();
+    assertTrue(origin.getLatestVersionIndex() >= 7 + (1L << 50), origin::toString);
+    assertTrue(origin.getPredecessors(0).getUntilMillis() > cluster.nowMillis, origin::toString);
+    assertEquals(cluster.nowMillis, origin.getTimeMillis());
+
+    cluster.apply(cluster.begin("strong", STRONG, ""));
+    cluster.pause();
+    cluster.state = recovered(shard.addDroppedKeyspaces(cluster.record().getSource()));
+    assertEquals(cluster.nowMillis, cluster.keyspace("strong").getOrigin().getStampFloorMillis());
+  }
+
+  private ClusterMetadata recovered(AppliedRecord.Builder shard) {
+    return ConversionTransition.withMissedSwaps(
+        cluster.state, List.of(shard.build()), cluster.nowMillis);
   }
 }

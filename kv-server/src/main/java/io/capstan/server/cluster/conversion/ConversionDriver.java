@@ -1,11 +1,13 @@
 package io.capstan.server.cluster.conversion;
 
 import io.capstan.log.v1.ConversionRecord;
+import io.capstan.protocol.Conversions;
 import io.capstan.runtime.Futures;
 import io.capstan.server.metadata.ClusterState;
 import io.capstan.v1.ConversionProgress;
 import io.capstan.v1.Keyspace;
 import java.time.Duration;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentSkipListMap;
@@ -83,6 +85,23 @@ public final class ConversionDriver implements AutoCloseable {
         .map(ConversionJob::progress)
         .filter(each -> isDriving() && ConversionRecords.find(state, each.getId()).isPresent())
         .toList();
+  }
+
+  /**
+   * Returns a value for each keyspace with a conversion: 1 if that has failed, or waits while this
+   * node drives it, and otherwise 0.
+   */
+  public Map<String, Long> stuck() {
+    Map<String, Long> stuck = new HashMap<>();
+    for (Keyspace keyspace : context.view().get().metadata().getKeyspacesList()) {
+      if (keyspace.hasConversion()) {
+        stuck.put(keyspace.getName(), Conversions.isRunning(keyspace) ? 0L : 1L);
+      }
+    }
+    progress().stream()
+        .filter(each -> !each.getWaitingFor().isEmpty())
+        .forEach(each -> stuck.put(each.getKeyspace(), 1L));
+    return stuck;
   }
 
   /** Stops driving. The next leader continues the conversions. */

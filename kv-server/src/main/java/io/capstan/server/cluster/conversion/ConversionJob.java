@@ -32,6 +32,10 @@ final class ConversionJob {
       ConversionChange.newBuilder().setClaim(true).build();
 
   private static final int RESTARTS_MAX = 3;
+
+  /** Each failed pause can hold requests for seconds. With the backoff, these take 8 minutes. */
+  private static final int PAUSES_MAX = 20;
+
   private static final Duration TICK = Duration.ofMillis(200);
   private static final Duration PAUSE_BACKOFF = Duration.ofSeconds(2);
 
@@ -186,10 +190,7 @@ final class ConversionJob {
         || error.failure() == Failure.LIMIT_EXCEEDED) {
       fail(message);
     } else if (isUrgent) {
-      failedPauses++;
-      LOG.warn("The {} abandons its pause: {}", status.subject(), message);
-      status.waitFor(
-          "another attempt to pause, because the last one failed (%s)".formatted(message));
+      abandonPause(message);
     } else {
       failures = now() - startNanos > STABLE.toNanos() ? 1 : failures + 1;
       dueNanos = now() + PauseRule.backoff(TICK, failures).toNanos();
@@ -198,6 +199,17 @@ final class ConversionJob {
     if (!(failure instanceof CapstanException || failure instanceof GapException)) {
       LOG.error("A run of the {} failed", status.subject(), failure);
     }
+  }
+
+  private void abandonPause(String reason) {
+    if (++failedPauses >= PAUSES_MAX) {
+      fail(
+          "its pause failed %d times (%s); look for the cause with kv doctor, and try again"
+              .formatted(PAUSES_MAX, reason));
+      return;
+    }
+    LOG.warn("The {} abandons its pause: {}", status.subject(), reason);
+    status.waitFor("another attempt to pause, because the last one failed (%s)".formatted(reason));
   }
 
   private void startOver(String gap) {

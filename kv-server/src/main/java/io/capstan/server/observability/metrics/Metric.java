@@ -263,6 +263,16 @@ public enum Metric {
       Kind.GAUGE,
       Labels.KEYSPACE,
       "age of the oldest change that this node's shards retain"),
+  INDEX_BUILD_IDLE(
+      "capstan_index_build_idle_seconds",
+      Kind.GAUGE,
+      Labels.KEYSPACE,
+      "time for which scrapes have found no progress of an index build in one of this node's replicas"),
+  CONVERSION_STUCK(
+      "capstan_conversion_stuck_boolean",
+      Kind.GAUGE,
+      Labels.KEYSPACE,
+      "1 if the keyspace's conversion or copy has failed or is waiting, else 0; only the metadata leader reports a wait"),
   LEASE_GRANTS(
       "capstan_lease_grants_total",
       Kind.COUNTER,

@@ -11,6 +11,7 @@ import io.capstan.v1.Conversion;
 import io.capstan.v1.Mode;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
@@ -89,6 +90,31 @@ class ConversionDriverTest {
     cluster.waitSeconds(50);
     assertEquals(5, cluster.count("pause"));
     assertFinishesWithoutFaults();
+  }
+
+  @Test
+  void aPauseThatKeepsFailingFailsTheConversion() {
+    cluster.fail("fence");
+    cluster.begin();
+    cluster.waitSeconds(900);
+    assertEquals(20, cluster.count("pause"));
+    assertEquals(20, cluster.count("reopen shards"));
+    String failure = cluster.keyspace().getConversion().getFailure();
+    assertTrue(failure.contains("20 times (fence)"), failure);
+    assertEquals(Map.of("rows", 1L), cluster.driver.stuck());
+  }
+
+  @Test
+  void aConversionIsStuckOnlyWhileItWaits() {
+    CompletableFuture<Void> write = new CompletableFuture<>();
+    cluster.faults.put("batch 2", () -> write);
+    cluster.fail("n3");
+    cluster.begin();
+    assertEquals(Map.of("rows", 0L), cluster.driver.stuck());
+    write.complete(null);
+    assertEquals(Map.of("rows", 1L), cluster.driver.stuck());
+    assertFinishesWithoutFaults();
+    assertEquals(Map.of(), cluster.driver.stuck());
   }
 
   @Test

@@ -1,16 +1,23 @@
 package io.capstan.client.shell.admin.conversion;
 
 import io.capstan.client.CapstanClient;
+import io.capstan.client.shell.admin.NodeAnswers;
+import io.capstan.v1.GetNodeStatusRequest;
+import io.capstan.v1.GetNodeStatusResponse;
 import io.capstan.v1.User;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.stream.Stream;
 
 /** The changes that a keyspace's new name has for applications. */
 public final class RenameEffects {
+  private static final String RATES = "limit-keyspace-rates";
+
   private RenameEffects() {}
 
-  /** Blocks until the keyspace's consumers and grants are known. */
+  /** Blocks until the keyspace's consumers, grants and rate limits are known. */
   public static List<Effect> fetch(CapstanClient client, String name, String newName) {
     Optional<List<User>> users =
         client
@@ -20,11 +27,41 @@ public final class RenameEffects {
             .exceptionally(notPermitted -> Optional.empty())
             .toCompletableFuture()
             .join();
-    return of(name, newName, ConversionSurvey.consumers(client, name), users);
+    List<Effect> effects = of(name, newName, ConversionSurvey.consumers(client, name), users);
+    List<String> limiting = limitingNodes(client, name);
+    if (!limiting.isEmpty()) {
+      effects.add(
+          new Effect(
+              "limits",
+              "The setting %s of %s names %s, and will no longer apply. To keep a limit, first run: kv keyspace alter %s --max-rate N"
+                  .formatted(RATES, String.join(", ", limiting), name, name)));
+    }
+    return effects;
+  }
+
+  /** Returns the nodes whose settings limit the keyspace, among those that show their settings. */
+  private static List<String> limitingNodes(CapstanClient client, String name) {
+    var request = GetNodeStatusRequest.newBuilder().setSettings(true).build();
+    return NodeAnswers.ask(client, node -> client.admin().nodeStatus(node, request))
+        .toCompletableFuture()
+        .join()
+        .responses()
+        .entrySet()
+        .stream()
+        .filter(node -> limits(node.getValue(), name))
+        .map(Map.Entry::getKey)
+        .toList();
+  }
+
+  private static boolean limits(GetNodeStatusResponse node, String name) {
+    return node.getSettingsList().stream()
+        .filter(setting -> setting.getName().equals(RATES))
+        .flatMap(setting -> Stream.of(setting.getValue().split(",", -1)))
+        .anyMatch(limit -> limit.split("=", -1)[0].strip().equals(name));
   }
 
   /** Returns the effects. An empty optional stands for a list that the caller may not read. */
-  static List<Effect> of(
+  private static List<Effect> of(
       String name, String newName, Optional<List<String>> consumers, Optional<List<User>> users) {
     List<Effect> effects = new ArrayList<>();
     effects.add(

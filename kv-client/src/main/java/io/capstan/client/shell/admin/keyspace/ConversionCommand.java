@@ -202,7 +202,7 @@ abstract class ConversionCommand implements Callable<Integer> {
                 .field("pause_millis", pauseMillis));
   }
 
-  /** Reports the time and the layout, because a later, canceled conversion leaves no trace. */
+  /** Reports the time and the layout, because the conversion may have finished long ago. */
   private Exit reportEarlier(Keyspace result) {
     String time = Instant.ofEpochMilli(result.getOrigin().getTimeMillis()).toString();
     return report(

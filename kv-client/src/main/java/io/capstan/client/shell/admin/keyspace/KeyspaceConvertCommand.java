@@ -52,11 +52,17 @@ final class KeyspaceConvertCommand extends ConversionCommand {
         || !wanted.toBuilder().clearTagParts().build().equals(Conversions.layoutOf(source));
   }
 
-  /** Throws unless a conversion has produced the keyspace, and no later one has failed. */
+  /** Throws unless a conversion has produced the keyspace, and no later one was abandoned. */
   private void requireFinished(Keyspace source) {
     if (source.getConversion().getState() == Conversion.State.STATE_FAILED) {
       throw CommandFailed.refused(
           ConversionText.failure(source), "to try again, repeat the command with its options");
+    }
+    if (source.getConversionAbandoned()) {
+      throw CommandFailed.refused(
+          "the latest conversion of \"%s\" was canceled or has failed; the keyspace is %s"
+              .formatted(name, ConversionText.layout(Conversions.layoutOf(source))),
+          "to try again, repeat the command with its options");
     }
     if (!source.hasOrigin() || !source.getOrigin().getCopyOf().isEmpty()) {
       throw CommandFailed.usage(

@@ -161,7 +161,8 @@ public final class NodeRecovery implements AutoCloseable {
     new TransactionRecovery(rows, clock.millis()).run();
     List<Integer> local =
         ends.keySet().stream().flatMap(lineage -> states.shard(lineage).stream()).toList();
-    MigrationRecovery.Result found = migrations.plan(withMissedSwaps(local), losses(clock), local);
+    MigrationRecovery.Result found =
+        migrations.plan(withMissedSwaps(local, clock), losses(clock), local);
     for (Shard shard : found.cluster().shards()) {
       plan.addGroups(
           group(
@@ -179,14 +180,11 @@ public final class NodeRecovery implements AutoCloseable {
   }
 
   /** Returns the metadata with the swaps that the local shards have learned of before it. */
-  private ClusterState withMissedSwaps(List<Integer> local) {
+  private ClusterState withMissedSwaps(List<Integer> local, InstantSource clock) {
     var shards = new OfflineShards(rows);
-    List<Integer> dropped =
-        local.stream()
-            .flatMap(shard -> shards.applied(shard).stream())
-            .flatMap(applied -> applied.getDroppedKeyspacesList().stream())
-            .toList();
-    return new ClusterState(ConversionTransition.withMissedSwaps(view.get().metadata(), dropped));
+    var applied = local.stream().flatMap(shard -> shards.applied(shard).stream()).toList();
+    return new ClusterState(
+        ConversionTransition.withMissedSwaps(view.get().metadata(), applied, clock.millis()));
   }
 
   private static RecoveryPlan.Group group(long lineage, LogPosition last) {

@@ -24,8 +24,10 @@ final class LaggingMetadata {
    * Skips the numbers that the lost replicas may have issued, adopts the drops and pins that shards
    * have applied, restarts the change feeds, and gives the metadata group its only replica.
    */
-  static ClusterState corrected(ClusterState state, Survey survey) {
-    ClusterState known = state;
+  static ClusterState corrected(ClusterState state, Survey survey, long nowMillis) {
+    List<AppliedRecord> shards = survey.replicas().map(SurvivingReplica::getRecord).toList();
+    ClusterState known =
+        new ClusterState(ConversionTransition.withMissedSwaps(state.metadata(), shards, nowMillis));
     for (SurvivingReplica replica : survey.replicas().toList()) {
       known =
           MigrationRecovery.withMissedPins(
@@ -63,10 +65,8 @@ final class LaggingMetadata {
   }
 
   private static ClusterState withDrops(ClusterState state, AppliedRecord shard) {
-    ClusterMetadata swapped =
-        ConversionTransition.withMissedSwaps(state.metadata(), shard.getDroppedKeyspacesList());
-    ClusterState after = new ClusterState(swapped);
-    for (Keyspace keyspace : swapped.getKeyspacesList()) {
+    ClusterState after = state;
+    for (Keyspace keyspace : state.metadata().getKeyspacesList()) {
       if (shard.getDroppedKeyspacesList().contains(keyspace.getIncarnation())) {
         var drop =
             MetadataCommand.newBuilder()

@@ -194,8 +194,9 @@ record RecoveryPlanner(ClusterState state, Survey survey, Set<String> lost, bool
    * keeps.
    */
   ClusterMetadata resume() {
+    // Only a swap needs the time, and no conversion runs while a plan is unfinished.
     return RecoveredPlacement.withMoves(
-        state, LaggingMetadata.corrected(state, survey).metadata(), survey, lost);
+        state, LaggingMetadata.corrected(state, survey, 0).metadata(), survey, lost);
   }
 
   /**
@@ -204,7 +205,8 @@ record RecoveryPlanner(ClusterState state, Survey survey, Set<String> lost, bool
    */
   ClusterMetadata plan(Set<Integer> sealed, Verdicts verdicts, long nowMillis) {
     ClusterState before =
-        withIdsTaken(metadataLost ? LaggingMetadata.corrected(state, survey) : state, sealed);
+        withIdsTaken(
+            metadataLost ? LaggingMetadata.corrected(state, survey, nowMillis) : state, sealed);
     RecoveryReport.Builder report = preview(sealed).setEpoch(before.epoch() + 1);
     report.getSummaryBuilder().setTimeMillis(nowMillis);
     carryOver(report);
