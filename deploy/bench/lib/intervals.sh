@@ -5,6 +5,7 @@
 # pipe "in", measures one interval, and writes "ready" to the pipe "out".
 
 # start_generator LABEL CASES [OPTION...]: returns once the cluster is loaded and warm.
+# $program can name a replacement for generate_load.
 start_generator() {
   local generator
   printf -v generator %s/generators/%03d-%s "$work" "$step" "$1"
@@ -12,7 +13,7 @@ start_generator() {
   mkfifo "$generator"/{in,out}
   tr , '\n' <<<"$2" >"$generator/cases"
   echo "$side_tags" >"$generator/tags"
-  generate_load "$1" "$2" "$generator/lines" --on-request "${@:3}" \
+  "${program:-generate_load}" "$1" "$2" "$generator/lines" --on-request "${@:3}" \
     0<>"$generator/in" 1<>"$generator/out" &
   echo $! >"$generator/pid"
   await_generator "$generator"
@@ -41,6 +42,7 @@ run_interval() {
 
 run_intervals() {
   local generators=("$work"/generators/*) all item interval i
+  [ -d "${generators[0]}" ] || return 0
   mapfile -t all < <(awk '!seen[$0]++' "$work"/generators/*/cases)
   for item in "${all[@]}"; do
     for ((interval = 0; interval <= intervals; interval++)); do

@@ -60,8 +60,14 @@ limit_warm_up() {
   warm_up=$((warm_up < $1 ? warm_up : $1))
 }
 
+# Sets $warm_up_options for the load generator.
+choose_warm_up() {
+  warm_up_options=(--mixed-warmup "$warm_up")
+  [ -z "${until_level:-}" ] || warm_up_options=(--mixed-warmup "$warm_up_max" --until-level)
+}
+
 # measure LABEL DEFAULT_CASES [OPTION...]: loads the keys, warms up, and records the cases. A later
-# call for the same cluster has a shorter warm-up, because only its client is cold, and loads
+# call for the same cluster has a shorter fixed warm-up, because only its client is cold, and loads
 # nothing unless $data_set names other rows.
 measure() {
   local list lines=$cluster/$1.jsonl first=1 outcome=0 loaded=$cluster/loaded-${data_set:-rows}
@@ -69,7 +75,8 @@ measure() {
   [ -e "$loaded" ] || options+=(--load "$value_bytes")
   list=$(expand_cases "${cases:-$2}")
   if [ -z "$harness" ]; then
-    options+=(--mixed-warmup "$warm_up" --warmup "$settle" --rewarm "$settle")
+    choose_warm_up
+    options+=("${warm_up_options[@]}" --warmup "$settle" --rewarm "$settle" ${sustained:+--sustained})
   else
     # An external harness has no mixed warm-up, so it runs an extra case that is not recorded.
     list=30:100:uniform:128,$list first=2

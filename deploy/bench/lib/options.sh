@@ -24,6 +24,9 @@ Only if named:
   strong-Nms          strong with a round trip of N ms between nodes: strong-20ms
   limited             strong with size and rate limits that it does not reach    beside strong
   failover            the time from SIGKILL of Capstan's leader to the next acknowledged write
+  expiry-strong       with --intervals, puts while rows expire, beside the same puts before any do
+  expiry-eventual     the same in an EVENTUAL keyspace
+  rocksdb             with --sustained, the CPU time of puts in RocksDB alone    beside strong
   rheakv-defaults     rheakv without the JVM options of Capstan's nodes; also for ignite, cassandra
 Only if named, with three shards and a blocking thread for each operation in flight:
   web-strong          capstan-client with a session cookie per user, STRONG keyspace
@@ -59,7 +62,10 @@ Options:
   --intervals N       instead of rounds, keep all clusters running and alternate N short intervals
                       of each case; from 6 on, ratios have a confidence interval
   --share             with --intervals, use one cluster for Capstan's stores with equal settings
-  --warm-up SECONDS   load before a store is measured (WARM_UP or 60; with --quick, 15)
+  --sustained         with --intervals, count the time of an interval's compactions toward its rate
+  --warm-up SECONDS   load before a store is measured, or auto for load until its rate has leveled
+                      off (WARM_UP or auto; with --quick, 15)
+  --warm-up-max N     the longest automatic warm-up, in seconds (180)
   --seconds SECONDS   measured time of each case (SECONDS_EACH or 8; --quick: 4; --intervals: 2)
   --keys N            number of keys (100000, fewer for slow stores; with --quick, 10000)
   --value-bytes N     size of values (100)
@@ -87,9 +93,10 @@ EOF
 }
 
 capstan_stores=(strong etcd-api session local eventual eventual-{majority,one,interval,quorums} failover limited
-  web-{strong,eventual,tls} http ycsb-{strong,strong-1,eventual,start} transfers-strong gc-{g1,serial,z})
+  web-{strong,eventual,tls} http ycsb-{strong,strong-1,eventual,start} transfers-strong gc-{g1,serial,z}
+  expiry-{strong,eventual})
 other_stores=({rheakv,ignite,cassandra}{,-defaults} etcd valkey{,-interval} echo ycsb-{mongodb,cassandra}
-  transfers-mongodb)
+  transfers-mongodb rocksdb)
 
 is_capstan() {
   [[ $1 =~ ^strong-[0-9]+(ms)?$ ]] || [[ $1 != *' '* && " ${capstan_stores[*]} " == *" $1 "* ]]
@@ -104,6 +111,7 @@ set_option() {
     --kills) kills=$2 ;;
     --rounds) rounds=$2 ;;
     --warm-up) warm_up=$2 ;;
+    --warm-up-max) warm_up_max=$2 ;;
     --seconds) seconds=$2 ;;
     --keys) keys=$2 ;;
     --value-bytes) value_bytes=$2 ;;
@@ -148,7 +156,7 @@ parse_options() {
   stores=() harness='' quick='' baseline='' candidate='' cases='' rounds='' keys='' reports=()
   warm_up=${WARM_UP:-} seconds=${SECONDS_EACH:-} keep=${KEEP:-} format=markdown
   data=${DATA:-${TMPDIR:-/tmp}/kv-bench} value_bytes=100 base_port=7400 store_cases=() kills=''
-  intervals='' tagged='' reuse='' share='' rows=''
+  intervals='' tagged='' reuse='' share='' rows='' sustained='' warm_up_max=180 until_level=''
   while [ $# -gt 0 ]; do
     case $1 in
       -h | --help)
@@ -159,6 +167,7 @@ parse_options() {
       --keep) keep=1 ;;
       --reuse) reuse=1 ;;
       --share) share=1 ;;
+      --sustained) sustained=1 ;;
       --svg) format=svg ;;
       --tags) tagged=1 ;;
       --json) format=json ;;
@@ -182,9 +191,11 @@ apply_defaults() {
     : "${warm_up:=15}" "${seconds:=4}" "${keys:=10000}" "${kills:=3}"
     settle=1 raft_cases=put:256,get:256,put:1
   else
-    : "${warm_up:=60}" "${seconds:=8}" "${kills:=20}"
+    : "${warm_up:=auto}" "${seconds:=8}" "${kills:=20}"
     settle=2 raft_cases=put:256,get:256,50:256,95:256,95:256:zipf,put:64,get:64,put:1
   fi
+  # The stores that have their own load generators need a time.
+  [ "$warm_up" != auto ] || until_level=1 warm_up=60
   if [ -n "$baseline" ]; then : "${rounds:=3}"; else : "${rounds:=1}"; fi
 }
 
@@ -194,11 +205,15 @@ check_cases() {
     fail 2 "an external harness runs only puts and gets, without @RATE"
   [[ -z $intervals || ! $1 =~ idle|ttl|mixed ]] ||
     fail 2 "idle, ttlN and mixed need a continuous run; omit --intervals"
+  [[ -z $sustained || $1 != *@* ]] || fail 2 "--sustained measures a closed loop; omit the @"
 }
 
 # check_store STORE CASES
 check_store() {
   local advice="give it cases of its own, such as $1"
+  [[ $1 != expiry-* || -n $intervals ]] || fail 2 "$1 alternates intervals; add --intervals 6"
+  [[ $1 != rocksdb || -n $sustained ]] || fail 2 "rocksdb needs --intervals and --sustained"
+  [[ ! $1 =~ ^(expiry|rocksdb) || $2 =~ ^(put:[0-9]+)?$ ]] || fail 2 "$1 runs one case of puts; $advice=put:256"
   if [[ $1 =~ ^(web|http|ycsb|transfers) ]]; then
     [ -z "$harness" ] || fail 2 "an external harness cannot run $1"
     [[ $2 != *@* ]] || fail 2 "$1 has blocking threads, which cannot keep a rate; omit the @"
@@ -238,6 +253,7 @@ check_options() {
   check_number --kills "$kills" 1 1000
   check_number --rounds "$rounds" 1 1000
   check_number --warm-up "$warm_up" 0 86400
+  check_number --warm-up-max "$warm_up_max" 1 86400
   check_number --seconds "$seconds" 1 86400
   check_number --keys "${keys:-1}" 1 20000000
   check_number --value-bytes "$value_bytes" 0 1000000
@@ -247,6 +263,7 @@ check_options() {
   [[ ${#stores[@]} -gt 0 || $cases != *ycsb* ]] || fail 2 "YCSB's workloads need ycsb-strong or ycsb-eventual"
   [[ ${#stores[@]} -gt 0 || $cases != *transfer* ]] || fail 2 "transfers need transfers-strong or transfers-mongodb"
   [[ -z $share || -n $intervals ]] || fail 2 "--share needs --intervals"
+  [[ -z $sustained || -n $intervals ]] || fail 2 "--sustained needs --intervals"
   [ -z "$intervals" ] || check_intervals
   [[ -z $harness || -z $intervals$tagged$reuse ]] ||
     fail 2 "an external harness does not support --intervals, --tags or --reuse"

@@ -41,7 +41,8 @@ use_keyspace() {
 
 measure_capstan() {
   [[ -z $tagged || -n ${data_set:-} ]] || use_keyspace tagged
-  measure "$@" --prop "keyspace=${data_set:-strong}" --prop "seeds=$(addresses '' "$base_port")"
+  measure "$@" ${sustained:+--metrics "$(addresses http:// $((base_port + 200)))"} \
+    --prop "keyspace=${data_set:-strong}" --prop "seeds=$(addresses '' "$base_port")"
 }
 
 run_strong() {

@@ -7,6 +7,7 @@ import static java.nio.file.StandardOpenOption.CREATE;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;
+import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -60,6 +61,9 @@ public final class Bench implements Callable<Integer> {
   @Option(names = "--mixed-warmup", description = "Seconds of unmeasured load before all cases.")
   private double mixedWarmUp;
 
+  @Option(names = "--until-level", description = "End that load when its rate has leveled off.")
+  private boolean untilLevel;
+
   @Option(names = "--warmup", description = "Unmeasured seconds at the start of the first case.")
   private double firstWarmUp = 10;
 
@@ -74,6 +78,20 @@ public final class Bench implements Callable<Integer> {
 
   @Option(names = "--on-request", description = "Measure the cases whose indexes arrive on stdin.")
   private boolean onRequest;
+
+  @Option(names = "--sustained", description = "Include deferred work in each requested interval.")
+  private boolean sustained;
+
+  @Option(names = "--metrics", split = ",", description = "The URLs of Capstan's admin ports.")
+  private List<URI> nodes = new ArrayList<>();
+
+  @Option(
+      names = "--expiry",
+      description = "Run a cycle of expiry for each window; this metric counts the removed rows.")
+  private @Nullable String expiryMetric;
+
+  /** The fields that every result gets. */
+  private final Map<String, Object> commonFields = new LinkedHashMap<>();
 
   private Bench() {}
 
@@ -96,7 +114,11 @@ public final class Bench implements Callable<Integer> {
       CaseRunner runner =
           new CaseRunner(label, store, dataset, pids, Executors.newCachedThreadPool());
       prepare(store, dataset);
-      warmUp(runner);
+      if (expiryMetric != null) {
+        measureExpiry(runner, expiryMetric);
+        return 0;
+      }
+      warmUp(new WarmUp(runner, cases)::run);
       if (onRequest) {
         serveRequests(runner);
       } else {
@@ -131,34 +153,24 @@ public final class Bench implements Callable<Integer> {
     return cases.stream().anyMatch(each -> each.mix().isYcsb());
   }
 
-  /**
-   * Lets the JIT compile a general load for half of the time, and then the paths of each case, such
-   * as those of a lone request. Cases that leave expiring rows behind are omitted.
-   */
-  private void warmUp(CaseRunner runner) throws InterruptedException {
-    if (mixedWarmUp <= 0) {
-      return;
-    }
-    progress("warming up for " + Math.round(mixedWarmUp) + " s");
-    List<Workload> own =
-        cases.stream().filter(each -> !each.isIdle() && each.mix().inserts() == 0).toList();
-    runner.warmUp(
-        isYcsb() ? cases.get(0) : generalLoad(), own.isEmpty() ? mixedWarmUp : mixedWarmUp / 2);
-    for (Workload each : own) {
-      runner.warmUp(each, mixedWarmUp / 2 / own.size());
+  private void warmUp(WarmUp.Window window) throws InterruptedException {
+    if (untilLevel) {
+      progress("warming up until the rate has leveled off");
+      commonFields.putAll(WarmUp.untilLevel(window, mixedWarmUp));
+      progress("warmed up for " + commonFields.get("warm_up_s") + " s");
+    } else if (mixedWarmUp > 0) {
+      progress("warming up for " + Math.round(mixedWarmUp) + " s");
+      var unused = window.run(mixedWarmUp);
     }
   }
 
-  /** Returns a load of puts, gets and, if a case needs them, scans. Rows keep their size. */
-  private Workload generalLoad() {
-    int bytes =
-        cases.stream()
-            .filter(each -> !each.isIdle())
-            .mapToInt(Workload::valueBytes)
-            .findFirst()
-            .orElse(100);
-    int scans = cases.stream().anyMatch(each -> each.mix().scans() > 0) ? 10 : 0;
-    return new Workload(new Mix("warm-up", 30, scans, 0, 0, 0), bytes, false, 128, 0);
+  private void measureExpiry(CaseRunner runner, String metric)
+      throws IOException, InterruptedException {
+    ExpiryCycles cycles =
+        new ExpiryCycles(runner, cases.get(0), () -> NodeMetrics.read(nodes).of(metric));
+    warmUp(cycles::warmUp);
+    commonFields.put("sustained", true);
+    cycles.measure(windows, this::record);
   }
 
   private void serveRequests(CaseRunner runner) throws IOException, InterruptedException {
@@ -166,16 +178,40 @@ public final class Bench implements Callable<Integer> {
     runner.awaitQuiet();
     System.out.println("ready");
     for (String line = requests.readLine(); line != null; line = requests.readLine()) {
-      Measurement interval = runner.interval(cases.get(Integer.parseInt(line)), seconds);
+      Workload workload = cases.get(Integer.parseInt(line));
+      Measurement interval =
+          sustained ? runner.sustained(workload, seconds) : runner.interval(workload, seconds);
       runner.store().check();
-      record(interval);
+      record(interval, sustained ? pendingWork() : Map.of());
+      if (sustained) {
+        runner.awaitQuiet(); // A node measures its keyspaces after its metrics have been read.
+      }
       System.out.println("ready");
     }
   }
 
+  /** Returns the fields of a sustained interval, with the work that the nodes have left undone. */
+  private Map<String, Object> pendingWork() throws IOException {
+    Map<String, Object> fields = new LinkedHashMap<>(Map.of("sustained", true));
+    if (!nodes.isEmpty()) {
+      NodeMetrics metrics = NodeMetrics.read(nodes);
+      fields.put("debt_bytes", metrics.of("capstan_storage_compaction_debt_bytes").getSum());
+      fields.put("hints", metrics.of("capstan_eventual_hints_rows").getSum());
+      fields.put("level_zero_files", metrics.of("capstan_storage_level_zero_files").getMax());
+    }
+    return fields;
+  }
+
   private void record(Measurement measurement) throws IOException {
-    Files.writeString(out, measurement.toJson() + "\n", CREATE, APPEND);
-    progress(measurement.describe());
+    record(measurement, Map.of());
+  }
+
+  private void record(Measurement measurement, Map<String, Object> more) throws IOException {
+    Map<String, Object> fields = measurement.fields();
+    fields.putAll(more);
+    fields.putAll(commonFields);
+    Files.writeString(out, Json.write(fields) + "\n", CREATE, APPEND);
+    System.out.println("  " + measurement.label() + ": " + measurement.describe());
   }
 
   private void progress(String message) {

@@ -3,6 +3,7 @@ package bench;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
+import java.util.OptionalLong;
 import java.util.concurrent.Executor;
 import java.util.stream.Stream;
 
@@ -58,15 +59,30 @@ record CaseRunner(
     if (workload.isSearch()) {
       return search(workload);
     }
+    return interval(workload, seconds, false);
+  }
+
+  /** Runs an interval whose time also includes the deferred work, so deferring it gains nothing. */
+  Measurement sustained(Workload workload, double seconds)
+      throws IOException, InterruptedException {
+    return interval(workload, seconds, true);
+  }
+
+  private Measurement interval(Workload workload, double seconds, boolean sustained)
+      throws IOException, InterruptedException {
     Loop loop = loop(workload);
     Usage before = Usage.now(pids);
     long startNanos = System.nanoTime();
     loop.start(starter);
     sleep(seconds);
     boolean drained = loop.stop(DRAIN_TIMEOUT);
-    double elapsed = (System.nanoTime() - startNanos) / 1e9;
-    awaitQuiet();
-    Usage usage = Usage.now(pids).since(before).withElapsed(elapsed);
+    long stopNanos = System.nanoTime();
+    OptionalLong quietNanos = awaitQuiet();
+    if (sustained && quietNanos.isEmpty()) {
+      throw new IllegalStateException("the servers are still busy two minutes after an interval");
+    }
+    long endNanos = sustained ? quietNanos.orElseThrow() : stopNanos;
+    Usage usage = Usage.now(pids).since(before).withElapsed((endNanos - startNanos) / 1e9);
     return measurement(loop, loop.currentInterval(), usage, drained);
   }
 
@@ -80,31 +96,36 @@ record CaseRunner(
         });
   }
 
-  /** Runs a case without measuring it. A search runs as a closed loop. */
-  void warmUp(Workload workload, double seconds) throws InterruptedException {
+  /** Runs a case, and returns only how many operations succeeded. A search is a closed loop. */
+  long warmUp(Workload workload, double seconds) throws InterruptedException {
     Loop loop = loop(workload.isSearch() ? workload.at(0) : workload);
     loop.start(starter);
     sleep(seconds);
     var unused = loop.stop(DRAIN_TIMEOUT);
+    return loop.currentInterval().all().getTotalCount();
   }
 
   /**
    * Waits up to two minutes until the servers and this client use little CPU, and no server has a
    * busy thread or a child process. A compaction that waits for the disk uses little CPU, and
    * Valkey rewrites its log in a child.
+   *
+   * @return the {@link System#nanoTime} since which all was quiet, or empty after the two minutes
    */
-  void awaitQuiet() throws IOException, InterruptedException {
+  OptionalLong awaitQuiet() throws IOException, InterruptedException {
     List<Long> all =
         Stream.concat(pids.stream(), Stream.of(ProcessHandle.current().pid())).toList();
     for (int check = 0; check < QUIET_CHECKS_MAX; check++) {
+      long startNanos = System.nanoTime();
       double before = Usage.cpuSeconds(all);
       sleep(QUIET_CHECK_SECONDS);
       if (Usage.cpuSeconds(all) - before < QUIET_CORES * QUIET_CHECK_SECONDS
           && !hasForked()
           && ThreadStatus.ofProcesses(pids).stream().noneMatch(ThreadStatus::isBusy)) {
-        return;
+        return OptionalLong.of(startNanos);
       }
     }
+    return OptionalLong.empty();
   }
 
   private boolean hasForked() {
@@ -122,7 +143,7 @@ record CaseRunner(
         : new OpenLoop(store, dataset, workload);
   }
 
-  private Measurement measurement(Loop loop, Tally tally, Usage usage, boolean drained) {
+  Measurement measurement(Loop loop, Tally tally, Usage usage, boolean drained) {
     if (!loop.hasServed() && !loop.workload.isIdle()) {
       throw new IllegalStateException(
           "no operation succeeded: " + tally.failures().last().orElse("no answer in time"));
@@ -130,7 +151,7 @@ record CaseRunner(
     return new Measurement(label, loop.workload, dataset.size(), tally, usage, drained);
   }
 
-  private static void sleep(double seconds) throws InterruptedException {
+  static void sleep(double seconds) throws InterruptedException {
     Thread.sleep(Math.round(seconds * 1000));
   }
 }

@@ -22,8 +22,8 @@ record Measurement(
     return tally.all().getTotalCount() / usage.elapsed();
   }
 
-  /** Returns the line for the results file. CPU usage is in cores. */
-  String toJson() {
+  /** Returns the fields for the results file. CPU usage is in cores. */
+  Map<String, Object> fields() {
     Map<String, Object> fields = new LinkedHashMap<>();
     fields.put("label", label);
     fields.put("mix", workload.mix().name());
@@ -39,7 +39,7 @@ record Measurement(
     fields.put("secs", usage.elapsed());
     addOutcomes(fields);
     addUsage(fields);
-    return Json.write(fields);
+    return fields;
   }
 
   String describe() {

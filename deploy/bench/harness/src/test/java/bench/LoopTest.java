@@ -51,7 +51,9 @@ class LoopTest {
             2, 1, 2, 3.5, 0, 2048, new WakeUps(Map.of("1", 14L)), new IoCounters(8, 4, 6, 10));
     Workload workload = Workload.parse("100:10:zipf:1");
     Map<String, String> line =
-        Json.read(new Measurement("x", workload, 9, loop.nextInterval(), usage, true).toJson());
+        Json.read(
+            Json.write(
+                new Measurement("x", workload, 9, loop.nextInterval(), usage, true).fields()));
     assertEquals("2", line.get("ops"));
     assertEquals("1", line.get("ops_s"));
     assertEquals("1", line.get("misses"));

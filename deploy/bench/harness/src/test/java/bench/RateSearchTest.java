@@ -23,8 +23,8 @@ class RateSearchTest {
             });
 
     assertEquals(3940, result.throughput(), 60);
-    assertEquals("50", Json.read(result.toJson()).get("p99_limit_ms"));
-    assertFalse(Json.read(result.toJson()).containsKey("rate"));
+    assertEquals("50", String.valueOf(result.fields().get("p99_limit_ms")));
+    assertFalse(result.fields().containsKey("rate"));
   }
 
   @Test

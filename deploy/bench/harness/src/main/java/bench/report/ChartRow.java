@@ -12,6 +12,7 @@ import java.util.Optional;
  * @param rate the subject's operations per second
  */
 record ChartRow(String heading, String text, Spread ratio, double rate) {
+  private static final String BEFORE_EXPIRY = "the same puts before any rows expire";
   private static final Map<String, String> NAMES =
       Map.ofEntries(
           entry("strong", "STRONG"),
@@ -34,6 +35,11 @@ record ChartRow(String heading, String text, Spread ratio, double rate) {
           entry("ycsb-cassandra", "Cassandra"),
           entry("transfers-strong", "STRONG"),
           entry("transfers-mongodb", "MongoDB"),
+          entry("expiry-strong", "STRONG"),
+          entry("expiry-eventual", "EVENTUAL"),
+          entry("expiry-strong-before", BEFORE_EXPIRY),
+          entry("expiry-eventual-before", BEFORE_EXPIRY),
+          entry("rocksdb", "RocksDB alone on three replicas, for equal CPU time"),
           entry("rheakv", "RheaKV"),
           entry("ignite", "Ignite"),
           entry("valkey", "Valkey"),
@@ -67,7 +73,7 @@ record ChartRow(String heading, String text, Spread ratio, double rate) {
         name(subject.series().label())
             + ": "
             + work.describe().replaceFirst("(\\d+) get, \\d+ put", "$1% get");
-    if (work.p99LimitMillis() > 0) {
+    if (work.p99LimitMillis() > 0 || work.sustained()) {
       return text;
     }
     return text

@@ -11,12 +11,20 @@ record Comparison(Summary subject, Summary reference) {
   /** The suffix in the label of a store that runs without the JVM options of Capstan's nodes. */
   static final String DEFAULTS = "-defaults";
 
+  /** The number of times that a cluster stores each row. */
+  static final int REPLICAS = 3;
+
+  /** The label of RocksDB alone, which does the work of one replica. */
+  private static final String ROCKSDB = "rocksdb";
+
   /**
    * For each Capstan configuration, the labels of the stores that a user would weigh it against.
    */
   private static final Map<String, List<String>> PEERS =
       Map.ofEntries(
-          Map.entry("strong", List.of("rheakv", "ignite", "etcd")),
+          Map.entry("strong", List.of("rheakv", "ignite", "etcd", ROCKSDB)),
+          Map.entry("expiry-strong", List.of("expiry-strong-before")),
+          Map.entry("expiry-eventual", List.of("expiry-eventual-before")),
           Map.entry("limited", List.of("strong")),
           Map.entry("etcd-api", List.of("etcd")),
           Map.entry("eventual-majority", List.of("cassandra-majority", "valkey", "strong")),
@@ -64,8 +72,16 @@ record Comparison(Summary subject, Summary reference) {
     return reference.series().side().equals("baseline");
   }
 
+  /** Returns true if the ratios are of operations per second of server CPU time. */
+  boolean isOfCpu() {
+    return reference.series().label().equals(ROCKSDB);
+  }
+
   /** Returns the ratio of the median throughputs, or empty if the reference served nothing. */
   Optional<Double> ratio() {
+    if (isOfCpu()) {
+      return serverCpuRatio().filter(ratio -> ratio > 0).map(ratio -> 1 / ratio);
+    }
     double divisor = reference.throughput().median();
     return divisor > 0 ? Optional.of(subject.throughput().median() / divisor) : Optional.empty();
   }
@@ -75,21 +91,36 @@ record Comparison(Summary subject, Summary reference) {
     return Spread.of(pairedRatios());
   }
 
-  /** Returns the median of those ratios and its confidence interval, given six or more rounds. */
+  /**
+   * Returns the median of those ratios and its confidence interval, given six or more rounds. A
+   * sustained case has none.
+   */
   Optional<Spread> pairedRatio() {
-    return Spread.confidenceInterval(pairedRatios());
+    return subject.benchmarkCase().sustained()
+        ? Optional.empty()
+        : Spread.confidenceInterval(pairedRatios());
   }
 
   private DoubleStream pairedRatios() {
     DoubleStream.Builder ratios = DoubleStream.builder();
     for (Sample ours : subject.samples()) {
       for (Sample theirs : reference.samples()) {
-        if (ours.number("round").equals(theirs.number("round")) && theirs.throughput() > 0) {
-          ratios.add(ours.throughput() / theirs.throughput());
+        if (ours.number("round").equals(theirs.number("round")) && rate(theirs) > 0) {
+          ratios.add(replicas() * rate(ours) / rate(theirs));
         }
       }
     }
     return ratios.build();
+  }
+
+  private double rate(Sample sample) {
+    double cores = isOfCpu() ? sample.number("server_cpu").orElse(0) : 1;
+    return cores > 0 ? sample.throughput() / cores : 0;
+  }
+
+  /** Returns how many times the reference's work equals the subject's. */
+  private int replicas() {
+    return isOfCpu() ? REPLICAS : 1;
   }
 
   /** Returns the ratio of the median costs, or empty if either is missing or the divisor is 0. */
@@ -106,6 +137,8 @@ record Comparison(Summary subject, Summary reference) {
     return reference
         .microsPerOperation("server_cpu")
         .filter(theirs -> theirs > 0)
-        .flatMap(theirs -> subject.microsPerOperation("server_cpu").map(ours -> ours / theirs));
+        .flatMap(
+            theirs ->
+                subject.microsPerOperation("server_cpu").map(ours -> ours / theirs / replicas()));
   }
 }

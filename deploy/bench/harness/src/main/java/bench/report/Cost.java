@@ -13,7 +13,9 @@ enum Cost {
   DISK_WRITTEN_BYTES_OP("disk bytes written per op", 0),
   RTT_MS("round trip, ms", 1),
   P50_RTTS("p50 / round trip", 2),
-  FAILOVER_MS("failover, ms", 0);
+  FAILOVER_MS("failover, ms", 0),
+  FIRST_REMOVAL_MS("delay of the first expired row's removal, ms", 0),
+  LAST_REMOVAL_MS("delay of the last expired row's removal, ms", 0);
 
   final String title;
   final int decimals;
@@ -44,7 +46,7 @@ enum Cost {
           sample.throughput() > 0
               ? divide(sample.number("p50_us"), sample.number("rtt_us").orElse(0))
               : none;
-      case FAILOVER_MS -> sample.number("failover_ms");
+      case FAILOVER_MS, FIRST_REMOVAL_MS, LAST_REMOVAL_MS -> sample.number(field());
     };
   }
 

@@ -23,6 +23,7 @@ final class JsonReport {
     if (summary.benchmarkCase().hasThroughput()) {
       addOperations(fields, summary);
     }
+    summary.overall("removed_s").ifPresent(rate -> fields.put("removed_s", rate));
     for (Cost cost : Cost.values()) {
       summary.cost(cost).ifPresent(spread -> addSpread(fields, cost.field(), spread));
     }
@@ -77,6 +78,9 @@ final class JsonReport {
     fields.put("c", summary.benchmarkCase().inFlight());
     fields.put("value", summary.benchmarkCase().valueBytes());
     fields.put("dist", summary.benchmarkCase().distribution());
+    if (summary.benchmarkCase().sustained()) {
+      fields.put("sustained", true);
+    }
     if (summary.benchmarkCase().rate() > 0) {
       fields.put("rate", summary.benchmarkCase().rate());
     }

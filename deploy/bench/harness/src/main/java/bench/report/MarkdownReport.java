@@ -29,11 +29,12 @@ final class MarkdownReport {
     MarkdownReport report = new MarkdownReport();
     List<Summary> loaded =
         summaries.stream().filter(summary -> summary.benchmarkCase().hasThroughput()).toList();
-    report.addComparisons(Comparison.among(loaded));
+    report.addComparisons(Comparison.among(loaded).stream().filter(c -> !c.isOfCpu()).toList());
     report.addCosts(summaries);
     if (!loaded.isEmpty()) {
       report.addDetails(loaded);
     }
+    Findings.of(summaries).forEach(paragraph -> report.lines.addAll(List.of("", paragraph)));
     report.addOtherUsage(summaries);
     report.addNoiseWarning(summaries);
     return report.lines;
@@ -202,8 +203,17 @@ final class MarkdownReport {
     return comparison
         .pairedRatio()
         .map(s -> bold(s.median()) + " (95%: " + fixed(s.min(), 2) + "-" + fixed(s.max(), 2) + ")")
-        .or(() -> comparison.ratio().map(MarkdownReport::bold))
+        .or(() -> comparison.ratio().map(ratio -> bold(ratio) + range(comparison)))
         .orElse("none served");
+  }
+
+  /** Returns the range of a sustained case's ratios, which has no confidence interval. */
+  private static String range(Comparison comparison) {
+    return comparison
+        .ratiosByRound()
+        .filter(unused -> comparison.subject().benchmarkCase().sustained())
+        .map(s -> " (intervals: " + fixed(s.min(), 2) + "-" + fixed(s.max(), 2) + ")")
+        .orElse("");
   }
 
   private static String bold(double ratio) {

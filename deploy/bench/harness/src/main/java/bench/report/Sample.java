@@ -9,9 +9,20 @@ import java.util.OptionalDouble;
 
 /** One line of a results file: one case, measured once. */
 record Sample(Map<String, String> fields) {
-  /** The parameters of a case. Only samples with equal parameters are compared. */
+  /**
+   * The parameters of a case. Only samples with equal parameters are compared.
+   *
+   * @param sustained whether the intervals include compactions. Those fall into few intervals, so a
+   *     median would omit them
+   */
   record Case(
-      String mix, String distribution, int inFlight, int valueBytes, int rate, int p99LimitMillis) {
+      String mix,
+      String distribution,
+      int inFlight,
+      int valueBytes,
+      int rate,
+      int p99LimitMillis,
+      boolean sustained) {
     boolean isIdle() {
       return mix.equals("idle");
     }
@@ -22,6 +33,8 @@ record Sample(Map<String, String> fields) {
 
     String describe() {
       return mix.replaceFirst("(\\d+)get/(\\d+)put", "$1 get, $2 put")
+              .replaceFirst("^ttl(\\d+)$", sustained ? "put with a TTL" : "$0")
+          + (sustained && !mix.startsWith("ttl") ? ", sustained" : "")
           + (distribution.equals("zipf") ? ", zipfian" : "")
           + (valueBytes == 100 ? "" : ", " + valueBytes + " bytes")
           + (p99LimitMillis == 0 ? "" : ", highest rate with p99 under " + p99LimitMillis + " ms")
@@ -66,7 +79,8 @@ record Sample(Map<String, String> fields) {
         (int) number("c").orElse(0),
         (int) number("value").orElse(100),
         (int) number("rate").orElse(0),
-        (int) number("p99_limit_ms").orElse(0));
+        (int) number("p99_limit_ms").orElse(0),
+        isSet("sustained"));
   }
 
   double throughput() {
@@ -84,6 +98,10 @@ record Sample(Map<String, String> fields) {
   OptionalDouble number(String field) {
     String text = text(field);
     return text.isEmpty() ? OptionalDouble.empty() : OptionalDouble.of(Double.parseDouble(text));
+  }
+
+  boolean isSet(String field) {
+    return text(field).equals("true");
   }
 
   private String text(String field) {

@@ -33,8 +33,25 @@ record Summary(List<Sample> samples) {
     return samples.get(0).benchmarkCase();
   }
 
+  /** Returns the range of the rates around their median, or their total in a sustained case. */
   Spread throughput() {
-    return Spread.of(samples.stream().mapToDouble(Sample::throughput)).orElseThrow();
+    Spread rates = Spread.of(samples.stream().mapToDouble(Sample::throughput)).orElseThrow();
+    return benchmarkCase().sustained()
+        ? new Spread(overall("ops_s").orElse(0.0), rates.min(), rates.max())
+        : rates;
+  }
+
+  /** Returns a rate over the time of all samples, or empty if no sample has the field. */
+  Optional<Double> overall(String field) {
+    double amount = 0;
+    double seconds = 0;
+    for (Sample sample : samples) {
+      if (sample.number(field).isPresent()) {
+        amount += sample.number(field).orElseThrow() * sample.number("secs").orElse(0);
+        seconds += sample.number("secs").orElse(0);
+      }
+    }
+    return seconds > 0 ? Optional.of(amount / seconds) : Optional.empty();
   }
 
   /** Returns the median of a field, or empty if no sample has the field. */
@@ -42,8 +59,12 @@ record Summary(List<Sample> samples) {
     return medianOf(sample -> sample.number(field));
   }
 
-  /** Returns the median CPU time per operation, in microseconds, for a field in cores. */
+  /** Returns the CPU time per operation, in microseconds, for a field in cores. */
   Optional<Double> microsPerOperation(String field) {
+    if (benchmarkCase().sustained()) {
+      double rate = throughput().median();
+      return overall(field).filter(cores -> rate > 0).map(cores -> cores * 1e6 / rate);
+    }
     return medianOf(sample -> sample.microsPerOperation(field));
   }
 

@@ -89,7 +89,7 @@ final class SvgChart {
         "start",
         MARGIN,
         height - 14,
-        "Lines show the 95% confidence interval, or the range of fewer than six runs.");
+        "Lines show the 95% confidence interval, or the range of a sustained load or of fewer than six runs.");
   }
 
   private void addAxis(int bottom) {

@@ -206,6 +206,7 @@ record StrongShards(
     metrics.watch(Metric.WATCHES_WAITING, states::waitingWatches);
     metrics.count(Metric.LEASE_EXPIRATIONS, states::expiredLeases);
     metrics.count(Metric.RAFT_ENTRIES, states::entriesApplied);
+    metrics.count(Metric.RAFT_EXPIRED_ROWS, states::expiredRows);
     metrics.watch(Metric.RAFT_LEADER, local::led);
     metrics.watch(Metric.RAFT_LAG, local::appliedLag);
     metrics.watch(Metric.RAFT_TIME_AHEAD, local::timeAheadSeconds);

@@ -95,6 +95,11 @@ public enum Metric {
       Kind.COUNTER,
       Labels.NONE,
       "log entries applied by this node's replicas"),
+  RAFT_EXPIRED_ROWS(
+      "capstan_raft_expired_rows_total",
+      Kind.COUNTER,
+      Labels.NONE,
+      "expired STRONG rows that this node's replicas have deleted, also when they replay their logs"),
   RAFT_LEADER(
       "capstan_raft_leader_groups", Kind.GAUGE, Labels.NONE, "Raft groups that this node leads"),
   RAFT_LEADERLESS(

@@ -58,6 +58,7 @@ final class PendingRows implements MutableRows {
   private final List<RowKey> droppedPrefixes = new ArrayList<>();
   // Histories, idempotency keys, feeds and secondary indexes, by key prefix.
   private final Map<RowKey, PendingRecords> records = new HashMap<>();
+  private int expiredRows;
 
   /** The expiry of a stored row, or 0 if it has none, and its encoded size. */
   private record StoredRow(long expiryMillis, int bytes) {
@@ -202,7 +203,13 @@ final class PendingRows implements MutableRows {
       effects.put(rowKey, Effect.REMOVE);
       indexes.change(rowKey.keyspaceIncarnation(), rowKey.rest(), null);
       observer.removed(rowKey.keyspaceIncarnation(), rowKey.rest(), expiryMillis);
+      expiredRows++;
     }
+  }
+
+  /** Returns the number of rows that {@link #expire} has removed. */
+  int expiredRows() {
+    return expiredRows;
   }
 
   @Override

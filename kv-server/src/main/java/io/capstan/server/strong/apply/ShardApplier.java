@@ -94,6 +94,7 @@ public final class ShardApplier implements LogApplier {
   private volatile long expiryMillis = ExpiryIndex.NEVER;
   private final LongAdder entries = new LongAdder();
   private final LongAdder expiredLeases = new LongAdder();
+  private final LongAdder expiredRows = new LongAdder();
 
   private enum Health {
     NOT_RESTORED,
@@ -189,6 +190,7 @@ public final class ShardApplier implements LogApplier {
     publishTimes();
     expiryBacklog = expiryMillis <= timeMillis && written.hasDeletes();
     entries.increment();
+    expiredRows.add(rows.expiredRows());
     publishCommands(commands, at);
     state.added().values().forEach(added -> expiredLeases.add(added.expiredLeases()));
     state.added().forEach(waiters::changed);
@@ -414,6 +416,11 @@ public final class ShardApplier implements LogApplier {
   /** Returns the number of leases that have expired since this replica was opened. */
   public long expiredLeases() {
     return expiredLeases.sum();
+  }
+
+  /** Returns the number of expired rows deleted since this replica was opened. */
+  public long expiredRows() {
+    return expiredRows.sum();
   }
 
   private void publishTimes() {

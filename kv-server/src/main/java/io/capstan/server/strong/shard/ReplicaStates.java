@@ -54,6 +54,7 @@ public final class ReplicaStates implements LogAppliers {
   private final Map<Integer, Components> components = new ConcurrentHashMap<>();
   private final LongAdder entriesOfClosedShards = new LongAdder();
   private final LongAdder expiredLeasesOfClosedShards = new LongAdder();
+  private final LongAdder expiredRowsOfClosedShards = new LongAdder();
 
   /**
    * Creates the state machines' factory.
@@ -228,9 +229,16 @@ public final class ReplicaStates implements LogAppliers {
         + components.values().stream().mapToLong(each -> each.applier().expiredLeases()).sum();
   }
 
+  /** Returns the number of expired rows deleted since the node started, over all shards. */
+  public long expiredRows() {
+    return expiredRowsOfClosedShards.sum()
+        + components.values().stream().mapToLong(each -> each.applier().expiredRows()).sum();
+  }
+
   private void retainCounters(ShardApplier closed) {
     entriesOfClosedShards.add(closed.entryCount());
     expiredLeasesOfClosedShards.add(closed.expiredLeases());
+    expiredRowsOfClosedShards.add(closed.expiredRows());
   }
 
   /** Returns the components of a shard, whose group must be open. */

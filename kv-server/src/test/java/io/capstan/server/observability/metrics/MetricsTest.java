@@ -304,6 +304,7 @@ class MetricsTest {
     metrics.count(Metric.EVENTUAL_READS_UNCONFIRMED, () -> 1);
     metrics.count(Metric.CLOCK_SKEW_REFUSED, () -> 1);
     metrics.count(Metric.LEASE_EXPIRATIONS, () -> 1);
+    metrics.count(Metric.RAFT_EXPIRED_ROWS, () -> 1);
     metrics.newTrafficCounter("eu", "us", "raft").increment();
     metrics.count(Metric.TUNNELS_REFUSED, () -> 1);
     metrics.count(Metric.FRAMES_DROPPED, () -> 1);

@@ -102,7 +102,9 @@ class ExpiryTest {
     assertFalse(onDisk("key-00254"));
     assertTrue(onDisk("key-00255"));
     assertTrue(replica.applier.expiryDue(0), "expired rows remain");
+    assertEquals(256, replica.applier.expiredRows());
     drain();
+    assertEquals(1_001, replica.applier.expiredRows());
     assertEquals(0, replica.digest().rows());
     assertEquals(List.of(), expiryIndexKeys());
   }

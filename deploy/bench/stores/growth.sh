@@ -1,0 +1,47 @@
+# shellcheck shell=bash
+# shellcheck disable=SC2034,SC2154 # Variables are shared with the other files that compare sources.
+# The stores that show what expiry, compaction and writes across shards cost.
+
+# By default, an EVENTUAL row stays for minutes after it has expired. These settings make that 3.2 s.
+prompt_removal=(--set eventual-purge-start-delay=0 --set eventual-purge-after=1s
+  --set timeout-request-max=3s --set eventual-clock-skew-max=100ms)
+
+# Deletes the files of a stopped cluster, also with --reuse.
+empty_cluster() {
+  find "$cluster" -mindepth 1 -maxdepth 1 ! -name port -exec rm -rf {} +
+}
+
+# run_expiry strong|eventual: rows expire whether or not it is their cluster's turn, so a cluster
+# runs all of its intervals at once, and then stops.
+run_expiry() {
+  local lines=$cluster/expiry.jsonl metric=capstan_raft_expired_rows_total settings=()
+  local list=${cases:-put:256} cycle before during
+  [ "$1" = strong ] || metric=capstan_eventual_purged_rows_total settings=("${prompt_removal[@]}")
+  empty_cluster
+  start_capstan "${settings[@]}"
+  use_keyspace expiring --mode "$1"
+  choose_warm_up
+  generate_load "expiry-$1" "$(expand_cases "${list/put/ttl$seconds}")" "$lines" "${warm_up_options[@]}" \
+    --expiry "$metric" --windows "$intervals" --metrics "$(addresses http:// $((base_port + 200)))" \
+    --prop keyspace=expiring --prop "level=$1" --prop "seeds=$(addresses '' "$base_port")"
+  cycle=$earlier_rounds
+  while read -r before && read -r during; do
+    cycle=$((cycle + 1))
+    printf '%s\n' "$before" "$during" | tags="\"round\":$cycle$side_tags" record
+  done <"$lines"
+  stop_cluster
+  empty_cluster
+}
+
+# overwrite_rocksdb LABEL CASE FILE: takes the place of generate_load.
+overwrite_rocksdb() {
+  "$java" --enable-native-access=ALL-UNNAMED -cp "$cluster/classes:$work/candidate/lib/*:$(harness_path)" \
+    bench.reference.SustainedRocks "$cluster/rows" "${keys:-100000}" "$value_bytes" "${2##*:}" "$3"
+}
+
+run_rocksdb() {
+  empty_cluster
+  compile "$cluster/classes" "$work/candidate/lib/*:$(harness_path)" \
+    "$bench/harness/src/main/java/bench/reference/SustainedRocks.java"
+  program=overwrite_rocksdb start_generator rocksdb "$(expand_cases "${cases:-put:256}")"
+}
