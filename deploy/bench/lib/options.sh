@@ -39,6 +39,8 @@ Only if named, with three shards and a blocking thread for each operation in fli
   ycsb-start          the first seconds of a new cluster with one shard, beside its steady rate
   transfers-strong    transactions on two accounts, with the case transfer:THREADS; beside
                       transfers-mongodb
+  transfers-batch     batches of two increments, on ten accounts    beside transfers-increment
+  transfers-increment the same increments in a transaction
   gc-g1               one node with the G1 collector
   gc-serial, gc-z     the same with another collector    beside gc-g1
 etcd needs etcd on the PATH, valkey needs valkey-server and valkey-cli, and cassandra needs Java 17
@@ -94,7 +96,7 @@ EOF
 
 capstan_stores=(strong etcd-api session local eventual eventual-{majority,one,interval,quorums} failover limited
   web-{strong,eventual,tls} http ycsb-{strong,strong-1,eventual,start} transfers-strong gc-{g1,serial,z}
-  expiry-{strong,eventual})
+  expiry-{strong,eventual} transfers-{batch,increment})
 other_stores=({rheakv,ignite,cassandra}{,-defaults} etcd valkey{,-interval} echo ycsb-{mongodb,cassandra}
   transfers-mongodb rocksdb)
 

@@ -45,3 +45,14 @@ run_rocksdb() {
     "$bench/harness/src/main/java/bench/reference/SustainedRocks.java"
   program=overwrite_rocksdb start_generator rocksdb "$(expand_cases "${cases:-put:256}")"
 }
+
+# run_increments batch|increment: ten accounts are few enough for the transfers to contend.
+run_increments() {
+  compile "$work/$side/adapter" "$(class_path "$side"):$(harness_path)" \
+    "$bench"/harness/src/main/java/bench/increments/*.java
+  start_capstan --strong-shards 3
+  use_keyspace "by-$1"
+  use_client "$side" increments
+  keys=10
+  measure_capstan "transfers-$1" transfer:64 --prop "accounts=$keys" --prop "call=$1"
+}

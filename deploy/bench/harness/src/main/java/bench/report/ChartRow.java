@@ -40,6 +40,8 @@ record ChartRow(String heading, String text, Spread ratio, double rate) {
           entry("expiry-strong-before", BEFORE_EXPIRY),
           entry("expiry-eventual-before", BEFORE_EXPIRY),
           entry("rocksdb", "RocksDB alone on three replicas, for equal CPU time"),
+          entry("transfers-batch", "Batches across shards"),
+          entry("transfers-increment", "tx.increment"),
           entry("rheakv", "RheaKV"),
           entry("ignite", "Ignite"),
           entry("valkey", "Valkey"),

@@ -26,6 +26,7 @@ record Comparison(Summary subject, Summary reference) {
           Map.entry("expiry-strong", List.of("expiry-strong-before")),
           Map.entry("expiry-eventual", List.of("expiry-eventual-before")),
           Map.entry("limited", List.of("strong")),
+          Map.entry("transfers-batch", List.of("transfers-increment")),
           Map.entry("etcd-api", List.of("etcd")),
           Map.entry("eventual-majority", List.of("cassandra-majority", "valkey", "strong")),
           Map.entry("eventual-interval", List.of("valkey-interval")),

@@ -1,0 +1,5 @@
+/** Capstan's adapter for transfers by increments. */
+@NullMarked
+package bench.increments;
+
+import org.jspecify.annotations.NullMarked;
