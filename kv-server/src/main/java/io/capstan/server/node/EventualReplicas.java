@@ -8,6 +8,7 @@ import io.capstan.server.eventual.ingest.DeferredWrites;
 import io.capstan.server.eventual.ingest.SliceCopier;
 import io.capstan.server.eventual.ingest.SliceIngestion;
 import io.capstan.server.eventual.ingest.SliceSource;
+import io.capstan.server.eventual.merkle.BoundedStampTable;
 import io.capstan.server.eventual.quorum.PeerTimeout;
 import io.capstan.server.eventual.replica.ArrivingRows;
 import io.capstan.server.eventual.replica.LocalReplica;
@@ -63,7 +64,8 @@ final class EventualReplicas {
       ReplicaPeers links,
       SliceSource source,
       ReplicaRuntime runtime,
-      EventualThreads threads) {
+      EventualThreads threads,
+      Substitutes substitutes) {
     this.self = config.node().id();
     this.view = view;
     this.storage = storage;
@@ -91,6 +93,7 @@ final class EventualReplicas {
             incarnation -> view.get().isDropped(incarnation),
             storage.closed(),
             incarnation -> view.get().conflictJournal(incarnation),
+            substitutes.stampTable(new BoundedStampTable()),
             runtime.replies(),
             threads.fetching(),
             runtime.diskStalls(),

@@ -90,7 +90,8 @@ final class EventualShards implements AutoCloseable {
     EventualConfig eventual = config.eventual();
     this.ticker = runtime.ticker();
     this.clocks = clocks;
-    replicas = new EventualReplicas(config, storage, view, links, source, runtime, threads);
+    replicas =
+        new EventualReplicas(config, storage, view, links, source, runtime, threads, substitutes);
     trees = EventualTrees.start(replicas, runtime);
     quorums = EventualQuorums.start(eventual, replicas, runtime, substitutes);
     repair = EventualRepair.start(eventual, replicas, quorums.delivery(), runtime, substitutes);

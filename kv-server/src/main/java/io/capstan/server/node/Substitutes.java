@@ -6,6 +6,7 @@ import io.capstan.server.cluster.conversion.ConversionTarget;
 import io.capstan.server.coordinator.eventual.WriteStamps;
 import io.capstan.server.eventual.antientropy.Rebuild;
 import io.capstan.server.eventual.merkle.KeyspaceSlice;
+import io.capstan.server.eventual.merkle.StampTable;
 import io.capstan.server.eventual.merkle.TreeFile;
 import io.capstan.server.eventual.quorum.HintKeeper;
 import io.capstan.server.eventual.quorum.Replica;
@@ -80,6 +81,11 @@ public interface Substitutes {
 
   /** Overrides the cache in front of both row stores. */
   default RowCache rowCache(RowCache own) {
+    return own;
+  }
+
+  /** Overrides the table of the stamps and hashes of EVENTUAL values. */
+  default StampTable stampTable(StampTable own) {
     return own;
   }
 
@@ -206,6 +212,11 @@ public interface Substitutes {
       @Override
       public RowCache rowCache(RowCache own) {
         return others.rowCache(first.rowCache(own));
+      }
+
+      @Override
+      public StampTable stampTable(StampTable own) {
+        return others.stampTable(first.stampTable(own));
       }
 
       @Override

@@ -76,7 +76,7 @@ public record RowKey(Kind kind, int keyspaceIncarnation, int shard, ByteString r
      * An EVENTUAL row in key order. The shard is 0, the suffix the user key, the value the slice.
      */
     KEY_INDEX(15),
-    /** The stamp and hash of a large EVENTUAL row, defined by {@code StampIndex}. */
+    /** The stamp and hash of a large EVENTUAL row. Only release 4 writes this kind. */
     STAMP_INDEX(16),
     /** A record of a STRONG keyspace's change feed. The suffix is defined by {@code FeedKeys}. */
     FEED(17),

@@ -12,6 +12,7 @@ import io.capstan.server.core.quorum.QuorumRule;
 import io.capstan.server.core.quorum.SessionFloor;
 import io.capstan.server.eventual.antientropy.SliceComparison;
 import io.capstan.server.eventual.hints.HintStore;
+import io.capstan.server.eventual.merkle.BoundedStampTable;
 import io.capstan.server.eventual.merkle.KeyspaceSlice;
 import io.capstan.server.eventual.merkle.SliceSum;
 import io.capstan.server.eventual.quorum.PageRequest;
@@ -88,6 +89,7 @@ final class ThreeReplicas implements AutoCloseable {
             gone -> false,
             ClosedStamps.none(),
             keyspace -> 0,
+            new BoundedStampTable(),
             Runnable::run,
             Runnable::run,
             new DiskStalls(),

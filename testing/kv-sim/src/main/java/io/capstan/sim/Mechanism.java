@@ -6,6 +6,7 @@ enum Mechanism {
   HINT_DELIVERED("hint delivered"),
   READ_REPAIR("read repair"),
   READ_CONFIRMED("read confirmed by a leaf"),
+  STAMP_FOUND("row found in the stamp table"),
   COMPARISON("comparison finds a difference"),
   REBUILD("lost disk rebuilt"),
   REOPENED("disk opened again after it failed"),

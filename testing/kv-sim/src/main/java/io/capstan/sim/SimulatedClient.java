@@ -4,7 +4,7 @@ import com.google.protobuf.ByteString;
 import io.capstan.client.session.HeldToken;
 import io.capstan.client.session.Stamps;
 import io.capstan.runtime.Stamper;
-import io.capstan.server.eventual.index.StampIndex;
+import io.capstan.server.eventual.merkle.StampTable;
 import io.capstan.server.metadata.ClusterState;
 import io.capstan.session.SessionToken;
 import io.capstan.session.UnsettledFloors;
@@ -204,9 +204,9 @@ final class SimulatedClient {
     awaitsRejection &= stamp.time().millis() - cluster.wallMillis() < AHEAD_MILLIS_MAX;
   }
 
-  /** Returns a unique value. Two in three are padded, so that replicas use their stamp index. */
+  /** Returns a unique value. Two in three are padded, so that replicas use their stamp table. */
   private ByteString nextValue() {
-    String padding = " ".repeat(values % 3 == 0 ? 0 : StampIndex.VALUE_BYTES_MIN);
+    String padding = " ".repeat(values % 3 == 0 ? 0 : StampTable.VALUE_BYTES_MIN);
     return ByteString.copyFromUtf8(id + "-" + values++ + padding);
   }
 

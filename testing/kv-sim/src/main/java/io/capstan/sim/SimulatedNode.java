@@ -13,6 +13,7 @@ import io.capstan.server.coordinator.request.OperationResponse;
 import io.capstan.server.eventual.ingest.SliceSource;
 import io.capstan.server.eventual.merkle.KeyspaceSlice;
 import io.capstan.server.eventual.merkle.MerkleTree;
+import io.capstan.server.eventual.merkle.StampTable;
 import io.capstan.server.eventual.merkle.Subranges;
 import io.capstan.server.eventual.merkle.TreeFile;
 import io.capstan.server.eventual.quorum.ReplicaKey;
@@ -181,7 +182,7 @@ final class SimulatedNode {
                   started,
                   started),
               metadata,
-              substitutes.andThen(markingComparisons(started)));
+              substitutes.andThen(observing(started)));
       server.trees().forEach(this::checkRestored);
       cluster.metadata().keepInformed(id, started);
     } catch (StoreException e) {
@@ -192,11 +193,16 @@ final class SimulatedNode {
   }
 
   /**
-   * Returns a pass-through hook that distinguishes periodic anti-entropy from rebuilds, moves and
-   * tombstone GC, which send the same requests.
+   * Returns pass-through hooks. One checks the stamp table. The other distinguishes periodic
+   * anti-entropy from rebuilds, moves and tombstone GC, which send the same requests.
    */
-  private static Substitutes markingComparisons(SimulatedProcess process) {
+  private Substitutes observing(SimulatedProcess process) {
     return new Substitutes() {
+      @Override
+      public StampTable stampTable(StampTable own) {
+        return new StampCheck(own, cluster, id, disk);
+      }
+
       @Override
       public List<KeyspaceSlice> comparedSlices(List<KeyspaceSlice> own) {
         process.setOccasion(SimulatedProcess.Occasion.COMPARISON);

@@ -82,8 +82,7 @@ abstract class AlteredRows implements RowStore {
 
     @Override
     public byte @Nullable [] get(byte[] key) {
-      return isMistakeDue()
-              && (RowKey.Kind.STAMP_INDEX.isKindOf(key) || (isMerging() && isRow(key)))
+      return isMistakeDue() && isMerging() && isRow(key)
           ? beforeLastBatch.get(key)
           : super.get(key);
     }

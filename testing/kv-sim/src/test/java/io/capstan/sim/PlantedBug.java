@@ -161,6 +161,22 @@ enum PlantedBug {
     }
   },
 
+  /** A large value stays in the stamp table after a delete or a small value has replaced it. */
+  STAMP_OUTLIVES_ROW(1) {
+    @Override
+    Substitutes plant() {
+      return AlteredStamps.skipping(AlteredStamps.Skipped.REMOVE);
+    }
+  },
+
+  /** The stamp table keeps its entries when a failed disk loses rows, or their slice leaves. */
+  STAMP_OUTLIVES_SLICE(3) {
+    @Override
+    Substitutes plant() {
+      return AlteredStamps.skipping(AlteredStamps.Skipped.FORGET);
+    }
+  },
+
   /** A sync also acknowledges the batches that were written after it began. */
   WRITTEN_DURING_SYNC(1) {
     @Override

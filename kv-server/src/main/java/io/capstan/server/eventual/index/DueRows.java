@@ -16,6 +16,8 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -30,15 +32,23 @@ public final class DueRows {
   private final RowStore store;
   private final KeyspaceSlice slice;
   private final Due due;
+  private final Function<byte[], @Nullable Row> known;
   private final byte[] to;
   private byte[] from;
   private boolean hasNext = true;
   private long laterMillis = Due.NEVER;
 
-  DueRows(RowStore store, KeyspaceSlice slice, Due due, long fromMillis, long toMillis) {
+  DueRows(
+      RowStore store,
+      KeyspaceSlice slice,
+      Due due,
+      long fromMillis,
+      long toMillis,
+      Function<byte[], @Nullable Row> known) {
     this.store = store;
     this.slice = slice;
     this.due = due;
+    this.known = known;
     this.from = keyAt(fromMillis);
     this.to = keyAt(Math.max(fromMillis, toMillis));
   }
@@ -80,21 +90,27 @@ public final class DueRows {
     }
   }
 
-  private static List<RowPage.Entry> rows(View view, List<Entry> entries) {
+  private List<RowPage.Entry> rows(View view, List<Entry> entries) {
     List<RowPage.Entry> rows = new ArrayList<>();
     for (Entry entry : entries) {
       RowKey key = IndexKeys.rowOf(entry);
       byte[] diskKey = key.toBytes();
-      byte[] value = view.get(diskKey);
-      if (value != null) {
-        Row row = RowCodec.decode(diskKey, value);
-        rows.add(
-            new RowPage.Entry(
-                key.rest(),
-                new Row(row.flags(), row.expiryMillis(), row.version(), ByteString.EMPTY)));
+      Row row = known.apply(diskKey);
+      row = row == null ? readHeader(view, diskKey) : row;
+      if (row != null) {
+        rows.add(new RowPage.Entry(key.rest(), row));
       }
     }
     return rows;
+  }
+
+  private static @Nullable Row readHeader(View view, byte[] diskKey) {
+    byte[] value = view.get(diskKey);
+    if (value == null) {
+      return null;
+    }
+    Row row = RowCodec.decode(diskKey, value);
+    return new Row(row.flags(), row.expiryMillis(), row.version(), ByteString.EMPTY);
   }
 
   private byte[] keyAt(long millis) {

@@ -1,6 +1,5 @@
 package io.capstan.server.eventual.index;
 
-import io.capstan.server.storage.EncodedRow;
 import io.capstan.server.storage.RowCodec;
 import io.capstan.server.storage.RowKey;
 import io.capstan.server.storage.RowKey.Kind;
@@ -10,7 +9,6 @@ import io.capstan.server.storage.RowStore.Entry;
 import io.capstan.server.storage.RowStore.KeyRange;
 import io.capstan.server.storage.RowStore.PageLimit;
 import io.capstan.server.storage.RowStore.View;
-import java.util.Arrays;
 import java.util.HexFormat;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -33,17 +31,9 @@ public final class IndexCheck {
     }
   }
 
-  /**
-   * Describes a wrong stamp, an entry that an indexed slice lacks or, if no job remains, a surplus
-   * one.
-   */
+  /** Describes an entry that an indexed slice lacks or, if no job remains, a surplus one. */
   public static Optional<String> mismatch(RowStore store) {
     try (View view = store.snapshot()) {
-      for (Entry entry : entries(view, Kind.STAMP_INDEX, Kind.STAMP_INDEX)) {
-        if (!describesItsRow(view, entry)) {
-          return Optional.of("no row matches " + describe(RowKey.parse(entry.key())));
-        }
-      }
       Set<RowKey> surplus = new LinkedHashSet<>();
       entries(view, Kind.DUE_INDEX, Kind.KEY_INDEX)
           .forEach(entry -> surplus.add(RowKey.parse(entry.key())));
@@ -56,13 +46,6 @@ public final class IndexCheck {
           ? surplus.stream().findFirst().map(key -> "no row accounts for " + describe(key))
           : Optional.empty();
     }
-  }
-
-  private static boolean describesItsRow(View view, Entry stamp) {
-    byte[] key = StampIndex.withKind(Kind.ROW, stamp.key());
-    byte[] row = view.get(key);
-    return row != null
-        && Arrays.equals(stamp.value(), StampIndex.encode(key, EncodedRow.decode(key, row)));
   }
 
   private static Batch expected(View view, RowIndexes indexes) {

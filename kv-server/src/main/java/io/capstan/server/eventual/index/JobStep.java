@@ -1,7 +1,7 @@
 package io.capstan.server.eventual.index;
 
 import io.capstan.server.storage.CorruptRowException;
-import io.capstan.server.storage.EncodedRow;
+import io.capstan.server.storage.RowCodec;
 import io.capstan.server.storage.RowKey;
 import io.capstan.server.storage.RowStore;
 import io.capstan.server.storage.RowStore.Batch;
@@ -59,9 +59,7 @@ final class JobStep {
   private void index(Entry row) {
     RowKey key = RowKey.parse(row.key());
     try {
-      EncodedRow stored = EncodedRow.decode(row.key(), row.value());
-      indexes.changed(batch, key, null, stored.row());
-      indexes.restamp(batch, row.key(), null, stored);
+      indexes.changed(batch, key, null, RowCodec.decode(row.key(), row.value()));
     } catch (CorruptRowException e) {
       RowIndexes.addKey(batch, key); // The row's repair adds its due entries.
     }

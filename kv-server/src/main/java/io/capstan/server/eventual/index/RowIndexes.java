@@ -5,7 +5,6 @@ import io.capstan.ring.KeyspaceIncarnations;
 import io.capstan.ring.Token;
 import io.capstan.server.core.Row;
 import io.capstan.server.eventual.merkle.KeyspaceSlice;
-import io.capstan.server.storage.EncodedRow;
 import io.capstan.server.storage.RowKey;
 import io.capstan.server.storage.RowKey.Kind;
 import io.capstan.server.storage.RowStore;
@@ -20,6 +19,7 @@ import java.util.Collection;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -27,25 +27,19 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>The invariant is that in every snapshot, each row of a slice that {@link IndexCoverage}
  * includes has all its entries. Entries hold no row data and readers look up the row, so a surplus
- * entry is harmless, and overwriting a permanent value changes no entry. The {@link StampIndex} is
- * the exception.
+ * entry is harmless, and overwriting a permanent value changes no entry.
  *
  * <p>Thread-safe. The monitor orders changes of the coverage; row writes do not take it.
  */
 public final class RowIndexes {
   /** The kinds of keys that belong to the indexes, in key order. */
   public static final List<Kind> KINDS =
-      List.of(
-          Kind.INDEX_COVERAGE,
-          Kind.INDEX_JOB,
-          Kind.DUE_INDEX,
-          Kind.LEAF_INDEX,
-          Kind.KEY_INDEX,
-          Kind.STAMP_INDEX);
+      List.of(Kind.INDEX_COVERAGE, Kind.INDEX_JOB, Kind.DUE_INDEX, Kind.LEAF_INDEX, Kind.KEY_INDEX);
 
-  static final KeyRange ALL = IndexKeys.all(Kind.INDEX_COVERAGE, Kind.STAMP_INDEX);
+  static final KeyRange ALL = IndexKeys.all(Kind.INDEX_COVERAGE, Kind.KEY_INDEX);
 
   private final RowStore store;
+  private final FormerStampIndex formerStamps;
   private volatile boolean maintained;
   // The number of running changes that bypass the indexes. Guarded by this.
   private int bypasses;
@@ -55,12 +49,13 @@ public final class RowIndexes {
 
   public RowIndexes(RowStore store) {
     this.store = store;
+    this.formerStamps = new FormerStampIndex(store);
     this.maintained = mayBeEnabled(store);
   }
 
   private static boolean mayBeEnabled(RowStore store) {
     try (View view = store.snapshot()) {
-      return IndexCoverage.isEnabled(view) || !StampIndex.isEmpty(view);
+      return IndexCoverage.isEnabled(view);
     } catch (StoreException unreadable) {
       return true;
     }
@@ -75,9 +70,18 @@ public final class RowIndexes {
     return !KeyspaceIncarnations.hasEventualTags(keyspace);
   }
 
-  /** Returns a cursor over the rows that a section of the due index lists for [from, to). */
-  public DueRows due(KeyspaceSlice slice, Due due, long fromMillis, long toMillis) {
-    return new DueRows(store, slice, due, fromMillis, toMillis);
+  /**
+   * Returns a cursor over the rows that a section of the due index lists for [from, to).
+   *
+   * @param known maps a storage key to a row that can stand for the stored one, or else to null
+   */
+  public DueRows due(
+      KeyspaceSlice slice,
+      Due due,
+      long fromMillis,
+      long toMillis,
+      Function<byte[], @Nullable Row> known) {
+    return new DueRows(store, slice, due, fromMillis, toMillis, known);
   }
 
   /** Makes later row changes update the indexes. */
@@ -99,25 +103,8 @@ public final class RowIndexes {
     move(batch, key, Due.EXPIRING, before, after);
   }
 
-  /** Adds the change of the {@link StampIndex} for a row change to its batch. */
-  public void restamp(Batch batch, byte[] key, @Nullable Row before, @Nullable EncodedRow after) {
-    if (maintained && after != null && StampIndex.lists(after.row())) {
-      StampIndex.put(batch, key, after);
-    } else if (StampIndex.lists(before)) {
-      unstamp(batch, key);
-    }
-  }
-
-  /** Removes a row from the {@link StampIndex}. Must precede the change of an unreadable row. */
-  public void unstamp(Batch batch, byte[] key) {
-    if (maintained) {
-      StampIndex.remove(batch, key);
-    }
-  }
-
-  /** Returns a row's entry in the {@link StampIndex}, or null if the caller must read the row. */
-  public StampIndex.@Nullable Summary summary(byte[] key) {
-    return maintained ? StampIndex.get(store, key) : null;
+  public FormerStampIndex formerStamps() {
+    return formerStamps;
   }
 
   static void addKey(Batch batch, RowKey key) {
@@ -151,11 +138,11 @@ public final class RowIndexes {
    * key index form no range, so a background job finds them through the leaf index.
    */
   public void sliceRemoved(Batch batch, KeyspaceSlice slice) {
+    formerStamps.delete();
     if (!maintained) {
       return;
     }
     delete(batch, IndexKeys.prefix(Kind.DUE_INDEX, slice));
-    delete(batch, IndexKeys.prefix(Kind.STAMP_INDEX, slice));
     if (hasKeyIndex(slice.keyspaceIncarnation())) {
       IndexJob.cleanup(slice).restart(batch);
     } else {
@@ -169,6 +156,7 @@ public final class RowIndexes {
 
   /** Adds the index changes to a batch that deletes all rows of a keyspace. */
   public void keyspaceRemoved(Batch batch, int keyspace) {
+    formerStamps.delete();
     for (Kind kind : maintained ? KINDS : List.<Kind>of()) {
       batch.deleteRange(
           new RowKey(kind, keyspace, 0, ByteString.EMPTY).toBytes(),
@@ -213,17 +201,13 @@ public final class RowIndexes {
    * in them are rebuilt in the background afterward.
    */
   public void discarding(Collection<KeyRange> ranges, Runnable task) {
-    bypass(
-        () -> {
-          ranges.stream().filter(RowIndexes::overlapsIndexes).forEach(this::exclude);
-          ranges.forEach(range -> StampIndex.removeRowsIn(store, range));
-        },
-        task);
+    new FormerStampIndex(store).delete(); // The ranges may have held its deletion.
+    bypass(() -> ranges.stream().filter(RowIndexes::overlapsIndexes).forEach(this::exclude), task);
   }
 
   /** Makes a store that may lack any of its entries rebuild all indexes. Does not sync. */
   public static void invalidate(RowStore store) {
-    store.write(IndexCoverage.disable(StampIndex.clear(new Batch())));
+    store.write(IndexCoverage.disable(FormerStampIndex.clear(new Batch())));
   }
 
   private static boolean overlapsIndexes(KeyRange range) {

@@ -40,7 +40,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * The Merkle trees of this node's slices (repair.md Q9). A tree is built by scanning its slice, or
- * restored from a {@link TreeFile}. Every change of a row must go through this class.
+ * restored from a {@link TreeFile}. Every change of a row must go through this class, which also
+ * keeps the {@link StampTable} exact.
  *
  * <p>Thread-safe. A slice's lock is held while its rows change, so a tree under construction
  * receives exactly the batches that follow its snapshot. Readers of a tree never acquire that lock.
@@ -54,6 +55,7 @@ public final class MerkleTrees {
   private final RowStore store;
   private final Ticker ticker;
   private final TreeTable table;
+  private final StampTable stamps;
   private final SliceLocks locks = new SliceLocks();
   private final WriteMarks marks = new WriteMarks();
   // Allows one scan for requests at a time.
@@ -68,8 +70,8 @@ public final class MerkleTrees {
   /**
    * A row change in a batch. Either side is null if the row is absent.
    *
-   * @param unread the hash of a value that is replaced without being read, instead of {@code
-   *     before}
+   * @param unread the hash of a value that is replaced or removed without being read, instead of
+   *     {@code before}
    */
   public record Change(
       RowKey key,
@@ -82,13 +84,23 @@ public final class MerkleTrees {
   }
 
   public MerkleTrees(RowStore store, Ticker ticker) {
-    this(store, ticker, BUDGET_BYTES);
+    this(store, ticker, new BoundedStampTable());
   }
 
-  MerkleTrees(RowStore store, Ticker ticker, long budgetBytes) {
+  public MerkleTrees(RowStore store, Ticker ticker, StampTable stamps) {
+    this(store, ticker, stamps, BUDGET_BYTES);
+  }
+
+  MerkleTrees(RowStore store, Ticker ticker, StampTable stamps, long budgetBytes) {
     this.store = store;
     this.ticker = ticker;
+    this.stamps = stamps;
     this.table = new TreeTable(budgetBytes);
+  }
+
+  /** Returns the summary of a stored row, or null if the caller must read the row. */
+  public @Nullable RowSummary summary(byte[] diskKey) {
+    return stamps.get(diskKey);
   }
 
   /** Limits the scans of {@link #of}. After a crash, comparisons request every tree. */
@@ -133,24 +145,14 @@ public final class MerkleTrees {
     KeyspaceSlice slice =
         new KeyspaceSlice(change.key().keyspaceIncarnation(), change.key().shard());
     LiveTree live = table.get(slice);
-    apply(change, subrange, live, sha256);
-    apply(change, subrange, table.building(slice), sha256);
-    if (live == null || (change.before() == null && table.needsScan(live))) {
+    LiveTree building = table.building(slice);
+    HashedChange hashed = new HashedChange(change, subrange, sha256);
+    hashed.applyTo(stamps);
+    hashed.applyTo(live);
+    hashed.applyTo(building);
+    if (live == null || (hashed.addsRow() && table.needsScan(live))) {
       wantScan();
     }
-  }
-
-  private static void apply(
-      Change change, int subrange, @Nullable LiveTree live, MessageDigest sha256) {
-    if (live == null) {
-      return;
-    }
-    byte[] diskKey = change.key().toBytes();
-    HashedRow unread =
-        change.unread() == null ? null : HashedRow.replacedValue(subrange, change.unread());
-    live.tree.replace(
-        change.before() == null ? unread : HashedRow.of(diskKey, subrange, change.before(), sha256),
-        change.after() == null ? null : HashedRow.of(diskKey, subrange, change.after(), sha256));
   }
 
   /** Discards the trees of some slices, and runs a bulk change of their rows, such as a removal. */
@@ -209,8 +211,9 @@ public final class MerkleTrees {
             });
   }
 
-  /** Discards trees that may no longer match the disk. They are rebuilt on next use. */
+  /** Discards trees and stamps that may no longer match the disk. Trees are rebuilt on next use. */
   public void forget(Predicate<KeyspaceSlice> slices) {
+    stamps.forget(slices);
     table.discard(slices);
   }
 
@@ -393,6 +396,7 @@ public final class MerkleTrees {
     LiveTree before = table.get(slice);
     boolean published = table.finish(slice, built);
     if (published && before != null && !before.tree.total().equals(built.tree.total())) {
+      stamps.forget(slice::equals);
       LOG.error(
           "The rows on disk for {} differ from those written; anti-entropy will compare them with"
               + " the other replicas",

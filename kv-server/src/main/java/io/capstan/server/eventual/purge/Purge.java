@@ -6,7 +6,6 @@ import io.capstan.server.core.Row;
 import io.capstan.server.core.crdt.CrdtRows;
 import io.capstan.server.core.crdt.Entries;
 import io.capstan.server.core.quorum.ExpiryMark;
-import io.capstan.server.core.quorum.LastWriteWins;
 import io.capstan.server.eventual.crdt.CrdtFolder;
 import io.capstan.server.eventual.merkle.KeyspaceSlice;
 import io.capstan.server.eventual.merkle.MerkleTree;
@@ -217,7 +216,7 @@ public final class Purge {
     tree.beginSweep();
     Set<CrdtKey> foldable = new LinkedHashSet<>();
     SliceSweep.Pages pages = rows -> reclaim(sweep, rows, changes, foldable);
-    boolean isIndexed = sweep.followIndex(writer.indexes(), pages);
+    boolean isIndexed = sweep.followIndex(writer.indexes(), writer.trees(), pages);
     if (!isIndexed && !mayScan) {
       scanned.queue.add(slice);
       return true;
@@ -240,10 +239,10 @@ public final class Purge {
     for (RowPage.Entry entry : rows) {
       ReplicaKey key = new ReplicaKey(slice.keyspaceIncarnation(), slice.slice(), entry.key());
       Row row = entry.row();
-      if (LastWriteWins.removableFromMillis(row) < sweep.purgedMillis()) {
+      if (sweep.isRemovable(row)) {
         changes.add(
             retriedLater(
-                local.remove(key, row.version()).thenAccept(this::countRemoval), row, sweep));
+                local.purge(key, sweep.purgedMillis()).thenAccept(this::countRemoval), row, sweep));
       } else if (sweep.hasExpired(row)) {
         changes.add(retriedLater(expire(key, row, sweep.expiredMillis()), row, sweep));
         if (row.isCrdt()) {

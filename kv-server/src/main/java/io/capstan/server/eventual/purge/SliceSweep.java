@@ -3,11 +3,14 @@ package io.capstan.server.eventual.purge;
 import com.google.protobuf.ByteString;
 import io.capstan.server.core.Row;
 import io.capstan.server.core.quorum.GcTimes;
+import io.capstan.server.core.quorum.LastWriteWins;
 import io.capstan.server.eventual.index.Due;
 import io.capstan.server.eventual.index.DueRows;
 import io.capstan.server.eventual.index.RowIndexes;
 import io.capstan.server.eventual.merkle.KeyspaceSlice;
 import io.capstan.server.eventual.merkle.MerkleTree;
+import io.capstan.server.eventual.merkle.MerkleTrees;
+import io.capstan.server.eventual.merkle.RowSummary;
 import io.capstan.server.eventual.merkle.Subranges;
 import io.capstan.server.eventual.quorum.KnownRows;
 import io.capstan.server.eventual.quorum.PeerTimeout;
@@ -16,6 +19,8 @@ import io.capstan.server.eventual.quorum.ReplicaLostException;
 import io.capstan.server.eventual.quorum.RowPage;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 
 /**
  * One search for the rows of a slice that are due, which also recomputes the bounds of the slice's
@@ -41,14 +46,21 @@ record SliceSweep(KeyspaceSlice slice, MerkleTree tree, long purgedMillis, long 
   /**
    * Reads the due index, and returns false if the slice must be scanned instead. Starting at the
    * tree's bounds skips the RocksDB tombstones of the entries that earlier sweeps deleted.
+   *
+   * @param trees supplies the summaries of rows, which save reading those that can be removed
    */
-  boolean followIndex(RowIndexes indexes, Pages pages)
+  boolean followIndex(RowIndexes indexes, MerkleTrees trees, Pages pages)
       throws ReplicaLostException, InterruptedException {
+    Function<byte[], @Nullable Row> known = key -> headerIfRemovable(trees.summary(key));
     DueRows collectable =
-        indexes.due(slice, Due.COLLECTABLE, tree.removableFromMillis(), purgedMillis);
+        indexes.due(slice, Due.COLLECTABLE, tree.removableFromMillis(), purgedMillis, known);
     DueRows expiring =
         indexes.due(
-            slice, Due.EXPIRING, tree.expiresFromMillis(), Math.max(purgedMillis, expiredMillis));
+            slice,
+            Due.EXPIRING,
+            tree.expiresFromMillis(),
+            Math.max(purgedMillis, expiredMillis),
+            known);
     for (DueRows rows : List.of(collectable, expiring)) {
       while (rows.hasNext()) {
         Optional<List<RowPage.Entry>> page = rows.next();
@@ -61,6 +73,16 @@ record SliceSweep(KeyspaceSlice slice, MerkleTree tree, long purgedMillis, long 
     tree.lowerBounds(
         Math.min(collectable.laterMillis(), expiring.laterMillis()), expiring.laterMillis());
     return true;
+  }
+
+  /** A removal needs only the row's times, whereas an expiry mark needs its exact stamp. */
+  private @Nullable Row headerIfRemovable(@Nullable RowSummary summary) {
+    Row header = summary == null ? null : summary.header();
+    return header != null && isRemovable(header) ? header : null;
+  }
+
+  boolean isRemovable(Row row) {
+    return LastWriteWins.removableFromMillis(row) < purgedMillis;
   }
 
   /** Reads all rows, and returns true if many of their values had expired. */

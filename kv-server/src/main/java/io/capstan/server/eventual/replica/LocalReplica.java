@@ -178,6 +178,11 @@ public final class LocalReplica implements Replica {
     return writer.remove(key.toBytes(), version, REMOVED_WITHIN);
   }
 
+  /** Removes a key's row if it was deleted or expired before a cutoff that GC has decided. */
+  public CompletionStage<Stored> purge(ReplicaKey key, long cutoffMillis) {
+    return writer.purge(key.toBytes(), cutoffMillis, REMOVED_WITHIN);
+  }
+
   /** Returns the keys of the corrupt rows that slice scans have found since the last call. */
   List<ReplicaKey> takeDamaged() {
     return writer.trees().takeCorrupt().stream()

@@ -9,19 +9,21 @@ import io.capstan.server.core.quorum.Footprints;
 import io.capstan.server.core.quorum.LastWriteWins;
 import io.capstan.server.core.quorum.LastWriteWins.Merged;
 import io.capstan.server.eventual.feed.ConflictJournal;
-import io.capstan.server.eventual.index.StampIndex.Summary;
 import io.capstan.server.eventual.merkle.KeyspaceSlice;
 import io.capstan.server.eventual.merkle.MerkleTrees;
+import io.capstan.server.eventual.merkle.RowSummary;
 import io.capstan.server.eventual.quorum.Stored;
 import io.capstan.server.eventual.tracking.ChangeTrackers;
 import io.capstan.server.storage.CorruptRowException;
 import io.capstan.server.storage.EncodedRow;
+import io.capstan.server.storage.RowCodec;
 import io.capstan.server.storage.RowKey;
 import io.capstan.server.storage.RowKey.Kind;
 import io.capstan.server.storage.RowStore;
 import io.capstan.server.storage.StoreException;
 import io.capstan.server.storage.StoreUnreadableException;
-import io.capstan.version.Version;
+import io.capstan.version.HybridTime;
+import io.capstan.version.Stamp;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -32,6 +34,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -47,6 +50,10 @@ final class MergedBatch {
 
   /** The bytes that a keyspace may add to a full batch, so small writes overtake a backlog. */
   private static final long EXTRA_BYTES_MAX = 256 << 10;
+
+  /** The size of a stored row without its payload. */
+  private static final int ROW_OVERHEAD_BYTES =
+      RowCodec.encode(new byte[0], Row.tombstone(new Stamp(HybridTime.ZERO, 0, 0, 0))).length;
 
   private final ReplicaState state;
   private final ReadAhead.Fetched fetched;
@@ -74,14 +81,14 @@ final class MergedBatch {
    *
    * @param row the new row, or null to remove one. If {@code removes} is null too, all hints with
    *     the key as their prefix are removed
-   * @param removes if set, the task applies only to the row with this version, and replaces that
+   * @param removes if set, the task applies only to a row that passes this test, and replaces that
    *     row without a merge
    * @param source the origin of the row
    */
   record Task(
       DiskKey id,
       @Nullable Row row,
-      @Nullable Version removes,
+      @Nullable Predicate<Row> removes,
       Source source,
       Duration syncWithin,
       CompletableFuture<Stored> promise) {
@@ -91,10 +98,6 @@ final class MergedBatch {
 
     boolean removesAll() {
       return row == null && removes == null;
-    }
-
-    boolean isLaterThan(Row stored) {
-      return row != null && LastWriteWins.stamp(row).compareTo(LastWriteWins.stamp(stored)) > 0;
     }
 
     /** Returns the heap that the task and its waiting caller occupy. */
@@ -114,7 +117,9 @@ final class MergedBatch {
     /** A copy from a replica that has all the rows on which the cluster has agreed. */
     REPLICA,
     /** The merged result of the other replicas, which may overwrite an unreadable row. */
-    ALL_REPLICAS
+    ALL_REPLICAS,
+    /** A removal by tombstone GC, which depends only on the times of the stored row. */
+    PURGE
   }
 
   private MergedBatch(ReplicaState state, ReadAhead.Fetched fetched) {
@@ -179,6 +184,7 @@ final class MergedBatch {
 
   private void writeChanges() {
     if (!changes.changes().isEmpty()) {
+      state.indexes().formerStamps().delete();
       state.trees().write(changes, rows);
     }
   }
@@ -231,27 +237,23 @@ final class MergedBatch {
     admitted = keyspace;
   }
 
-  /** Replaces an older value by means of its summary, or returns null if the row must be read. */
+  /** Replaces or removes a value by means of its summary, or returns null if it must be read. */
   private @Nullable Stored replaceUnread(Task task, RowKey key) {
     if (fetched.summaries().isEmpty()) {
       return null;
     }
     // A summary holds only for the first task of its key, which may not be the one that fetched it.
-    Summary before = fetched.summaries().remove(task.id());
+    RowSummary summary = fetched.summaries().remove(task.id());
     Row row = task.row();
-    if (before == null
-        || row == null
-        || !state.mayReplaceUnread(task)
-        || !task.isLaterThan(before.header())
-        || isClosed(key, row)) {
+    if (summary == null || !state.suffices(summary, task) || (row != null && isClosed(key, row))) {
       return null;
     }
-    heldBytes += row.payload().size();
-    EncodedRow after = put(task.id(), row);
-    changes.shrinks(task.key(), before.valueBytes() - row.payload().size());
-    index(task, key, before.header(), after);
-    rows.add(new MerkleTrees.Change(key, null, after, before.sum()));
-    boolean hadValue = before.header().isLiveAt(LastWriteWins.stamp(row).time().millis());
+    heldBytes += task.payloadBytes();
+    Row before = summary.header();
+    EncodedRow after = overwrite(task, row, summary.valueBytes());
+    state.indexes().changed(changes, key, before, row);
+    rows.add(new MerkleTrees.Change(key, null, after, summary.sum()));
+    boolean hadValue = row != null && before.isLiveAt(LastWriteWins.stamp(row).time().millis());
     return new Stored(LastWriteWins.Fate.STORED, hadValue);
   }
 
@@ -274,7 +276,6 @@ final class MergedBatch {
       if (task.source() == Source.ALL_REPLICAS) {
         RowKey key = RowKey.parse(task.key());
         unreadable.add(new KeyspaceSlice(key.keyspaceIncarnation(), key.shard()));
-        state.indexes().unstamp(changes, task.key());
         return null;
       }
       throw CapstanException.of(
@@ -354,7 +355,7 @@ final class MergedBatch {
 
   /** Replaces or removes a row, unless it has changed since the caller read it. */
   private Stored replace(Task task, RowKey key, @Nullable EncodedRow stored) {
-    if (stored == null || !stored.row().version().equals(task.removes())) {
+    if (stored == null || !requireNonNull(task.removes()).test(stored.row())) {
       return new Stored(LastWriteWins.Fate.SUPERSEDED, false);
     }
     set(task, key, stored, task.row());
@@ -409,31 +410,25 @@ final class MergedBatch {
 
   /** Adds a key's new row to the batch, or its removal if {@code row} is null. */
   private void set(Task task, RowKey key, @Nullable EncodedRow before, @Nullable Row row) {
-    EncodedRow after = row == null ? null : put(task.id(), row);
-    if (after == null) {
-      changed.put(task.id(), Optional.empty());
-      changes.delete(task.key(), requireNonNull(before).value().length);
-    }
-    if (before != null && row != null) {
-      changes.shrinks(task.key(), before.row().payload().size() - row.payload().size());
-    }
+    EncodedRow after = overwrite(task, row, before == null ? 0 : before.row().payload().size());
     if (key.kind() == Kind.HINT) {
       hints.changed(key, EncodedRow.rowOf(before), row);
     } else if (key.kind() == Kind.ROW) {
-      index(task, key, EncodedRow.rowOf(before), after);
+      state.indexes().changed(changes, key, EncodedRow.rowOf(before), row);
       rows.add(new MerkleTrees.Change(key, before, after));
     }
   }
 
-  private EncodedRow put(DiskKey key, Row row) {
-    EncodedRow encoded = EncodedRow.encode(key.bytes(), row);
-    changed.put(key, Optional.of(encoded));
-    changes.put(key.bytes(), encoded.value());
-    return encoded;
-  }
-
-  private void index(Task task, RowKey key, @Nullable Row before, @Nullable EncodedRow after) {
-    state.indexes().changed(changes, key, before, EncodedRow.rowOf(after));
-    state.indexes().restamp(changes, task.key(), before, after);
+  /** Puts or deletes a key whose present payload has the given size. */
+  private @Nullable EncodedRow overwrite(Task task, @Nullable Row row, int payloadBytes) {
+    EncodedRow after = row == null ? null : EncodedRow.encode(task.key(), row);
+    changed.put(task.id(), Optional.ofNullable(after));
+    if (after == null) {
+      changes.delete(task.key(), ROW_OVERHEAD_BYTES + payloadBytes);
+    } else {
+      changes.put(task.key(), after.value());
+      changes.shrinks(task.key(), payloadBytes - after.row().payload().size());
+    }
+    return after;
   }
 }

@@ -1,7 +1,7 @@
 package io.capstan.server.eventual.replica;
 
 import io.capstan.runtime.Ticker;
-import io.capstan.server.eventual.index.StampIndex.Summary;
+import io.capstan.server.eventual.merkle.RowSummary;
 import io.capstan.server.eventual.replica.MergedBatch.Task;
 import io.capstan.server.storage.RowStore;
 import io.capstan.server.storage.StoreException;
@@ -38,7 +38,7 @@ final class ReadAhead {
   private static final int READS_PER_SLOW_READ_MAX = 8;
 
   private final RowStore store;
-  private final Function<Task, @Nullable Summary> index;
+  private final Function<Task, @Nullable RowSummary> stamps;
   private final Ticker ticker;
   private final Executor readers;
 
@@ -47,15 +47,18 @@ final class ReadAhead {
    *
    * @param tasks the number of tasks that were covered before the batch was full
    * @param values the value of each key, or empty if it has no row. Unreadable keys are omitted
-   * @param summaries the rows that were found in the stamp index instead
+   * @param summaries the rows that were found in the stamp table instead
    */
   record Fetched(
-      int tasks, Map<DiskKey, Optional<byte[]>> values, Map<DiskKey, Summary> summaries) {}
+      int tasks, Map<DiskKey, Optional<byte[]>> values, Map<DiskKey, RowSummary> summaries) {}
 
   ReadAhead(
-      RowStore store, Function<Task, @Nullable Summary> index, Ticker ticker, Executor readers) {
+      RowStore store,
+      Function<Task, @Nullable RowSummary> stamps,
+      Ticker ticker,
+      Executor readers) {
     this.store = store;
-    this.index = index;
+    this.stamps = stamps;
     this.ticker = ticker;
     this.readers = readers;
   }
@@ -114,7 +117,7 @@ final class ReadAhead {
     private final List<Task> tasks;
     private final Set<DiskKey> claimed;
     private final Map<DiskKey, Optional<byte[]>> values;
-    private final Map<DiskKey, Summary> summaries = new ConcurrentHashMap<>();
+    private final Map<DiskKey, RowSummary> summaries = new ConcurrentHashMap<>();
     private final AtomicInteger next = new AtomicInteger();
     private final AtomicLong bytes = new AtomicLong();
 
@@ -153,8 +156,8 @@ final class ReadAhead {
         return 0;
       }
       try {
-        Summary summary = index.apply(task);
-        if (summary != null && task.isLaterThan(summary.header())) {
+        RowSummary summary = stamps.apply(task);
+        if (summary != null) {
           summaries.put(wrapped, summary);
           return 0;
         }

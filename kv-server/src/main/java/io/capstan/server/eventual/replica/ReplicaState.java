@@ -2,12 +2,14 @@ package io.capstan.server.eventual.replica;
 
 import com.google.protobuf.ByteString;
 import io.capstan.runtime.Ticker;
+import io.capstan.server.core.Row;
+import io.capstan.server.core.quorum.ExpiryMark;
 import io.capstan.server.eventual.feed.ConflictJournal;
 import io.capstan.server.eventual.feed.MergeFeeds;
 import io.capstan.server.eventual.index.RowIndexes;
-import io.capstan.server.eventual.index.StampIndex;
-import io.capstan.server.eventual.index.StampIndex.Summary;
 import io.capstan.server.eventual.merkle.MerkleTrees;
+import io.capstan.server.eventual.merkle.RowSummary;
+import io.capstan.server.eventual.merkle.StampTable;
 import io.capstan.server.eventual.replica.MergedBatch.Source;
 import io.capstan.server.eventual.replica.MergedBatch.Task;
 import io.capstan.server.eventual.tracking.ChangeTrackers;
@@ -19,6 +21,7 @@ import java.util.List;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 import java.util.function.IntPredicate;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -45,6 +48,7 @@ record ReplicaState(
       IntPredicate isDropped,
       ClosedStamps closed,
       ConflictJournal conflicts,
+      StampTable stamps,
       Ticker ticker,
       Executor replies) {
     return new ReplicaState(
@@ -54,28 +58,35 @@ record ReplicaState(
         HintTotals.of(store),
         new RowIndexes(store),
         conflicts,
-        new MerkleTrees(store, ticker),
+        new MerkleTrees(store, ticker, stamps),
         new MergeFeeds(ticker, replies),
         new ChangeTrackers(),
         new UnsyncedRows(),
         new StampConflicts());
   }
 
-  /**
-   * Returns true if a task needs only the {@link StampIndex} to replace an older row. Repairs read
-   * the row, as do small puts, whose keyspaces seldom have entries.
-   */
-  boolean mayReplaceUnread(Task task) {
-    return task.source() == Source.WRITE
-        && task.removes() == null
-        && StampIndex.lists(task.row())
-        && RowKey.Kind.ROW.isKindOf(task.key())
-        && !conflicts.isOn(RowKey.parse(task.key()).keyspaceIncarnation());
+  /** Returns the summary of the row that a task replaces, or null if the task must read the row. */
+  @Nullable RowSummary summaryFor(Task task) {
+    RowSummary summary = RowKey.Kind.ROW.isKindOf(task.key()) ? trees.summary(task.key()) : null;
+    return summary != null && suffices(summary, task) ? summary : null;
   }
 
-  /** Returns the summary of the row that a task replaces, or null if the task must read the row. */
-  @Nullable Summary summaryFor(Task task) {
-    return mayReplaceUnread(task) ? indexes.summary(task.key()) : null;
+  /**
+   * Returns true if a task certainly replaces or removes the summarized row. Repairs read the row.
+   * So do expiry marks and keyspaces with a conflict journal, whose readers need its stamp.
+   */
+  boolean suffices(RowSummary summary, Task task) {
+    Row row = task.row();
+    Predicate<Row> removes = task.removes();
+    if (removes != null) {
+      return task.source() == Source.PURGE && removes.test(summary.header());
+    }
+    return task.source() == Source.WRITE
+        && row != null
+        && !row.isCrdt()
+        && !ExpiryMark.is(row)
+        && summary.precedes(row)
+        && !conflicts.isOn(RowKey.parse(task.key()).keyspaceIncarnation());
   }
 
   /** Removes corrupt blocks, and invalidates only what is derived from their ranges. */
@@ -107,6 +118,7 @@ record ReplicaState(
     trees.forget(slice -> !wasSynced);
     hints.readAgain(store);
     conflicts.readAgain();
+    indexes.formerStamps().readAgain();
     store.flush();
     unsynced.clear();
   }

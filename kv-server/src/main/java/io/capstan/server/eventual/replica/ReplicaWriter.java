@@ -3,10 +3,12 @@ package io.capstan.server.eventual.replica;
 import io.capstan.error.CapstanException;
 import io.capstan.runtime.Ticker;
 import io.capstan.server.core.Row;
+import io.capstan.server.core.quorum.LastWriteWins;
 import io.capstan.server.eventual.feed.ConflictJournal;
 import io.capstan.server.eventual.feed.MergeFeeds;
 import io.capstan.server.eventual.index.RowIndexes;
 import io.capstan.server.eventual.merkle.MerkleTrees;
+import io.capstan.server.eventual.merkle.StampTable;
 import io.capstan.server.eventual.quorum.Stored;
 import io.capstan.server.eventual.replica.MergedBatch.Source;
 import io.capstan.server.eventual.replica.MergedBatch.Task;
@@ -28,6 +30,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.IntPredicate;
 import java.util.function.IntUnaryOperator;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -54,6 +57,7 @@ public final class ReplicaWriter implements AutoCloseable {
    * @param closedStamps the watermarks below which rows are rejected
    * @param conflictsMax maps a keyspace incarnation to its journal's capacity: 0 if it has no
    *     journal, negative if currently unknown
+   * @param stamps an empty table
    * @param replies runs the callbacks that may be slow. Those of a stored row must not block
    * @param readers prefetches rows that are about to be replaced
    * @param stalls the monitor to which writes and syncs are reported
@@ -66,12 +70,13 @@ public final class ReplicaWriter implements AutoCloseable {
       IntPredicate isDropped,
       ClosedStamps closedStamps,
       IntUnaryOperator conflictsMax,
+      StampTable stamps,
       Executor replies,
       Executor readers,
       DiskStalls stalls,
       long queuedBytesMax) {
     ConflictJournal conflicts = new ConflictJournal(store, conflictsMax);
-    state = ReplicaState.load(store, isDropped, closedStamps, conflicts, ticker, replies);
+    state = ReplicaState.load(store, isDropped, closedStamps, conflicts, stamps, ticker, replies);
     WriterLock lock = new WriterLock(threads.pool());
     WriterHealth health =
         new WriterHealth(state, lock, threads.pool(), this::failUnsynced, this::removeDropped);
@@ -107,13 +112,23 @@ public final class ReplicaWriter implements AutoCloseable {
    * Removes a row if it still has the given version. The sync follows within {@code syncWithin}.
    */
   public CompletionStage<Stored> remove(byte[] key, Version version, Duration syncWithin) {
-    return enqueue(key, null, version, Source.WRITE, syncWithin);
+    return enqueue(key, null, hasVersion(version), Source.WRITE, syncWithin);
+  }
+
+  /** Works like {@link #remove} for a row that was deleted or expired before the cutoff. */
+  CompletionStage<Stored> purge(byte[] key, long cutoffMillis, Duration syncWithin) {
+    Predicate<Row> isDue = row -> LastWriteWins.removableFromMillis(row) < cutoffMillis;
+    return enqueue(key, null, isDue, Source.PURGE, syncWithin);
+  }
+
+  private static Predicate<Row> hasVersion(Version version) {
+    return row -> row.version().equals(version);
   }
 
   /** Replaces a row if it still has the given version. Syncs like {@link #store}. */
   public CompletionStage<Stored> replace(
       byte[] key, Version version, Row row, Duration syncWithin) {
-    return enqueue(key, row, version, Source.WRITE, syncWithin);
+    return enqueue(key, row, hasVersion(version), Source.WRITE, syncWithin);
   }
 
   /** Removes all hints with the given key prefix, even if they are unreadable. */
@@ -257,7 +272,7 @@ public final class ReplicaWriter implements AutoCloseable {
   private CompletionStage<Stored> enqueue(
       byte[] key,
       @Nullable Row row,
-      @Nullable Version removes,
+      @Nullable Predicate<Row> removes,
       Source source,
       Duration syncWithin) {
     Task task =

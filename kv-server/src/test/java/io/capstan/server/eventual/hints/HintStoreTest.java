@@ -8,6 +8,7 @@ import com.google.protobuf.ByteString;
 import io.capstan.runtime.Flushes;
 import io.capstan.runtime.Ticker;
 import io.capstan.server.core.Row;
+import io.capstan.server.eventual.merkle.BoundedStampTable;
 import io.capstan.server.eventual.quorum.FakeReplica;
 import io.capstan.server.eventual.quorum.ForwardingReplica;
 import io.capstan.server.eventual.quorum.Replica;
@@ -271,6 +272,7 @@ class HintStoreTest {
             incarnation -> false,
             ClosedStamps.none(),
             incarnation -> 100,
+            new BoundedStampTable(),
             Runnable::run,
             Runnable::run,
             new DiskStalls(),

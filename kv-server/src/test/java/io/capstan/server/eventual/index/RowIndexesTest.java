@@ -105,10 +105,7 @@ class RowIndexesTest {
             "0b00000000000000=",
             "0d0000000200cb01000000000000010268656c6c6f=",
             "0e0000000200cbd8a7b368656c6c6f=",
-            "0f00000002000068656c6c6f=cb",
-            "100000000200cb68656c6c6f=0100000000000000010221020000000000010000"
-                + "00".repeat(24)
-                + "bb389b30abd12223a687853d0525f599000003e8e7142698"),
+            "0f00000002000068656c6c6f=cb"),
         entries(RowIndexes.ALL).stream()
             .map(entry -> hex.formatHex(entry.key()) + "=" + hex.formatHex(entry.value()))
             .toList());
@@ -125,12 +122,12 @@ class RowIndexesTest {
   }
 
   @Test
-  void overwritingAPermanentValueWritesOnlyItsStamp() {
+  void overwritingAPermanentValueWritesNoEntry() {
     replica.index();
     replica.put(0, 1, 1, value(1, 0));
     replica.put(0, 1, 1, value(2, 0));
 
-    assertEquals(2, store.written().get(store.written().size() - 1).changes().size());
+    assertEquals(1, store.written().get(store.written().size() - 1).changes().size());
     replica.assertIndexed();
   }
 
@@ -346,7 +343,7 @@ class RowIndexesTest {
   }
 
   @ParameterizedTest
-  @EnumSource(names = {"DUE_INDEX", "LEAF_INDEX", "KEY_INDEX", "STAMP_INDEX"})
+  @EnumSource(names = {"DUE_INDEX", "LEAF_INDEX", "KEY_INDEX"})
   void anUnreadableIndexIsBypassedAndThenRebuilt(Kind kind) throws Exception {
     replica.index();
     replica.put(0, 40, 2, value(1, 5));
@@ -446,8 +443,6 @@ class RowIndexesTest {
     replica.put(0, 2, 1, value(1, 0));
 
     disk.write(new Batch().delete(key(0, 1).toBytes()));
-    assertTrue(IndexCheck.mismatch(disk).orElseThrow().startsWith("no row matches"));
-    disk.write(StampIndex.clear(new Batch()));
     assertTrue(IndexCheck.mismatch(disk).orElseThrow().startsWith("no row accounts"));
     disk.write(new Batch().delete(IndexKeys.ordered(RowKey.parse(key(1, 1).toBytes()))));
     assertTrue(IndexCheck.mismatch(disk).orElseThrow().startsWith("an index lacks"));

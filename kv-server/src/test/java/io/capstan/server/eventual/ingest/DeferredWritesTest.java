@@ -9,6 +9,7 @@ import io.capstan.runtime.Threads;
 import io.capstan.runtime.Ticker;
 import io.capstan.server.core.Row;
 import io.capstan.server.core.quorum.LastWriteWins.Fate;
+import io.capstan.server.eventual.merkle.BoundedStampTable;
 import io.capstan.server.eventual.merkle.KeyspaceSlice;
 import io.capstan.server.eventual.quorum.ForwardingReplica;
 import io.capstan.server.eventual.quorum.PeerTimeout;
@@ -63,6 +64,7 @@ class DeferredWritesTest {
           keyspace -> false,
           ClosedStamps.none(),
           keyspace -> journalRows,
+          new BoundedStampTable(),
           task -> Threads.start("test-worker", task),
           Runnable::run,
           new DiskStalls(),

@@ -32,7 +32,8 @@ class ScrubberTest {
   private final AtomicLong readBytes = new AtomicLong();
   private final List<KeyspaceSlice> repaired = new ArrayList<>();
   private final RowStore store = new MemoryRowStore();
-  private final MerkleTrees trees = new MerkleTrees(store, nanos::get, BUDGET_BYTES);
+  private final MerkleTrees trees =
+      new MerkleTrees(store, nanos::get, new BoundedStampTable(), BUDGET_BYTES);
   private final Scrubber scrubber =
       new Scrubber(
           trees, () -> SLICES, repaired::add, readBytes::addAndGet, nanos::get, Runnable::run);

@@ -65,7 +65,7 @@ class TreeFileTest {
         new TreeFile(
             FileOps.system(), directory, () -> StoreFingerprint.of(rows()), () -> now, () -> 0);
     store = RocksRowStore.open(rows(), RocksOptions.EVENTUAL);
-    trees = new MerkleTrees(store, () -> 0, budgetBytes);
+    trees = new MerkleTrees(store, () -> 0, new BoundedStampTable(), budgetBytes);
     trees.restore(file, Runnable::run);
   }
 

@@ -12,6 +12,7 @@ import io.capstan.runtime.Futures;
 import io.capstan.runtime.Ticker;
 import io.capstan.server.core.Row;
 import io.capstan.server.core.quorum.LastWriteWins;
+import io.capstan.server.eventual.merkle.BoundedStampTable;
 import io.capstan.server.eventual.merkle.KeyspaceSlice;
 import io.capstan.server.eventual.merkle.MerkleTrees;
 import io.capstan.server.eventual.quorum.ReplicaKey;
@@ -68,6 +69,7 @@ class PartitionedWriterTest {
           dropped::contains,
           ClosedStamps.none(),
           keyspace -> keyspace == JOURNALED_KEYSPACE ? JOURNAL_WRITES : 0,
+          new BoundedStampTable(),
           Runnable::run,
           Runnable::run,
           new DiskStalls(),

@@ -332,6 +332,7 @@ class ReplicaWriterTest {
     for (int i = 0; i < 40; i++) {
       store("k" + i, row(1, "v".repeat(400_000)), AT_ONCE);
     }
+    writer.trees().forget(slice -> true); // Otherwise the stamp table saves the reads.
     hang();
     List<CompletionStage<Stored>> deletes = new ArrayList<>();
     for (int i = 0; i < 80; i++) {

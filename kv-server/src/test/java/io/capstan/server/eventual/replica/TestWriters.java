@@ -2,6 +2,7 @@ package io.capstan.server.eventual.replica;
 
 import io.capstan.runtime.Ticker;
 import io.capstan.server.eventual.feed.ConflictJournal;
+import io.capstan.server.eventual.merkle.BoundedStampTable;
 import io.capstan.server.scheduling.DiskStalls;
 import io.capstan.server.storage.RowStore;
 import java.util.List;
@@ -22,7 +23,13 @@ public final class TestWriters {
   static void writeBatch(RowStore store, ConflictJournal journal, List<MergedBatch.Task> tasks) {
     ReplicaState state =
         ReplicaState.load(
-            store, keyspace -> false, ClosedStamps.none(), journal, () -> 0, Runnable::run);
+            store,
+            keyspace -> false,
+            ClosedStamps.none(),
+            journal,
+            new BoundedStampTable(),
+            () -> 0,
+            Runnable::run);
     MergedBatch.of(
             state,
             tasks,
@@ -63,6 +70,7 @@ public final class TestWriters {
         isDropped,
         closedStamps,
         keyspace -> 0,
+        new BoundedStampTable(),
         replies,
         Runnable::run,
         new DiskStalls(),
