@@ -10,7 +10,7 @@ start_mongodb() {
   for i in 1 2 3; do
     start_node "$i" mongod --replSet bench --dbpath . --bind_ip 127.0.0.1 --port $((base_port + i - 1)) \
       --nounixsocket --wiredTigerCacheSizeGB 1 --oplogSize 2048 --quiet --slowms 60000 \
-      --setParameter diagnosticDataCollectionEnabled=false
+      --setParameter diagnosticDataCollectionEnabled=false --setParameter shutdownTimeoutMillisForSignaledShutdown=0
   done
   await all_logged 'Waiting for connections'
   "$java" -XX:TieredStopAtLevel=1 -cp "$(class_path mongodb)" bench.mongodb.ReplicaSet \

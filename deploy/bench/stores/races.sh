@@ -84,7 +84,7 @@ run_new_cluster() {
   start_capstan
   use_capstan_binding strong
   load_records
-  warm_up=0 settle=0 measure_ycsb ycsb-start ycsb-a:64
+  until_level='' warm_up=0 settle=0 measure_ycsb ycsb-start ycsb-a:64
   measure_ycsb ycsb-steady ycsb-a:64
   rm -rf "${work:?}/$side/archive"
 }

@@ -36,6 +36,7 @@ public final class CheckedDb extends DB {
     } catch (ReflectiveOperationException | DBException | RuntimeException | LinkageError e) {
       System.err.println("cannot open the YCSB binding: " + e);
       System.exit(1);
+      throw new IllegalStateException(e);
     }
   }
 
