@@ -89,6 +89,9 @@ public interface GroupReplica extends EntryLog {
 
   Readers readers();
 
+  /** Notifies a follower's node of a commit promptly, because a read there waits for it. */
+  default void expediteCommit(String nodeId, long index) {}
+
   /** Returns the last index that this replica has and knows to be committed. */
   default long committedIndex() {
     return applied().index();

@@ -181,6 +181,11 @@ public final class RaftGroup implements GroupReplica {
     return machine.progress();
   }
 
+  @Override
+  public void expediteCommit(String nodeId, long index) {
+    appenders().ifPresent(all -> all.expediteCommit(nodeId, index));
+  }
+
   /** Returns the log appenders, or empty if this replica has never led. */
   public Optional<GroupAppenders> appenders() {
     return machine.appenders();

@@ -69,6 +69,7 @@ public final class FreshnessHandler {
           && follower.getTerm() == leadership.term()
           && leadership.isStableMajority(group.peerId(), follower.getPeerId())) {
         List<String> both = Stream.of(group.nodeId(), request.getFrom()).sorted().toList();
+        group.expediteCommit(request.getFrom(), leadership.committed());
         return CompletableFuture.completedFuture(
             confirmed(leadership.committed(), leadership.term(), both));
       }
@@ -77,7 +78,11 @@ public final class FreshnessHandler {
     return shard
         .reads()
         .confirmByTerm(runtime.ticker().nanos() + timeout)
-        .thenApply(point -> confirmed(point.index(), point.term(), point.replicas()));
+        .thenApply(
+            point -> {
+              group.expediteCommit(request.getFrom(), point.index());
+              return confirmed(point.index(), point.term(), point.replicas());
+            });
   }
 
   private static GroupIndex.Builder confirmed(long index, long term, List<String> replicas) {

@@ -277,11 +277,17 @@ final class FollowerAppender {
     }
   }
 
+  /** Records that a read waits for a commit. Returns true unless the follower has been notified. */
+  boolean awaitCommit(long index) {
+    heartbeats.commitAwaited(index);
+    return notifiedCommit < index;
+  }
+
   private long notifyOfCommit(long now) {
     if (!window.isEmpty() || unanswered > 0 || notifiedCommit >= follower.getMatchIndex()) {
       return NEVER;
     }
-    long due = heartbeats.commitNoticeDueNanos(window.latencyNanos(), now);
+    long due = heartbeats.commitNoticeDueNanos(notifiedCommit, window.latencyNanos(), now);
     if (now < due) {
       return due;
     }

@@ -131,6 +131,18 @@ public final class GroupAppenders {
     loop.execute(() -> reportReaders(follower));
   }
 
+  /** Sends a node its commit notice without the usual delay, because a read there waits for it. */
+  public void expediteCommit(String node, long index) {
+    loop.execute(
+        () -> {
+          for (FollowerAppender appender : appenders) {
+            if (appender.node().equals(node) && appender.awaitCommit(index)) {
+              advanceSoon();
+            }
+          }
+        });
+  }
+
   private void reportReaders(RaftPeerId follower) {
     for (FollowerAppender appender : appenders) {
       if (appender.log().getFollowerId().equals(follower)) {

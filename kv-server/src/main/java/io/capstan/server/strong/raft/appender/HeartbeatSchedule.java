@@ -12,7 +12,8 @@ import java.util.concurrent.TimeUnit;
  * <p>A follower applies an entry once a later message marks it committed. If no entry follows, a
  * heartbeat carries this commit notice. For a follower with readers, it is sent after twice the
  * append latency, between 1 and 10 ms, which gives writers that were just acknowledged time to send
- * their next request. Without readers, it waits until the group has gone quiet.
+ * their next request. Without readers, it waits until the group has gone quiet. It does not wait at
+ * all if a read at the follower needs it.
  */
 final class HeartbeatSchedule {
   private static final long NOTICE_NANOS_MIN = TimeUnit.MILLISECONDS.toNanos(1);
@@ -26,6 +27,7 @@ final class HeartbeatSchedule {
   private long contactNanos;
   private long acknowledgedNanos;
   private long readersNanos;
+  private long awaitedCommit = Long.MIN_VALUE;
 
   /** Creates a schedule that assumes readers until the follower has had time to report them. */
   HeartbeatSchedule(long intervalNanos, long now) {
@@ -48,6 +50,11 @@ final class HeartbeatSchedule {
     readersNanos = now;
   }
 
+  /** Records that a read at the follower waits until it has applied this index. */
+  void commitAwaited(long index) {
+    awaitedCommit = Math.max(awaitedCommit, index);
+  }
+
   boolean hasReaders(long now) {
     return now - readersNanos < 2 * intervalNanos;
   }
@@ -56,7 +63,10 @@ final class HeartbeatSchedule {
     return ((contactNanos + intervalNanos / SKIP_DIVISOR) / intervalNanos + 1) * intervalNanos;
   }
 
-  long commitNoticeDueNanos(long latencyNanos, long now) {
+  long commitNoticeDueNanos(long notifiedCommit, long latencyNanos, long now) {
+    if (notifiedCommit < awaitedCommit) {
+      return now;
+    }
     long prompt = Math.max(NOTICE_NANOS_MIN, Math.min(NOTICE_NANOS_MAX, 2 * latencyNanos));
     return acknowledgedNanos + (hasReaders(now) ? prompt : QUIET_NANOS);
   }

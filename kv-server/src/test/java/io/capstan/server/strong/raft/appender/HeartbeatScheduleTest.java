@@ -23,10 +23,20 @@ class HeartbeatScheduleTest {
   void onlyAFollowerWithReadersIsNotifiedOfACommitPromptly() {
     long now = 5_000 * MS;
     schedule.appendAcknowledged(now - MS, now);
-    assertEquals(now + 100 * MS, schedule.commitNoticeDueNanos(MS, now));
+    assertEquals(now + 100 * MS, schedule.commitNoticeDueNanos(0, MS, now));
 
     schedule.readersReported(now);
 
-    assertEquals(now + 2 * MS, schedule.commitNoticeDueNanos(MS, now));
+    assertEquals(now + 2 * MS, schedule.commitNoticeDueNanos(0, MS, now));
+  }
+
+  @Test
+  void aCommitThatAReadAwaitsIsAnnouncedAtOnce() {
+    HeartbeatSchedule awaited = new HeartbeatSchedule(1_000_000_000, 0);
+    awaited.appendAcknowledged(0, 5);
+    awaited.commitAwaited(7);
+
+    assertEquals(5, awaited.commitNoticeDueNanos(6, 0, 5));
+    assertEquals(1_000_005, awaited.commitNoticeDueNanos(7, 0, 5));
   }
 }
