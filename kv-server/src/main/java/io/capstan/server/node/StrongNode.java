@@ -275,6 +275,11 @@ public final class StrongNode {
     return transactions.lockWaits().reservations();
   }
 
+  /** Returns the number of snapshot reads that this node's replicas have served. */
+  public long localSnapshotReads() {
+    return transactions.localSnapshots().served();
+  }
+
   public LocalShards shards() {
     return shards;
   }

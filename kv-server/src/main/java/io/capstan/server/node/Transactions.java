@@ -2,6 +2,7 @@ package io.capstan.server.node;
 
 import io.capstan.peer.v1.ReplicaAnswer;
 import io.capstan.peer.v1.ReplicaRequest;
+import io.capstan.server.coordinator.snapshot.LocalSnapshots;
 import io.capstan.server.coordinator.snapshot.SnapshotCoordinator;
 import io.capstan.server.coordinator.snapshot.SnapshotParticipant;
 import io.capstan.server.coordinator.strong.StrongOperations;
@@ -42,6 +43,7 @@ record Transactions(
     Resolver resolver,
     TransactionCoordinator coordinator,
     SnapshotParticipant readViews,
+    LocalSnapshots localSnapshots,
     SnapshotCoordinator snapshots,
     StrongOperations operations) {
   static Transactions of(
@@ -90,10 +92,13 @@ record Transactions(
             lockWaits,
             seams.ticker(),
             seams.random().nextLong());
+    var localSnapshots =
+        new LocalSnapshots(shards::replica, known, seams.ticker(), seams.timers(), workers);
     var snapshots =
         new SnapshotCoordinator(
             known,
             seams.substitutes().transactionCalls(leaders),
+            localSnapshots,
             shardTime,
             seams.ticker(),
             seams.timers(),
@@ -102,7 +107,15 @@ record Transactions(
         new StrongOperations(
             id, shards::replica, reads, lockWaits, coordinator, snapshots, seams.ticker());
     return new Transactions(
-        lockWaits, reads, leaders, resolver, coordinator, readViews, snapshots, operations);
+        lockWaits,
+        reads,
+        leaders,
+        resolver,
+        coordinator,
+        readViews,
+        localSnapshots,
+        snapshots,
+        operations);
   }
 
   /** Executes a request from another node. The stage never fails. */
@@ -120,5 +133,6 @@ record Transactions(
     coordinator.watch(metrics);
     metrics.watch(Metric.SNAPSHOT_READ_PINS, readViews::readViews);
     metrics.count(Metric.SNAPSHOT_READ_PAUSES, readViews::pauses);
+    metrics.count(Metric.SNAPSHOT_READ_LOCAL, localSnapshots::served);
   }
 }

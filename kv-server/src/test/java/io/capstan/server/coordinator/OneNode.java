@@ -22,6 +22,7 @@ import io.capstan.server.coordinator.eventual.StalenessChecks;
 import io.capstan.server.coordinator.eventual.WriteStamps;
 import io.capstan.server.coordinator.request.OperationRequest;
 import io.capstan.server.coordinator.request.OperationResponse;
+import io.capstan.server.coordinator.snapshot.LocalSnapshots;
 import io.capstan.server.coordinator.snapshot.SnapshotCoordinator;
 import io.capstan.server.coordinator.snapshot.SnapshotParticipant;
 import io.capstan.server.coordinator.strong.StrongOperations;
@@ -210,7 +211,14 @@ public final class OneNode {
         new StrongReads("n1", task -> readers.execute(task), clock, Timers.system(), waits),
         waits,
         new TransactionCoordinator(leaders, local, running, resolver, waits, ticker, 0),
-        new SnapshotCoordinator(leaders, readViews, clock, ticker, Timers.system(), ids),
+        new SnapshotCoordinator(
+            leaders,
+            readViews,
+            new LocalSnapshots(replicas::get, leaders, ticker, Timers.system(), Runnable::run),
+            clock,
+            ticker,
+            Timers.system(),
+            ids),
         ticker);
   }
 

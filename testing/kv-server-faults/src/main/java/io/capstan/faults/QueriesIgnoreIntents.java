@@ -2,6 +2,7 @@ package io.capstan.faults;
 
 import io.capstan.log.v1.Command;
 import io.capstan.server.strong.shard.ShardCalls;
+import io.capstan.server.strong.shard.ShardReplica;
 
 /**
  * The fault {@code queries-ignore-intents}, with which the snapshot of an index query reads only
@@ -14,6 +15,11 @@ public final class QueriesIgnoreIntents implements BrokenMode {
   @Override
   public String name() {
     return "queries-ignore-intents";
+  }
+
+  @Override
+  public ShardReplica strongReplica(ShardReplica own) {
+    return LeaderOnlyReads.of(own);
   }
 
   @Override

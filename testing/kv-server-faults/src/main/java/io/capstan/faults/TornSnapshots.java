@@ -2,6 +2,7 @@ package io.capstan.faults;
 
 import io.capstan.log.v1.Command;
 import io.capstan.server.strong.shard.ShardCalls;
+import io.capstan.server.strong.shard.ShardReplica;
 
 /**
  * The fault {@code torn-snapshots}, with which a snapshot shows each shard's rows as they were when
@@ -13,6 +14,11 @@ public final class TornSnapshots implements BrokenMode {
   @Override
   public String name() {
     return "torn-snapshots";
+  }
+
+  @Override
+  public ShardReplica strongReplica(ShardReplica own) {
+    return LeaderOnlyReads.of(own);
   }
 
   @Override

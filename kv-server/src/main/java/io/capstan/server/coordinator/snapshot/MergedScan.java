@@ -20,6 +20,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class MergedScan {
   private static final int SPARE_ROWS = 8;
+  private static final int LOCAL_SPARE_ROWS = 3;
 
   /** The check of a small range allows fewer bytes than there are shards. */
   private static final int SHARE_BYTES_MIN = 4 << 10;
@@ -27,12 +28,16 @@ final class MergedScan {
   private final ViewReader readViews;
   private final SnapshotCommand.Range range;
   private final Map<Integer, SliceRange> shards;
+
+  /** The first item of each shard that the page does not have yet. */
   private final PriorityBlockingQueue<Item> items;
+
   private final ScanResult.Builder page = ScanResult.newBuilder();
   private int bytes;
 
   /** A row and its sort key, or without a row, the {@code next} of a shard's page. */
-  private record Item(int shard, ByteString key, ScanResult.@Nullable Row row) {}
+  private record Item(
+      int shard, ByteString key, ScanResult.@Nullable Row row, ScanResult fetched, int index) {}
 
   MergedScan(ViewReader readViews, SnapshotCommand.Range range, Map<Integer, SliceRange> shards) {
     this.readViews = readViews;
@@ -52,9 +57,13 @@ final class MergedScan {
   }
 
   /** Reads the page. It ends early after {@code refillsMax} further requests. */
-  CompletionStage<ScanResult> read(int refillsMax) {
+  CompletionStage<ScanResult> read(boolean isLocal, int refillsMax) {
     int rows =
-        Math.min(range.getRowsMax(), range.getRowsMax() * 5 / 4 / shards.size() + SPARE_ROWS);
+        Math.min(
+            range.getRowsMax(),
+            isLocal
+                ? range.getRowsMax() / shards.size() + LOCAL_SPARE_ROWS
+                : range.getRowsMax() * 5 / 4 / shards.size() + SPARE_ROWS);
     int share = Math.max(SHARE_BYTES_MIN, range.getBytesMax() * 5 / 4 / shards.size());
     return ViewCalls.each(shards.keySet(), shard -> fetch(shard, range.toBuilder(), rows, share))
         .thenCompose(done -> merge(refillsMax));
@@ -68,16 +77,17 @@ final class MergedScan {
             .setBytesMax(Math.min(bytesMax, Limits.SCAN_BYTES_MAX));
     return readViews
         .send(shard, SnapshotCommand.newBuilder().setScan(part))
-        .thenAccept(
-            reply -> {
-              reply
-                  .getPage()
-                  .getRowsList()
-                  .forEach(row -> items.add(new Item(shard, Scans.sortKey(row), row)));
-              if (!reply.getPage().getNext().isEmpty()) {
-                items.add(new Item(shard, reply.getPage().getNext(), null));
-              }
-            });
+        .thenAccept(reply -> enqueue(shard, reply.getPage(), 0));
+  }
+
+  /** Adds the item at an index of a shard's page, unless its range has ended. */
+  private void enqueue(int shard, ScanResult fetched, int index) {
+    if (index < fetched.getRowsCount()) {
+      ScanResult.Row row = fetched.getRows(index);
+      items.add(new Item(shard, Scans.sortKey(row), row, fetched, index));
+    } else if (!fetched.getNext().isEmpty()) {
+      items.add(new Item(shard, fetched.getNext(), null, fetched, index));
+    }
   }
 
   private CompletionStage<ScanResult> merge(int refillsLeft) {
@@ -95,6 +105,7 @@ final class MergedScan {
             .thenCompose(done -> merge(refillsLeft - 1));
       }
       page.addRows(row);
+      enqueue(item.shard, item.fetched, item.index + 1);
       bytes += Scans.bytes(row);
     }
     return CompletableFuture.completedFuture(page.build());

@@ -24,6 +24,7 @@ import java.util.stream.IntStream;
 final class QueryResult {
   private final SnapshotQuery query;
   private final ViewReader readViews;
+  private final boolean isLocal;
 
   // Guarded by this.
   private final TransactResult.StepResult[] results;
@@ -35,6 +36,7 @@ final class QueryResult {
   private QueryResult(SnapshotQuery query, ViewReader readViews) {
     this.query = query;
     this.readViews = (shard, command) -> readViews.send(shard, command).thenApply(this::addFloors);
+    this.isLocal = readViews.isLocal();
     this.results = new TransactResult.StepResult[query.steps().size()];
   }
 
@@ -69,7 +71,7 @@ final class QueryResult {
             ? 2 * shards.size()
             : Integer.MAX_VALUE;
     return new MergedScan(readViews, query.range(position), shards)
-        .read(refillsMax)
+        .read(isLocal, refillsMax)
         .thenAccept(page -> addPage(position, page));
   }
 

@@ -14,6 +14,7 @@ import io.capstan.server.coordinator.request.Scans;
 import io.capstan.server.coordinator.strong.SnapshotRunner;
 import io.capstan.server.coordinator.transaction.Leaders;
 import io.capstan.server.metadata.ClusterState;
+import io.capstan.server.observability.stages.Stages;
 import io.capstan.server.strong.shard.ShardCalls;
 import io.capstan.v1.BatchGetResult;
 import io.capstan.v1.CutPosition;
@@ -24,7 +25,6 @@ import io.capstan.v1.Transact;
 import io.capstan.v1.TransactResult;
 import java.time.InstantSource;
 import java.util.List;
-import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.LongSupplier;
@@ -36,6 +36,7 @@ public final class SnapshotCoordinator implements SnapshotRunner {
 
   private final Leaders leaders;
   private final ViewCalls calls;
+  private final LocalSnapshots local;
   private final PausedSnapshotPoints paused;
   private final InstantSource clock;
   private final Holds holds;
@@ -43,11 +44,13 @@ public final class SnapshotCoordinator implements SnapshotRunner {
   public SnapshotCoordinator(
       Leaders leaders,
       ShardCalls shards,
+      LocalSnapshots local,
       InstantSource clock,
       Ticker ticker,
       Timers timers,
       LongSupplier randomIds) {
     this.leaders = leaders;
+    this.local = local;
     this.calls = new ViewCalls(shards, ticker, timers);
     this.paused = new PausedSnapshotPoints(calls);
     this.clock = clock;
@@ -73,7 +76,7 @@ public final class SnapshotCoordinator implements SnapshotRunner {
                 state, request.header(), steps(operation), SnapshotHandles.parts(state.layout()));
     return transact.getHoldMillis() > 0
         ? holdAndRead(state, query, request, deadline)
-        : readOnce(calls.timed(request.stages()), query, firstShard, TICKS_MAX, deadline)
+        : readOnce(state, query, firstShard, request.stages(), deadline)
             .thenApply(rows -> result(operation, rows));
   }
 
@@ -85,30 +88,48 @@ public final class SnapshotCoordinator implements SnapshotRunner {
             .toList();
   }
 
-  /**
-   * Reads a new snapshot. Only the log can expire a row (state-machine.md R9), so a row that has
-   * expired by the clock, or by another shard's time, is read again after a tick.
-   */
+  /** Reads a new snapshot, from this node's replicas if they can provide it. */
   private CompletionStage<QueryResult> readOnce(
-      ViewCalls timed, SnapshotQuery query, int pivot, int ticksLeft, long deadline) {
+      ClusterState state, SnapshotQuery query, int pivot, Stages stages, long deadline) {
+    Read read = new Read(calls.timed(stages), query, pivot, deadline);
+    long startMillis = clock.millis();
+    return local
+        .read(state, query, deadline, stages)
+        .thenCompose(
+            result ->
+                result.isPresent()
+                    ? afterExpiry(read, result.get(), startMillis, TICKS_MAX)
+                    : readAtLeaders(read, TICKS_MAX));
+  }
+
+  private record Read(ViewCalls calls, SnapshotQuery query, int pivot, long deadline) {}
+
+  private CompletionStage<QueryResult> readAtLeaders(Read read, int ticksLeft) {
     long startMillis = clock.millis();
     return new SnapshotPointSearch<>(
-            timed,
+            read.calls,
             paused,
-            query.shards(),
-            pivot,
-            deadline,
+            read.query.shards(),
+            read.pivot,
+            read.deadline,
             (point, readViews) ->
-                QueryResult.of(query, readViews)
-                    .thenApply(rows -> Map.entry(rows, point.timeMillis())))
+                QueryResult.of(read.query, readViews)
+                    .thenApply(rows -> new TimedResult(rows, point.timeMillis())))
         .run()
-        .thenCompose(
-            read ->
-                ticksLeft > 0 && read.getKey().expiresBy(Math.max(startMillis, read.getValue()))
-                    ? timed
-                        .tick(query.shards(), deadline)
-                        .thenCompose(done -> readOnce(timed, query, pivot, ticksLeft - 1, deadline))
-                    : CompletableFuture.completedFuture(read.getKey()));
+        .thenCompose(result -> afterExpiry(read, result, startMillis, ticksLeft));
+  }
+
+  /**
+   * Reads again after a tick if a row has expired by the clock, or by another shard's time. Only
+   * the log can expire a row (state-machine.md R9).
+   */
+  private CompletionStage<QueryResult> afterExpiry(
+      Read read, TimedResult result, long startMillis, int ticksLeft) {
+    return ticksLeft > 0 && result.rows().expiresBy(Math.max(startMillis, result.timeMillis()))
+        ? read.calls
+            .tick(read.query.shards(), read.deadline)
+            .thenCompose(done -> readAtLeaders(read, ticksLeft - 1))
+        : CompletableFuture.completedFuture(result.rows());
   }
 
   /** Returns the log positions of all shards at one instant, and keeps no views. */

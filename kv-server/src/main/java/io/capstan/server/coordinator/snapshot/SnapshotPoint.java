@@ -1,6 +1,5 @@
 package io.capstan.server.coordinator.snapshot;
 
-import io.capstan.log.v1.AttemptId;
 import io.capstan.log.v1.CommitRecord;
 import io.capstan.log.v1.SnapshotCommand;
 import io.capstan.log.v1.SnapshotReply;
@@ -50,8 +49,7 @@ final class SnapshotPoint implements AutoCloseable {
 
   private final ViewCalls calls;
   private final Map<Integer, SnapshotReply> readViews = new ConcurrentSkipListMap<>();
-  private final Map<AttemptId, CommitRecord> commits = new ConcurrentHashMap<>();
-  private final Set<AttemptId> decidedInWindow = ConcurrentHashMap.newKeySet();
+  private final IntentStatus intents = new IntentStatus();
   private final Map<Integer, Long> fastestCallNanos = new ConcurrentHashMap<>();
   private final AtomicLong backoffNanos = new AtomicLong();
   private final AtomicInteger users;
@@ -100,7 +98,7 @@ final class SnapshotPoint implements AutoCloseable {
         .thenAccept(
             readView -> {
               readViews.put(shard, readView);
-              readView.getCommitsList().forEach(commit -> commits.put(commit.getAttempt(), commit));
+              intents.addView(shard, readView.getCommitsList());
             });
   }
 
@@ -113,7 +111,7 @@ final class SnapshotPoint implements AutoCloseable {
                 .send(shard, toView(shard, CONFIRM.toBuilder()), deadlineNanos)
                 .thenAccept(
                     window -> {
-                      decidedInWindow.addAll(window.getDecidedList());
+                      intents.addWindow(window.getDecidedList());
                       backoffNanos.accumulateAndGet(window.getBackoffNanos(), Math::max);
                     }));
   }
@@ -121,15 +119,7 @@ final class SnapshotPoint implements AutoCloseable {
   /** Sends a command to a shard's view, with the status of the view's intents. */
   CompletionStage<SnapshotReply> send(
       int shard, SnapshotCommand.Builder command, long deadlineNanos) {
-    for (AttemptId attempt : readView(shard).getIntentsList()) {
-      CommitRecord commit = commits.get(attempt);
-      if (commit != null) {
-        command.getDecisionsBuilder().addCommits(commit);
-      } else if (!readViews.containsKey(attempt.getPrimary())
-          || decidedInWindow.contains(attempt)) {
-        command.getDecisionsBuilder().addUnknown(attempt);
-      }
-    }
+    intents.addTo(command, readView(shard).getIntentsList());
     return timed(shard, toView(shard, command), deadlineNanos);
   }
 
@@ -160,10 +150,7 @@ final class SnapshotPoint implements AutoCloseable {
 
   /** Returns the commit records of the intents in a shard's view. */
   List<CommitRecord> commitsOfIntents(int shard) {
-    return readView(shard).getIntentsList().stream()
-        .map(commits::get)
-        .filter(Objects::nonNull)
-        .toList();
+    return intents.commitsOf(readView(shard).getIntentsList());
   }
 
   String node(int shard) {

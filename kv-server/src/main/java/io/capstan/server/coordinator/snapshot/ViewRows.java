@@ -131,10 +131,13 @@ final class ViewRows {
                 && (next == null || order.compare(row.key(), next) < 0)
                 && inSlices.test(row.key()));
     if (isValid(reply)) {
-      SortedMap<ByteString, KeyedRow> rows = new TreeMap<>(order);
-      stored.rows().forEach(row -> rows.put(row.key(), row));
-      committed.keySet().forEach(row -> rows.remove(row.key()));
-      committedRows().forEach(row -> rows.put(row.key(), row));
+      List<Map.Entry<ByteString, KeyedRow>> rows = new ArrayList<>();
+      stored.rows().forEach(row -> rows.add(Map.entry(row.key(), row)));
+      if (!committed.isEmpty()) {
+        rows.removeIf(row -> committed.containsKey(new Claim.Key(keyspace, row.getKey())));
+        committedRows().forEach(row -> rows.add(Map.entry(row.key(), row)));
+        rows.sort(Map.Entry.comparingByKey(order));
+      }
       reply.setPage(page(range, rows, next == null ? ByteString.EMPTY : next));
     }
     return reply.build();
@@ -172,7 +175,8 @@ final class ViewRows {
             .sortKey(row.key(), row.row().payload())
             .ifPresent(sortKey -> rows.put(sortKeys.position(sortKey), row));
       }
-      reply.setPage(page(range, rows, last == null ? ByteString.EMPTY : sortKeys.position(last)));
+      reply.setPage(
+          page(range, rows.entrySet(), last == null ? ByteString.EMPTY : sortKeys.position(last)));
     }
     return reply.build();
   }
@@ -187,11 +191,13 @@ final class ViewRows {
 
   /** Returns the first of the rows, which are sorted by key, or by position in a query. */
   private ScanResult page(
-      SnapshotCommand.Range range, SortedMap<ByteString, KeyedRow> rows, ByteString next) {
+      SnapshotCommand.Range range,
+      Iterable<Map.Entry<ByteString, KeyedRow>> rows,
+      ByteString next) {
     ScanResult.Builder page = ScanResult.newBuilder();
     long bytes = 0;
     ByteString position = ByteString.EMPTY;
-    for (Map.Entry<ByteString, KeyedRow> row : rows.entrySet()) {
+    for (Map.Entry<ByteString, KeyedRow> row : rows) {
       if (page.getRowsCount() == range.getRowsMax() || bytes >= range.getBytesMax()) {
         return page.setNext(range.hasQuery() ? position : row.getKey()).build();
       }

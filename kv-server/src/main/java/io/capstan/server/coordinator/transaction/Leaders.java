@@ -16,7 +16,7 @@ public record Leaders(String self, IntFunction<String> known, RoundTrips roundTr
     this(self, known, new RoundTrips());
   }
 
-  boolean isLeading(int shard) {
+  public boolean isLeading(int shard) {
     return known.apply(shard).equals(self);
   }
 

@@ -216,6 +216,11 @@ public enum Metric {
       Kind.COUNTER,
       Labels.NONE,
       "times that a snapshot read delayed a log entry, because its rows kept changing in several shards"),
+  SNAPSHOT_READ_LOCAL(
+      "capstan_snapshot_read_local_total",
+      Kind.COUNTER,
+      Labels.NONE,
+      "snapshot reads that this node served from its own replicas, instead of the shards' leaders"),
   COPIED(
       "capstan_cluster_copied_bytes_total",
       Kind.COUNTER,

@@ -277,6 +277,7 @@ class MetricsTest {
             Metric.TRANSACTION_RESERVATIONS,
             Metric.TRANSACTION_EXPIRED_RESERVATIONS,
             Metric.SNAPSHOT_READ_PAUSES,
+            Metric.SNAPSHOT_READ_LOCAL,
             Metric.TRANSACTION_LOCK_WAITS,
             Metric.TRANSACTION_RECOVERIES)
         .forEach(metric -> metrics.count(metric, () -> 1));

@@ -120,6 +120,12 @@ class StrongRunTest {
 
   @Test
   @Tag("slow")
+  void aSnapshotOfFollowersThatAreMerelyCurrentIsFound() {
+    assertFound("LateLocalViews", 1, seed -> run(seed, new LateLocalViews()), "no state during");
+  }
+
+  @Test
+  @Tag("slow")
   void aPackThatBypassesDeduplicationIsFound() {
     assertFound("UnrecordedPacks", 1, seed -> run(seed, new UnrecordedPacks()), "applied twice");
   }

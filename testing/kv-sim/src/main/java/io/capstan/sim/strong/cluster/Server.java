@@ -202,6 +202,7 @@ final class Server {
   void kill() {
     cluster.verdict.count(Count.RESERVATIONS, node.reservations().grants());
     cluster.verdict.count(Count.EXPIRED_RESERVATIONS, node.reservations().expiries());
+    cluster.verdict.count(Count.LOCAL_SNAPSHOT_READS, node.localSnapshotReads());
     process.kill();
     connections.forEach(Runnable::run);
   }
