@@ -45,6 +45,7 @@ final class OpenRocks implements AutoCloseable {
 
   private final RocksSettings settings;
   private final RocksDB db;
+  private final UpperLevels levels;
   private final EmptyRanges emptyRanges = new EmptyRanges();
   private final WriteTotals written = new WriteTotals();
   private final WriteOptions writeOptions;
@@ -55,9 +56,11 @@ final class OpenRocks implements AutoCloseable {
 
   private final RocksTables tables = new RocksTables();
 
-  private OpenRocks(RocksSettings settings, RocksDB db, @Nullable SyncMark mark) {
+  private OpenRocks(
+      RocksOptions options, RocksSettings settings, RocksDB db, @Nullable SyncMark mark) {
     this.settings = settings;
     this.db = db;
+    this.levels = new UpperLevels(db, settings.shared().statistics, options);
     this.mark = mark;
     this.writeOptions = new WriteOptions().setDisableWAL(mark == null);
   }
@@ -75,7 +78,7 @@ final class OpenRocks implements AutoCloseable {
     try {
       mark = options.writeAheadLog() ? SyncMark.of(directory) : null;
       RocksDB db = open(directory.toString(), settings, mark, options.salvage());
-      OpenRocks open = new OpenRocks(settings, db, mark);
+      OpenRocks open = new OpenRocks(options, settings, db, mark);
       if (mark == null) {
         open.checkDurablePuts(directory);
       }
@@ -177,6 +180,10 @@ final class OpenRocks implements AutoCloseable {
     try (RocksDB db = RocksDB.openReadOnly(settings.options(mode), directory)) {
       return db.getLatestSequenceNumber();
     }
+  }
+
+  UpperLevels levels() {
+    return levels;
   }
 
   WriteTotals written() {

@@ -21,9 +21,7 @@ final class RocksSettings implements AutoCloseable {
   private static final long LOG_FILES_MAX = 4;
   // Writes files back gradually, so that their final sync does not delay the syncs of the logs.
   private static final long BYTES_PER_SYNC = 1 << 20;
-  // RocksDB's defaults.
-  private static final long BASE_LEVEL_BYTES = 256 << 20;
-  private static final int LEVEL_ZERO_FILES = 4;
+  // RocksDB's default.
   private static final long FILE_BYTES_MAX = 64 << 20;
   private static final int FILES_PER_COMPACTION_MIN = 8;
 
@@ -40,7 +38,7 @@ final class RocksSettings implements AutoCloseable {
 
   RocksSettings(RocksOptions config, boolean autoCompaction) {
     shared = config.shared().lease();
-    long baseLevelBytes = Math.max(BASE_LEVEL_BYTES, LEVEL_ZERO_FILES * config.memtableBytes());
+    LevelSizes levels = LevelSizes.largest(config);
     options =
         optionsFor(config)
             .setCreateIfMissing(true)
@@ -62,7 +60,8 @@ final class RocksSettings implements AutoCloseable {
             .setStatistics(shared.statistics)
             // On a small disk, files and levels shrink so that a compaction fits in the reserve.
             .setMaxCompactionBytes(config.compactionBytes())
-            .setMaxBytesForLevelBase(Math.min(baseLevelBytes, config.compactionBytes()))
+            .setLevel0FileNumCompactionTrigger(levels.levelZeroFiles())
+            .setMaxBytesForLevelBase(levels.baseBytes())
             .setTargetFileSizeBase(
                 Math.min(FILE_BYTES_MAX, config.compactionBytes() / FILES_PER_COMPACTION_MIN))
             // Otherwise even an almost empty write-ahead log occupies the size of a memtable.

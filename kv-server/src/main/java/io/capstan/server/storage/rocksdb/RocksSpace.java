@@ -152,6 +152,9 @@ final class RocksSpace implements DiskSpace {
   public boolean reclaim(boolean isDiskFull, LongSupplier freeBytes) {
     retryReleased();
     deleteObsoleteFiles();
+    if (!isDiskFull) { // New options are written to a file.
+      store.runWhileOpen(open -> open.levels().resize());
+    }
     State state = new State(ledger.settle(quietRuns()), isDiskFull);
     if (state.equals(idle) || !store.isCompactable()) {
       return true;

@@ -10,7 +10,9 @@ final class RocksStaging implements Staging {
   private static final String DIRECTORY = "staging";
 
   /** Less than half of the 20 files in level 0 at which RocksDB slows writes. */
-  private static final int LEVEL_ZERO_FILES_MAX = 8;
+
+  /** The level-0 files, beyond those that start a compaction, at which an ingestion waits. */
+  private static final int EXCESS_FILES_MAX = 4;
 
   private final RocksRowStore store;
   private final Path directory;
@@ -47,7 +49,8 @@ final class RocksStaging implements Staging {
   @Override
   public boolean shouldWait() {
     String count = store.whileOpen(open -> open.db().getProperty("rocksdb.num-files-at-level0"));
-    return store.isCompactable() && Integer.parseInt(count) >= LEVEL_ZERO_FILES_MAX;
+    int compacted = store.whileOpen(open -> open.levels().sizes().levelZeroFiles());
+    return store.isCompactable() && Integer.parseInt(count) >= compacted + EXCESS_FILES_MAX;
   }
 
   @Override

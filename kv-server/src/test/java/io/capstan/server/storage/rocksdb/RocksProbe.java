@@ -30,6 +30,11 @@ public record RocksProbe(RocksRowStore store) {
         });
   }
 
+  /** Returns the number of level-0 files at which RocksDB currently starts a compaction. */
+  public int levelZeroTrigger() {
+    return store.whileOpen(open -> open.db().getOptions().level0FileNumCompactionTrigger());
+  }
+
   /** Returns the level of each file. */
   public List<Integer> levels() {
     return store.whileOpen(
