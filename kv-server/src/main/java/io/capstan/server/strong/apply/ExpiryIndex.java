@@ -32,6 +32,7 @@ final class ExpiryIndex {
   private static final long DUE_BYTES_MAX = 4 << 20;
 
   private final ShardKeys keys;
+  private final ExpiryChecksums checksums;
   private final TreeMap<Integer, Long> earliest = new TreeMap<>(Integer::compareUnsigned);
 
   /** A lower bound on each keyspace's entries, which lets a lookup skip RocksDB's tombstones. */
@@ -41,6 +42,7 @@ final class ExpiryIndex {
 
   private ExpiryIndex(ShardKeys keys) {
     this.keys = keys;
+    this.checksums = new ExpiryChecksums(keys);
   }
 
   static ExpiryIndex empty(ShardKeys keys) {
@@ -56,6 +58,10 @@ final class ExpiryIndex {
       }
     }
     return index;
+  }
+
+  ExpiryChecksums checksums() {
+    return checksums;
   }
 
   /** Returns true if the store may contain index entries for the keyspace. */
@@ -84,6 +90,7 @@ final class ExpiryIndex {
   void drop(int keyspaceIncarnation) {
     earliest.remove(keyspaceIncarnation);
     starts.remove(keyspaceIncarnation);
+    checksums.forget(keyspaceIncarnation);
   }
 
   /**
@@ -95,6 +102,7 @@ final class ExpiryIndex {
     if (earliestMillis() > shardTimeMillis) {
       return List.of();
     }
+    checksums.forgetBefore(earliestMillis());
     List<RowKey> due = new ArrayList<>();
     Consumer<RowKey> take =
         entry -> {

@@ -21,6 +21,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
+import java.util.Objects;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.BiConsumer;
@@ -48,22 +49,17 @@ final class PendingRows implements MutableRows {
   private final ShardKeys keys;
   private final ExpiryIndex index;
   private final PendingIndexes indexes;
-  private final boolean repeatsExpiry;
+  private final PendingExpiries expiries;
   // Never contains Effect.None.
   private final Map<RowKey, Effect> effects = new LinkedHashMap<>();
   // The effects by disk key, or null until a scan needs them.
   private @Nullable NavigableMap<byte[], Effect> sorted;
-  // The rows read so far.
+  // The rows read so far, and the expired rows that needed no read.
   private final Map<RowKey, StoredRow> storedRows = new HashMap<>();
   private final List<RowKey> droppedPrefixes = new ArrayList<>();
   // Histories, idempotency keys, feeds and secondary indexes, by key prefix.
   private final Map<RowKey, PendingRecords> records = new HashMap<>();
   private int expiredRows;
-
-  /** The expiry of a stored row, or 0 if it has none, and its encoded size. */
-  private record StoredRow(long expiryMillis, int bytes) {
-    static final StoredRow ABSENT = new StoredRow(0, 0);
-  }
 
   PendingRows(
       RowStore store,
@@ -76,7 +72,7 @@ final class PendingRows implements MutableRows {
     this.index = index;
     this.indexes =
         new PendingIndexes(indexes, keyspace -> records(keys.indexes(keyspace)), this::scanInBulk);
-    this.repeatsExpiry = repeatsExpiry;
+    this.expiries = new PendingExpiries(keys, index, repeatsExpiry);
   }
 
   @Override
@@ -91,7 +87,7 @@ final class PendingRows implements MutableRows {
     RowKey rowKey = keys.row(keyspaceIncarnation, key);
     Effect effect = effects.get(rowKey);
     if (effect == null) {
-      return index.has(keyspaceIncarnation) ? storedExpiry(rowKey) : 0;
+      return indexed(rowKey).expiryMillis();
     }
     return effect instanceof Effect.Store stored ? stored.row().expiryMillis() : 0;
   }
@@ -192,7 +188,11 @@ final class PendingRows implements MutableRows {
         index.add(rowKey.keyspaceIncarnation(), expiryMillis); // It stays due.
         continue;
       }
-      if (storedExpiry(rowKey) != expiryMillis) {
+      index
+          .checksums()
+          .verify(store, indexKey)
+          .ifPresent(row -> storedRows.putIfAbsent(rowKey, row));
+      if (stored(rowKey).expiryMillis() != expiryMillis) {
         throw new IllegalStateException(
             "the expiry index says that "
                 + rowKey
@@ -353,6 +353,7 @@ final class PendingRows implements MutableRows {
       batch.deleteRange(prefix.toBytes(), prefix.toPrefixEndBytes());
     }
     effects.forEach((rowKey, effect) -> add(rowKey, effect, batch));
+    expiries.addTo(batch);
     records.forEach(
         (prefix, pending) -> {
           pending.addTo(batch);
@@ -364,10 +365,12 @@ final class PendingRows implements MutableRows {
   private void add(RowKey rowKey, Effect effect, RowStore.Batch batch) {
     byte[] diskKey = rowKey.toBytes();
     if (effect instanceof Effect.Store stored) {
-      moveIndexEntry(rowKey, stored.row().expiryMillis(), batch);
-      batch.put(diskKey, RowCodec.encode(diskKey, stored.row()));
+      byte[] value = RowCodec.encode(diskKey, stored.row());
+      expiries.replace(
+          rowKey, indexed(rowKey), new StoredRow(stored.row().expiryMillis(), value.length));
+      batch.put(diskKey, value);
     } else if (effect instanceof Effect.Remove) {
-      moveIndexEntry(rowKey, 0, batch);
+      expiries.replace(rowKey, indexed(rowKey), StoredRow.ABSENT);
       StoredRow old = storedRows.get(rowKey);
       batch.delete(diskKey, old == null ? -1 : old.bytes());
     } else {
@@ -375,31 +378,16 @@ final class PendingRows implements MutableRows {
     }
   }
 
-  /** Moves a row's expiry index entry to a new expiry, or removes it if the new expiry is 0. */
-  private void moveIndexEntry(RowKey rowKey, long after, RowStore.Batch batch) {
-    int keyspace = rowKey.keyspaceIncarnation();
-    long before = index.has(keyspace) ? storedExpiry(rowKey) : 0;
-    if (before == after) {
-      if (after != 0 && repeatsExpiry) {
-        index.add(keyspace, after); // A commit or an import can store a row that has just expired.
-      }
-      return;
-    }
-    if (before != 0) {
-      batch.delete(keys.expiry(keyspace, before, rowKey.rest()).toBytes());
-    }
-    if (after != 0) {
-      batch.put(keys.expiry(keyspace, after, rowKey.rest()).toBytes(), new byte[0]);
-      index.add(keyspace, after);
-    }
+  /** Returns the stored row, which need not be read if no row of its keyspace expires. */
+  private StoredRow indexed(RowKey rowKey) {
+    return index.has(rowKey.keyspaceIncarnation()) ? stored(rowKey) : StoredRow.ABSENT;
   }
 
-  private long storedExpiry(RowKey rowKey) {
-    StoredRow cached = storedRows.get(rowKey);
-    if (cached != null) {
-      return cached.expiryMillis();
+  private StoredRow stored(RowKey rowKey) {
+    StoredRow known = storedRows.get(rowKey);
+    if (known != null) {
+      return known;
     }
-    Row row = read(rowKey);
-    return row == null ? 0 : row.expiryMillis();
+    return read(rowKey) == null ? StoredRow.ABSENT : Objects.requireNonNull(storedRows.get(rowKey));
   }
 }

@@ -207,6 +207,7 @@ public final class ShardApplier implements LogApplier {
       LoadStep step = command.getLoad();
       if (step.hasIngest() && state.acceptFile(command)) {
         long millis = state.time().millis();
+        expiries.checksums().forget(command.getKeyspaceIncarnation());
         indexes.rewind(store, command.getKeyspaceIncarnation(), step.getIngest().getFirstKey());
         transactions
             .readViews()

@@ -183,6 +183,18 @@ class ShardIngestionTest {
   }
 
   @Test
+  void rowsAreCheckedAgainOnceAFileMayHaveReplacedThem() throws IOException {
+    Replica replica = new Replica();
+    Command.Builder expiring = put("a").toBuilder();
+    expiring.getWriteBuilder().setTtlMillis(50);
+    replica.apply(1, expiring.build());
+    replica.apply(2, file("", 0, "b"));
+    replica.store.write(
+        new RowStore.Batch().delete(KEYS.row(KEYSPACE, ByteString.copyFromUtf8("a")).toBytes()));
+    assertThrows(IllegalStateException.class, () -> replica.apply(100, END));
+  }
+
+  @Test
   void replayOnAStoreThatHasTheFileGivesTheSameState() throws IOException {
     // The rows expire before the entry, in the entry, or after it.
     for (long expiry : List.of(5L, 15L, 25L)) {

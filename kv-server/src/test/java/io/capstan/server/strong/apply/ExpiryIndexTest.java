@@ -24,6 +24,7 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** The cost of finding due rows, and their selection, which all releases must agree on. */
@@ -90,28 +91,43 @@ class ExpiryIndexTest {
     assertEquals(6, expire(store, 5, 2000).size());
   }
 
-  @Test
-  void eachExpiredRowIsReadOnce(@TempDir Path directory) {
+  @ParameterizedTest
+  @CsvSource({"false, 0", "true, 160"})
+  void expiredRowsAreReadOnlyAfterARestart(boolean restarted, int reads, @TempDir Path directory) {
     try (RocksRowStore store = RocksRowStore.open(directory.resolve("rows"), RocksOptions.STRONG)) {
-      Replica replica = new Replica(store);
-      replica.apply(expiringPuts(1000, "old"));
+      Replica writer = new Replica(store);
+      writer.apply(expiringPuts(1000, "old"));
+      Replica replica = restarted ? new Replica(store) : writer;
+      replica.apply(Commands.entry(1001, Commands.openSession())); // fills a flushed memtable
       assertEquals(
-          160 + 160,
+          160 + reads,
           new RocksProbe(store).memtableLookups(() -> replica.apply(expiringPuts(2000, "new"))));
       assertEquals(160, replica.digest().rows());
     }
   }
 
+  @Test
+  void anEntryWithoutARowStopsARestartedReplica() {
+    RowStore store = new MemoryRowStore();
+    new Replica(store).apply(expiringPuts(1000, "k"));
+    store.write(
+        new RowStore.Batch().delete(KEYS.row(Replica.KEYSPACE, Commands.text("k1")).toBytes()));
+    Replica replica = new Replica(store);
+    assertThrows(IllegalStateException.class, () -> replica.apply(expiringPuts(2000, "new")));
+  }
+
   @ParameterizedTest
-  @ValueSource(booleans = {false, true})
-  void everyDueEntryIsCheckedAgainstItsRow(boolean restarted) {
+  @CsvSource({"false, k0", "false, k50", "false, k99", "true, k0", "true, k50", "true, k99"})
+  void noWrongEntryDeletesALiveRow(boolean restarted, String key) {
     RowStore store = new MemoryRowStore();
     Replica writer = new Replica(store);
     writer.apply(expiringPuts(1000, "k"));
-    store.write(
-        new RowStore.Batch().delete(KEYS.row(Replica.KEYSPACE, Commands.text("k1")).toBytes()));
+    writer.apply(Commands.entry(1001, Commands.in(Replica.KEYSPACE, Commands.put(key, "live"))));
+    byte[] stale = KEYS.expiry(Replica.KEYSPACE, 1010, Commands.text(key)).toBytes();
+    store.write(new RowStore.Batch().put(stale, new byte[0]));
     Replica replica = restarted ? new Replica(store) : writer;
     assertThrows(IllegalStateException.class, () -> replica.apply(expiringPuts(2000, "new")));
+    assertEquals("live", replica.get(key));
   }
 
   private static ShardEntry expiringPuts(long timeMillis, String prefix) {

@@ -132,6 +132,12 @@ class StrongRunTest {
 
   @Test
   @Tag("slow")
+  void aLiveRowThatIsDeletedUnreadIsFound() {
+    assertFound("UnseenOverwrites", 1, seed -> run(seed, new UnseenOverwrites()), "CAUSE_EXPIRY");
+  }
+
+  @Test
+  @Tag("slow")
   void aFeedThatSkipsAnEventIsFound() {
     assertFound("FeedSkipsEvents", 1, seed -> run(seed, new FeedSkipsEvents()), "the feed");
   }
