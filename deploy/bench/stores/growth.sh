@@ -14,20 +14,23 @@ empty_cluster() {
 # run_expiry strong|eventual: rows expire whether or not it is their cluster's turn, so a cluster
 # runs all of its intervals at once, and then stops.
 run_expiry() {
-  local lines=$cluster/expiry.jsonl metric=capstan_raft_expired_rows_total settings=()
-  local list=${cases:-put:256} cycle before during
-  [ "$1" = strong ] || metric=capstan_eventual_purged_rows_total settings=("${prompt_removal[@]}")
+  local lines=$cluster/expiry.jsonl list=${cases:-put:256} settings=() line count=0
+  local metric=capstan_raft_expired_rows_total continuous=$((3 * seconds))
+  if [ "$1" = eventual ]; then
+    # Rounds of tombstone GC can be a minute apart, and the backlog must be seen over several.
+    metric=capstan_eventual_purged_rows_total continuous=$((15 * seconds)) settings=("${prompt_removal[@]}")
+  fi
   empty_cluster
   start_capstan "${settings[@]}"
   use_keyspace expiring --mode "$1"
   choose_warm_up
   generate_load "expiry-$1" "$(expand_cases "${list/put/ttl$seconds}")" "$lines" "${warm_up_options[@]}" \
-    --expiry "$metric" --windows "$intervals" --metrics "$(addresses http:// $((base_port + 200)))" \
+    --expiry "$metric" --windows "$intervals" --measure "$continuous" \
+    --metrics "$(addresses http:// $((base_port + 200)))" \
     --prop keyspace=expiring --prop "level=$1" --prop "seeds=$(addresses '' "$base_port")"
-  cycle=$earlier_rounds
-  while read -r before && read -r during; do
-    cycle=$((cycle + 1))
-    printf '%s\n' "$before" "$during" | tags="\"round\":$cycle$side_tags" record
+  while read -r line; do
+    tags="\"round\":$((earlier_rounds + 1 + count / 2))$side_tags" record <<<"$line"
+    count=$((count + 1))
   done <"$lines"
   stop_cluster
   empty_cluster

@@ -171,6 +171,7 @@ public final class Bench implements Callable<Integer> {
     warmUp(cycles::warmUp);
     commonFields.put("sustained", true);
     cycles.measure(windows, this::record);
+    cycles.measureContinuous(seconds, this::record);
   }
 
   private void serveRequests(CaseRunner runner) throws IOException, InterruptedException {

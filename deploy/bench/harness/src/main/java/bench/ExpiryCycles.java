@@ -11,13 +11,20 @@ import java.util.Map;
  * intervals in which rows expire at the peak rate. Not thread-safe.
  *
  * <p>The first interval of a cycle lasts one TTL, so none of its rows expire in it. All later puts
- * of the cycle have a TTL that outlasts the run. The second interval begins when a node removes the
- * first of those rows. It lasts at least one TTL, and until every node has removed them all, so no
- * expiry is left for the next cycle.
+ * of the cycle have a TTL that outlasts the run. The second interval consists of the time in which
+ * any node removes those rows. Pauses between bursts of removal do not count, because they would
+ * hide the cost, but a shorter time is filled up to one TTL. The next cycle begins only when every
+ * node has removed all expired rows.
  */
 final class ExpiryCycles {
   /** The suffix in the label of the intervals without expiry. */
   private static final String BEFORE = "-before";
+
+  /** The suffix in the label of the load whose rows all expire. */
+  private static final String CONTINUOUS = "-continuous";
+
+  /** Later windows of a warm-up leave no rows to remove, so the first cycle need not wait. */
+  private static final int EXPIRING_WARM_UP_SECONDS = 5;
 
   private static final int LASTING_TTL_SECONDS = 86_400;
   private static final double POLL_SECONDS = 0.5;
@@ -30,6 +37,8 @@ final class ExpiryCycles {
 
   /** The number of rows that have been written to expire during the run. */
   private long due;
+
+  private boolean hasWarmedUp;
 
   /** The number of expired rows that each node has removed. */
   interface Removals {
@@ -47,30 +56,61 @@ final class ExpiryCycles {
     this.removals = removals;
   }
 
-  /** Writes rows that expire at once and rows that stay, and returns the rate. */
+  /** Writes rows, of which those of the first seconds expire at once, and returns the rate. */
   double warmUp(double seconds) throws InterruptedException {
-    long expiring = runner.warmUp(withTtl(1), seconds / 4);
-    due += expiring;
-    return (expiring + runner.warmUp(withTtl(LASTING_TTL_SECONDS), seconds * 3 / 4)) / seconds;
+    double expiring = hasWarmedUp ? 0 : Math.min(seconds, EXPIRING_WARM_UP_SECONDS);
+    hasWarmedUp = true;
+    long rows = expiring > 0 ? runner.warmUp(withTtl(1), expiring) : 0;
+    due += rows;
+    return (rows + runner.warmUp(withTtl(LASTING_TTL_SECONDS), seconds - expiring)) / seconds;
   }
 
   /** Reports two intervals for each cycle, after the warm-up's rows have been removed. */
   void measure(int cycles, Results results) throws IOException, InterruptedException {
     Loop loop = start(withTtl(LASTING_TTL_SECONDS));
-    awaitRemoval(now());
+    double warmUpDue = now();
+    while (poll().getMin() < due) {
+      requireInTime(warmUpDue);
+    }
     var unused = loop.stop(DRAIN_TIMEOUT);
     for (int cycle = 0; cycle < cycles; cycle++) {
-      long removed = removals.read().getMax();
+      LongSummaryStatistics removed = removals.read();
       double firstDue = now() + ttl();
-      Measurement before = measureBefore(removed, firstDue);
+      Measurement before = measureBefore(removed.getMax(), firstDue);
       long rows = before.tally().all().getTotalCount();
-      due = removed + rows;
+      due = removed.getMax() + rows;
       Map<String, Object> fields = new LinkedHashMap<>();
-      Measurement during = measureDuring(removed, firstDue, fields);
+      Measurement during = measureDuring(removed.getSum(), firstDue, fields);
       fields.put("removed_s", Math.round(rows / during.usage().elapsed()));
       results.add(before, Map.of());
       results.add(during, fields);
     }
+  }
+
+  /**
+   * Reports a load in which every row expires, for {@code seconds} from the first expiry, with the
+   * peaks of its backlog. It leaves expired rows behind, so it must run last.
+   */
+  void measureContinuous(double seconds, Results results) throws IOException, InterruptedException {
+    long removedEarlier = removals.read().getMax();
+    Backlog backlog = new Backlog(ttl(), seconds);
+    double began = now();
+    Loop loop = start(workload);
+    Usage start = null;
+    Tally ramp = new Tally();
+    for (double time = 0; start == null || time < ttl() + seconds; time = now() - began) {
+      if (start == null && time >= ttl()) {
+        start = Usage.now(runner.pids());
+        ramp = loop.nextInterval();
+      }
+      long removed = poll().getMin() - removedEarlier;
+      long written = ramp.puts().getTotalCount() + loop.currentInterval().puts().getTotalCount();
+      backlog.add(now() - began, written, removed);
+    }
+    loop.currentInterval().failures().addAll(ramp.failures());
+    results.add(
+        finish(runner.label() + CONTINUOUS, loop, start),
+        Map.of("early_backlog_s", backlog.earlyPeak(), "late_backlog_s", backlog.latePeak()));
   }
 
   private Measurement measureBefore(long removed, double firstDue)
@@ -88,26 +128,52 @@ final class ExpiryCycles {
   }
 
   /** Adds to {@code fields} how long after their expiry the first and last rows were removed. */
-  private Measurement measureDuring(long removed, double firstDue, Map<String, Object> fields)
+  private Measurement measureDuring(long removedSum, double firstDue, Map<String, Object> fields)
       throws IOException, InterruptedException {
     double lastDue = now() + ttl();
-    Loop loop = start(withTtl(LASTING_TTL_SECONDS));
-    Usage start;
+    Steps steps = new Steps(start(withTtl(LASTING_TTL_SECONDS)));
+    long previousSum = removedSum;
+    LongSummaryStatistics removed;
     do {
-      requireInTime(firstDue);
-      start = Usage.now(runner.pids());
-      requireNoFailure(loop.nextInterval());
-    } while (poll().getMax() == removed);
-    fields.put("first_removal_ms", millisSince(firstDue));
-    awaitRemoval(lastDue);
+      requireInTime(lastDue);
+      removed = poll();
+      steps.end(removed.getSum() > previousSum);
+      previousSum = removed.getSum();
+      if (previousSum > removedSum) {
+        fields.putIfAbsent("first_removal_ms", millisSince(firstDue));
+      }
+    } while (removed.getMin() < due);
     fields.put("last_removal_ms", millisSince(lastDue));
-    CaseRunner.sleep(Math.max(0, start.elapsed() + ttl() - now()));
-    return finish(runner.label(), loop, start);
+    CaseRunner.sleep(Math.max(0, ttl() - steps.counted.elapsed()));
+    boolean drained = steps.loop.stop(DRAIN_TIMEOUT);
+    steps.end(true);
+    return new Measurement(
+        runner.label(), workload, runner.dataset().size(), steps.tally, steps.counted, drained);
   }
 
-  private void awaitRemoval(double lastDue) throws IOException, InterruptedException {
-    while (poll().getMin() < due) {
-      requireInTime(lastDue);
+  /** The totals of chosen steps of a running load. The failures of all steps count. */
+  private final class Steps {
+    final Loop loop;
+    final Tally tally = new Tally();
+    Usage counted;
+    private Usage stepStart;
+
+    Steps(Loop loop) throws IOException {
+      this.loop = loop;
+      stepStart = Usage.now(runner.pids());
+      counted = stepStart.since(stepStart);
+    }
+
+    /** Ends a step, and begins the next. */
+    void end(boolean counts) throws IOException {
+      Usage stepEnd = Usage.now(runner.pids());
+      Tally step = loop.nextInterval();
+      tally.failures().addAll(step.failures());
+      if (counts) {
+        tally.puts().add(step.puts());
+        counted = counted.plus(stepEnd.since(stepStart));
+      }
+      stepStart = stepEnd;
     }
   }
 
@@ -115,13 +181,6 @@ final class ExpiryCycles {
     if (now() - dueTime > DELAY_SECONDS_MAX) {
       throw new IllegalStateException(
           "expiry does not keep up: rows remain " + DELAY_SECONDS_MAX + " s after they expired");
-    }
-  }
-
-  /** Rejects failures between the intervals, because no result would show them. */
-  private static void requireNoFailure(Tally unreported) {
-    if (unreported.failures().count() > 0) {
-      throw new IllegalStateException("a put failed: " + unreported.failures().last().orElse(""));
     }
   }
 

@@ -14,6 +14,13 @@ final class Failures {
     count.incrementAndGet();
   }
 
+  void addAll(Failures others) {
+    if (others.count() > 0) {
+      last = others.last;
+      count.addAndGet(others.count());
+    }
+  }
+
   int count() {
     return count.get();
   }

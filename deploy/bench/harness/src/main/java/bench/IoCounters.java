@@ -44,6 +44,14 @@ record IoCounters(long read, long diskRead, long diskWritten, long flushes) {
         flushes - earlier.flushes);
   }
 
+  IoCounters plus(IoCounters more) {
+    return new IoCounters(
+        read + more.read,
+        diskRead + more.diskRead,
+        diskWritten + more.diskWritten,
+        flushes + more.flushes);
+  }
+
   /** Counts hardware devices only, since a request to a volume is also a request to its disk. */
   private static long ofDisks(int column) throws IOException {
     Path devices = Path.of("/sys/block");

@@ -61,6 +61,19 @@ record Usage(
         io.since(earlier.io));
   }
 
+  /** Returns the usage of this period and a later one together. */
+  Usage plus(Usage later) {
+    return new Usage(
+        elapsed + later.elapsed,
+        client + later.client,
+        servers + later.servers,
+        machine + later.machine,
+        steal + later.steal,
+        later.serverPeakKib,
+        wakeUps.plus(later.wakeUps),
+        io.plus(later.io));
+  }
+
   /**
    * Attributes the store's work to a shorter time, while other processes keep their usage in cores.
    */

@@ -25,6 +25,12 @@ record WakeUps(Map<String, Long> byThread) {
     return new WakeUps(counts);
   }
 
+  WakeUps plus(WakeUps more) {
+    Map<String, Long> counts = new HashMap<>(byThread);
+    more.byThread.forEach((id, count) -> counts.merge(id, count, Long::sum));
+    return new WakeUps(counts);
+  }
+
   long total() {
     return byThread.values().stream().mapToLong(Long::longValue).sum();
   }

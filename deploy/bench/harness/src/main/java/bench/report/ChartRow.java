@@ -37,6 +37,8 @@ record ChartRow(String heading, String text, Spread ratio, double rate) {
           entry("transfers-mongodb", "MongoDB"),
           entry("expiry-strong", "STRONG"),
           entry("expiry-eventual", "EVENTUAL"),
+          entry("expiry-strong-continuous", "STRONG, continuously"),
+          entry("expiry-eventual-continuous", "EVENTUAL, continuously"),
           entry("expiry-strong-before", BEFORE_EXPIRY),
           entry("expiry-eventual-before", BEFORE_EXPIRY),
           entry("rocksdb", "RocksDB alone on three replicas, for equal CPU time"),

@@ -27,6 +27,8 @@ record Comparison(Summary subject, Summary reference) {
           Map.entry("expiry-eventual", List.of("expiry-eventual-before")),
           Map.entry("limited", List.of("strong")),
           Map.entry("transfers-batch", List.of("transfers-increment")),
+          Map.entry("expiry-strong-continuous", List.of("expiry-strong-before")),
+          Map.entry("expiry-eventual-continuous", List.of("expiry-eventual-before")),
           Map.entry("etcd-api", List.of("etcd")),
           Map.entry("eventual-majority", List.of("cassandra-majority", "valkey", "strong")),
           Map.entry("eventual-interval", List.of("valkey-interval")),

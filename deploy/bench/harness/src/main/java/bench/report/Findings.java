@@ -8,8 +8,13 @@ import java.util.stream.Stream;
 
 /** The paragraphs of the Markdown report about warm-up, sustained cases and expiry. */
 final class Findings {
-  /** Removal comes in bursts, so an expiry that keeps up can seem this much too slow. */
+  /** The counters are read at intervals, so prompt removal can seem this much too slow. */
   private static final double REMOVAL_SHARE_MIN = 0.8;
+
+  /** A backlog that grows steadily doubles its peak, and one that is bounded keeps it. */
+  private static final double PEAK_GROWTH_MAX = 1.5;
+
+  private static final double PEAK_ERROR_SECONDS = 1;
 
   private Findings() {}
 
@@ -22,6 +27,7 @@ final class Findings {
             totals(summaries),
             sustained.stream().filter(Comparison::isOfCpu).map(Findings::cpu),
             sustained.stream().filter(each -> !each.isOfCommits()).flatMap(Findings::expiry),
+            summaries.stream().flatMap(Findings::backlog),
             summaries.stream().flatMap(Findings::unpaidWork),
             warmUp(summaries))
         .flatMap(paragraphs -> paragraphs)
@@ -51,12 +57,26 @@ final class Findings {
         .map(
             removed ->
                 format(
-                    "%s%s removed %,.0f rows per second, **%.2f** of the rate at which they expired%s.",
-                    removed < REMOVAL_SHARE_MIN * due ? "Warning: " : "",
+                    "%s removed %,.0f rows per second, **%.2f** of the rate at which they expired%s.",
                     comparison.subject().series().describe(),
                     removed,
                     removed / due,
-                    removed < REMOVAL_SHARE_MIN * due ? ", so its backlog grew" : ""));
+                    removed < REMOVAL_SHARE_MIN * due
+                        ? ", so its ratio understates the cost of expiry at that rate"
+                        : ""));
+  }
+
+  private static Stream<String> backlog(Summary summary) {
+    if (summary.median("late_backlog_s").isEmpty()) {
+      return Stream.empty();
+    }
+    double early = summary.median("early_backlog_s").orElse(0.0);
+    double late = summary.median("late_backlog_s").orElseThrow();
+    boolean grew = late > PEAK_GROWTH_MAX * early + PEAK_ERROR_SECONDS;
+    return Stream.of(
+        format(
+            "%sIn %s, an expired row waited at most %.1f s in the first half, and %.1f s in the second.",
+            grew ? "Warning: the backlog grew. " : "", summary.series().describe(), early, late));
   }
 
   private static Stream<String> unpaidWork(Summary summary) {

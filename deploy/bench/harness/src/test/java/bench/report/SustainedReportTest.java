@@ -40,7 +40,7 @@ class SustainedReportTest {
   }
 
   @Test
-  void anExpiryThatFallsBehindIsAWarning() throws IOException {
+  void slowRemovalQualifiesTheRatioOfExpiry() throws IOException {
     String report =
         markdown(
             line("expiry-strong-before", 1, 1000, 8, ""),
@@ -48,8 +48,21 @@ class SustainedReportTest {
             line("expiry-eventual-before", 1, 1000, 8, ""),
             line("expiry-eventual", 1, 900, 16, ",\"removed_s\":500"));
 
-    assertContains(report, "\nexpiry-strong removed 950 rows per second, **0.95**");
-    assertContains(report, "\nWarning: expiry-eventual removed 500 rows per second, **0.50**");
+    assertContains(
+        report,
+        "\nexpiry-strong removed 950 rows per second, **0.95** of the rate at which they expired.");
+    assertContains(report, "**0.50** of the rate at which they expired, so its ratio understates");
+  }
+
+  @Test
+  void onlyABacklogThatGrowsIsAWarning() throws IOException {
+    String report =
+        markdown(
+            line("bursts", 1, 700, 120, ",\"early_backlog_s\":40,\"late_backlog_s\":45"),
+            line("behind", 1, 700, 24, ",\"early_backlog_s\":3,\"late_backlog_s\":6"));
+
+    assertContains(report, "\nIn bursts, an expired row waited at most 40.0 s in the first half");
+    assertContains(report, "\nWarning: the backlog grew. In behind,");
   }
 
   @Test
