@@ -4,6 +4,7 @@ import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.log.v1.Command;
 import io.capstan.log.v1.WriteOutcome;
+import io.capstan.runtime.Threads;
 import io.capstan.server.log.LogPosition;
 import io.capstan.server.strong.request.CommandResult;
 import io.capstan.server.strong.request.ReadPoint;
@@ -26,6 +27,9 @@ public final class FakeShard implements ShardLog {
 
   public final List<Command> written = new ArrayList<>();
   public final List<Asked> asked = new ArrayList<>();
+
+  /** Whether the thread of the last write was one that may block. */
+  public volatile boolean writerMayBlock;
 
   /** The keyspace that each read point and tick was counted against. */
   public final List<Integer> keyspaces = new ArrayList<>();
@@ -87,6 +91,7 @@ public final class FakeShard implements ShardLog {
   @Override
   public synchronized CompletionStage<CommandResult> write(Command command, long deadlineNanos) {
     written.add(command);
+    writerMayBlock = Threads.mayBlock();
     return CompletableFuture.completedFuture(new CommandResult(outcome, new LogPosition(3, 40)));
   }
 

@@ -4,6 +4,7 @@ import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.protocol.OperationTraits;
 import io.capstan.runtime.Futures;
+import io.capstan.runtime.Threads;
 import io.capstan.server.config.Timeouts;
 import io.capstan.server.coordinator.Coordinator;
 import io.capstan.server.coordinator.admission.InboundQueue;
@@ -83,7 +84,7 @@ final class PipelineItems {
     return coordinator.epoch();
   }
 
-  /** Starts the items of a frame. May read from disk, unless all items are packed. */
+  /** Starts the items of a frame. May read from disk, unless {@link InlineFrames} admits them. */
   void start(Frame frame, List<RequestFrame.Item> items) {
     for (int index = 0; index < items.size(); index++) {
       RequestFrame.Item item = items.get(index);
@@ -246,7 +247,7 @@ final class PipelineItems {
     OperationRequest request = request(frame, item);
     CompletionStage<OperationResponse> response =
         coordinator.needsRelay(request)
-            ? gateway.relay(ForwardedCallers.of(sender, item), request)
+            ? relay(ForwardedCallers.of(sender, item), request)
             : coordinator.execute(request, frame.arrivedNanos());
     Futures.onCompletion(
         response,
@@ -257,6 +258,14 @@ final class PipelineItems {
             failSingle(frame, index, item, failure);
           }
         });
+  }
+
+  /** Leaves an event loop first, because the gateway may read from this node's disk. */
+  private CompletionStage<OperationResponse> relay(Caller caller, OperationRequest request) {
+    return Threads.mayBlock()
+        ? gateway.relay(caller, request)
+        : CompletableFuture.completedFuture(request)
+            .thenComposeAsync(same -> gateway.relay(caller, same), task -> unpacked.add(1, task));
   }
 
   private static void finishSingle(

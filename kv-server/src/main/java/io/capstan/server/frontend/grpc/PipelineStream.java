@@ -142,14 +142,12 @@ final class PipelineStream implements StreamObserver<RequestFrame> {
     whenThereIsRoom(this::requestFrame);
   }
 
-  /** Starts a small frame of packed items on this event loop, and any other frame on a worker. */
+  /** Starts a frame on this event loop if {@link InlineFrames} allows, and else on a worker. */
   private void start(Received received, RequestFrame frame, int operations) {
     List<RequestFrame.Item> items = frame.getItemsList();
     Runnable start = () -> execution.start(received, items);
-    boolean inline =
-        items.stream().allMatch(PackedItems::isPacked)
-            && LoopTasks.offer(LoopTasks.cost(operations, PackedItems.valueBytes(items)), start);
-    if (inline) {
+    long cost = InlineFrames.cost(items);
+    if (cost != InlineFrames.NEVER && LoopTasks.offer(cost, start)) {
       LoopTasks.current().sampleLag(workers, received.arrivedNanos());
     } else {
       inbound.add(operations, start);

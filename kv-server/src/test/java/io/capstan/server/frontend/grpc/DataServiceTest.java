@@ -2,6 +2,7 @@ package io.capstan.server.frontend.grpc;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -725,6 +726,37 @@ class DataServiceTest {
     assertEquals(
         Failure.KEYSPACE_UNKNOWN,
         Failure.of(client.frames.element().getItems(0).getOutcome().getError().getCode()));
+  }
+
+  @Test
+  void aConditionalWriteReachesTheLogOnTheEventLoopUnlessItsFrameHasASingleGet() {
+    ManagedChannel netty = overNetty();
+    RequestFrame.Item.Builder write = RequestFrame.Item.newBuilder().setId(FRAME_ITEMS);
+    write.setHeader(HEADER).getHeaderBuilder().getRequestIdBuilder().setSession(1).setSequence(1);
+    write
+        .getOperationBuilder()
+        .getCompareAndSetBuilder()
+        .setKey(ByteString.copyFromUtf8("k"))
+        .setAbsent(true)
+        .setValue(ByteString.EMPTY);
+
+    serveWithoutFailures(netty, frame(0).addItems(write));
+    assertTrue(node.shard.writerMayBlock);
+    serveWithoutFailures(netty, frame(0).clearItems().addItems(write));
+    assertEquals(2, node.shard.written.size());
+    assertFalse(node.shard.writerMayBlock);
+  }
+
+  private static void serveWithoutFailures(ManagedChannel to, RequestFrame.Builder frame) {
+    Client client = new Client();
+    var call = to.newCall(KeyValueGrpc.getPipelineMethod(), CallOptions.DEFAULT);
+    call.start(client, new Metadata());
+    call.request(100);
+    call.sendMessage(frame.build());
+    call.halfClose();
+    assertEquals(Status.Code.OK, Await.result(client.closed).getCode());
+    assertEquals(frame.getItemsCount(), client.answered().size());
+    assertEquals(List.of(), failed(client));
   }
 
   /** Returns a channel to the service on a real port, with the smallest memory budget. */
