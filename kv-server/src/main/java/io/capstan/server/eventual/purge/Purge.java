@@ -43,7 +43,8 @@ public final class Purge {
 
   /**
    * The ratio of rest time to the time spent scanning whole slices. Work that is proportional to
-   * the writes must keep up with them, so its time is divided by this ratio.
+   * the writes must keep up with them, so it earns no rest, and a run may do this many times as
+   * much.
    */
   private static final int REST = 9;
 
@@ -153,8 +154,9 @@ public final class Purge {
     // Changes of many slices share a sync. Waiting for each slice's would use up the run's time.
     List<CompletionStage<?>> changes = new ArrayList<>();
     List<MerkleTree> swept = new ArrayList<>();
-    long workNanos = 0;
-    while (!lane.queue.isEmpty() && workNanos < RUN_NANOS) {
+    long scanNanos = 0;
+    long proportionalNanos = 0;
+    while (!lane.queue.isEmpty() && scanNanos + proportionalNanos / REST < RUN_NANOS) {
       long sliceStartNanos = ticker.nanos();
       boolean wasProportional = false;
       KeyspaceSlice slice = lane.take();
@@ -163,7 +165,11 @@ public final class Purge {
       } catch (ReplicaLostException | RuntimeException e) {
         LOG.debug("Cannot remove the tombstones of {} now; will retry", slice, e);
       }
-      workNanos += (ticker.nanos() - sliceStartNanos) / (wasProportional ? REST : 1);
+      if (wasProportional) {
+        proportionalNanos += ticker.nanos() - sliceStartNanos;
+      } else {
+        scanNanos += ticker.nanos() - sliceStartNanos;
+      }
     }
     try {
       awaitAll(changes);
@@ -172,7 +178,7 @@ public final class Purge {
     } catch (ReplicaLostException e) {
       LOG.debug("Tombstone GC is still waiting for the disk", e);
     }
-    lane.restsUntilNanos = ticker.nanos() + restNanos(workNanos);
+    lane.restsUntilNanos = ticker.nanos() + restNanos(scanNanos);
   }
 
   /**

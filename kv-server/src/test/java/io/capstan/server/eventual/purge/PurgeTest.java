@@ -348,6 +348,20 @@ class PurgeTest {
   }
 
   @Test
+  void aSlowRunThatFoundManyExpiredValuesIsFollowedByNoRest() throws Exception {
+    var unused = writer.trees().of(SLICE);
+    expiredMillis = 100;
+    pageNanos = Duration.ofSeconds(3).toNanos();
+    store("a", expiring(10, 20));
+    purge.run(List.of(SLICE));
+    store("b", expiring(10, 20));
+
+    purge.run(List.of(SLICE));
+
+    assertEquals(2, purge.deletedRows());
+  }
+
+  @Test
   void anIndexedSliceIsSweptWhileTheScansOfUnindexedOnesRest() throws Exception {
     Await.result(
         new IndexBuilder(
