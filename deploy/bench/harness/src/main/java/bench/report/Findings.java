@@ -28,6 +28,7 @@ final class Findings {
             sustained.stream().filter(Comparison::isOfCpu).map(Findings::cpu),
             sustained.stream().filter(each -> !each.isOfCommits()).flatMap(Findings::expiry),
             summaries.stream().flatMap(Findings::backlog),
+            summaries.stream().flatMap(Findings::levelZeroFiles),
             summaries.stream().flatMap(Findings::unpaidWork),
             warmUp(summaries))
         .flatMap(paragraphs -> paragraphs)
@@ -77,6 +78,21 @@ final class Findings {
         format(
             "%sIn %s, an expired row waited at most %.1f s in the first half, and %.1f s in the second.",
             grew ? "Warning: the backlog grew. " : "", summary.series().describe(), early, late));
+  }
+
+  /** Shows the work that carries over between intervals, because it is not yet due. */
+  private static Stream<String> levelZeroFiles(Summary summary) {
+    String counts =
+        summary.samples().stream()
+            .flatMapToDouble(sample -> sample.number("level_zero_files").stream())
+            .mapToObj(count -> format("%.0f", count))
+            .collect(joining(", "));
+    return counts.isEmpty()
+        ? Stream.empty()
+        : Stream.of(
+            format(
+                "Level-0 files of %s after each interval: %s.",
+                summary.series().describe(), counts));
   }
 
   private static Stream<String> unpaidWork(Summary summary) {

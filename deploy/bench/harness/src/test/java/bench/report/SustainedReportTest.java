@@ -69,10 +69,11 @@ class SustainedReportTest {
   void workThatAnIntervalLeftUndoneIsAWarning() throws IOException {
     String report =
         markdown(
-            line("strong", 1, 1000, 10, ",\"debt_bytes\":0,\"hints\":0"),
-            line("strong", 2, 1000, 10, ",\"debt_bytes\":5,\"hints\":0"));
+            line("strong", 1, 1000, 10, ",\"debt_bytes\":0,\"hints\":0,\"level_zero_files\":3"),
+            line("strong", 2, 1000, 10, ",\"debt_bytes\":5,\"hints\":0,\"level_zero_files\":9"));
 
     assertContains(report, "Warning: strong still had compactions or hints pending after 1 of");
+    assertContains(report, "Level-0 files of strong after each interval: 3, 9.");
   }
 
   @Test
