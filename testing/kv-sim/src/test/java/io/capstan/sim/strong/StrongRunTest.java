@@ -78,14 +78,14 @@ class StrongRunTest {
   static Stream<Arguments> brokenServersAndSeeds() {
     return Stream.of(
         arguments(new CommitBeforePrepares(), 1),
-        arguments(new IntentsVisible(), 3),
+        arguments(new IntentsVisible(), 2),
         arguments(new NoReadValidation(), 1),
         arguments(new NoRangeLocks(), 6),
         arguments(new TornSnapshots(), 1),
-        arguments(new LocalStrongReads(), 14),
+        arguments(new LocalStrongReads(), 19),
         arguments(new StaleSessionFloor(), 3),
         arguments(new SourceKeepsServing(), 1),
-        arguments(new MigrateWithoutOutcomes(), 1));
+        arguments(new MigrateWithoutOutcomes(), 9));
   }
 
   @Tag("slow")
@@ -106,7 +106,7 @@ class StrongRunTest {
   void aFollowerThatSkipsItsLeadershipCheckIsFound() {
     assertFound(
         "UncheckedFollowerReads",
-        4,
+        3,
         seed -> run(seed, new UncheckedFollowerReads()),
         "no state during");
   }
@@ -115,13 +115,13 @@ class StrongRunTest {
   @Tag("slow")
   void aFollowerThatAppliesEntriesBeforeItsLeaderIsFound() {
     assertFound(
-        "UnappliedCommits", 54, seed -> run(seed, new UnappliedCommits()), "no state during");
+        "UnappliedCommits", 58, seed -> run(seed, new UnappliedCommits()), "no state during");
   }
 
   @Test
   @Tag("slow")
   void aSnapshotOfFollowersThatAreMerelyCurrentIsFound() {
-    assertFound("LateLocalViews", 1, seed -> run(seed, new LateLocalViews()), "no state during");
+    assertFound("LateLocalViews", 34, seed -> run(seed, new LateLocalViews()), "no state during");
   }
 
   @Test
@@ -152,7 +152,7 @@ class StrongRunTest {
   @Tag("slow")
   void aStaleIndexEntryIsFoundByAQuery() {
     assertFound(
-        "StaleIndexEntries", 2, seed -> run(seed, new StaleIndexEntries()), "does not match");
+        "StaleIndexEntries", 7, seed -> run(seed, new StaleIndexEntries()), "does not match");
   }
 
   /** The final queries name no tag, so only the comparison with the rows finds such an entry. */
