@@ -168,6 +168,10 @@ public enum Feature {
       11,
       "sharing the lock of a row with a TTL",
       "Transactions across shards that read the same row with a TTL take turns on it. That is much slower, and with many callers some fail with `UNAVAILABLE`."),
+  COMBINED_INCREMENTS(
+      11,
+      "combining batches of increments",
+      "Batches that increment the same rows across shards commit one at a time, which is much slower."),
   PROVISIONAL_SNAPSHOTS(
       11,
       "a provisional snapshot",

@@ -8,6 +8,7 @@ import io.capstan.log.v1.Intent;
 import io.capstan.log.v1.Write;
 import io.capstan.ring.ShardLayout;
 import io.capstan.ring.Token;
+import io.capstan.server.core.transaction.CombinedPlans;
 import io.capstan.v1.Change;
 import io.capstan.v1.FeedEvent;
 import io.capstan.v1.FeedEvent.Cause;
@@ -69,8 +70,10 @@ record ChangeCapture(ShardFeeds feeds, ShardTime time, MutableRows rows) {
     if (feeds.running(lock.getKeyspaceIncarnation()) == null) {
       return;
     }
+    LogVersion version = CombinedPlans.version(commit.version, lock.getMember());
     FeedEvent.Builder event =
-        event().setTransaction(commit.summary.toBuilder().setId(id(commit, first)));
+        event()
+            .setTransaction(commit.summary.toBuilder().setId(id(commit.attempt, version, first)));
     if (commit.timeMillis != 0) {
       event.setTimeMillis(commit.timeMillis);
     }
@@ -82,7 +85,7 @@ record ChangeCapture(ShardFeeds feeds, ShardTime time, MutableRows rows) {
         lock.getReadExpiryMillis() != 0
             ? 0
             : Math.min(time.millis(), time.fromWall(event.getTimeMillis()));
-    replace(lock.getKeyspaceIncarnation(), lock.getKey(), effect, commit.version, event, expiredBy);
+    replace(lock.getKeyspaceIncarnation(), lock.getKey(), effect, version, event, expiredBy);
   }
 
   /** Captures a row that a range deletion has removed. */
@@ -165,11 +168,10 @@ record ChangeCapture(ShardFeeds feeds, ShardTime time, MutableRows rows) {
         .setVersion(UnsafeByteOperations.unsafeWrap(version.toBytes()));
   }
 
-  private static ByteString id(Commit commit, Intent.Lock first) {
-    AttemptId attempt = commit.attempt;
+  private static ByteString id(AttemptId attempt, LogVersion version, Intent.Lock first) {
     return attempt.equals(AttemptId.getDefaultInstance())
-        ? localId(commit.version, first.getKeyspaceIncarnation(), first.getKey())
-        : id(commit.version, attempt.getNonce());
+        ? localId(version, first.getKeyspaceIncarnation(), first.getKey())
+        : id(version, attempt.getNonce());
   }
 
   /** Versions are unique only within a slice, which is one of two depending on hash tags. */

@@ -32,8 +32,8 @@ public final class EntryCodec {
   private static final int FORMAT_3 = 3;
 
   /**
-   * The format that adds shared locks on rows with a TTL, indexes, fences and imports. It stops
-   * release 4.
+   * The format that adds shared locks on rows with a TTL, combined increments, indexes, fences and
+   * imports. It stops release 4.
    */
   public static final int FORMAT_MAX = 4;
 
@@ -71,12 +71,20 @@ public final class EntryCodec {
           || command.hasBuildIndex()
           || command.hasFenceWrites()
           || command.hasImportRows()
+          || isCombined(command)
           || command.getTransaction().getDecide().getPrepared().getFenceRefusal()
           || (command.hasMigration() && outlivesDrop(command.getMigration().getChunk()))) {
         return true;
       }
     }
     return false;
+  }
+
+  /** Every member has a step in each shard, so the last step is not the first member's. */
+  private static boolean isCombined(Command command) {
+    int steps = command.getTransaction().getStepsCount();
+    return command.getMembersCount() > 0
+        || (steps > 0 && command.getTransaction().getSteps(steps - 1).getMember() > 0);
   }
 
   private static boolean outlivesDrop(MigrationStep.Chunk chunk) {

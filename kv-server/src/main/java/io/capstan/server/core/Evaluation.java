@@ -9,7 +9,9 @@ import io.capstan.server.core.transaction.Claim;
 import io.capstan.server.core.transaction.Steps;
 import io.capstan.version.LogVersion;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.OptionalLong;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
@@ -18,7 +20,7 @@ import org.jspecify.annotations.Nullable;
  * The result of evaluating one shard's steps of a transaction, without changing any row.
  *
  * @param outcome a part for each step, or the transaction's outcome if a step failed
- * @param locks the lock and effect of each key; empty if a step failed
+ * @param locks the lock and effect of each step with a key; empty if a step failed
  */
 public record Evaluation(WriteOutcome outcome, List<Intent.Lock> locks) {
   /**
@@ -31,8 +33,8 @@ public record Evaluation(WriteOutcome outcome, List<Intent.Lock> locks) {
       ShardTime time, LogVersion version, Escrow escrow, boolean format3, boolean format4) {}
 
   /**
-   * Evaluates steps with distinct keys at a shard time. Writes get the version {@link
-   * Steps#UNDECIDED}.
+   * Evaluates steps, whose keys are distinct within each member, at a shard time. Writes get the
+   * version {@link Steps#UNDECIDED}.
    *
    * <p>Ranges are assumed to hold, and pending additions are ignored. With a range or bounds, the
    * result is therefore only a prediction.
@@ -50,19 +52,22 @@ public record Evaluation(WriteOutcome outcome, List<Intent.Lock> locks) {
       List<TransactionStep> steps, Function<TransactionStep, @Nullable Row> rows, Context at) {
     WriteOutcome.Builder outcome = Outcomes.DONE.toBuilder();
     List<Intent.Lock> locks = new ArrayList<>(steps.size());
+    boolean combined = !steps.isEmpty() && steps.get(steps.size() - 1).getMember() > 0;
+    Map<Claim.Key, Intent.Lock> latest = new HashMap<>();
     for (TransactionStep step : steps) {
       WriteOutcome part = Outcomes.DONE;
       if (!step.hasRange()) {
-        Row current = Transition.readsCurrent(step.getWrite()) ? rows.apply(step) : null;
         var lock =
             Intent.Lock.newBuilder()
                 .setKeyspaceIncarnation(step.getKeyspaceIncarnation())
-                .setKey(step.getWrite().getKey());
-        part =
-            step.hasBounds()
-                ? boundedIncrement(step, current, at, lock)
-                : plain(step, current, at, lock);
+                .setKey(step.getWrite().getKey())
+                .setMember(step.getMember());
+        Intent.Lock earlier = combined ? latest.get(Claim.Key.of(step)) : null;
+        part = earlier == null ? first(step, rows, at, lock) : following(step, earlier, at, lock);
         locks.add(lock.build());
+        if (combined) {
+          latest.put(Claim.Key.of(step), locks.get(locks.size() - 1));
+        }
       }
       if (!part.getApplied()) {
         return failed(step, part);
@@ -74,6 +79,28 @@ public record Evaluation(WriteOutcome outcome, List<Intent.Lock> locks) {
 
   static Evaluation failed(TransactionStep step, WriteOutcome failure) {
     return new Evaluation(Steps.failedAt(step, failure), List.of());
+  }
+
+  /** Evaluates a step on the stored row, and fills in its lock. */
+  private static WriteOutcome first(
+      TransactionStep step,
+      Function<TransactionStep, @Nullable Row> rows,
+      Context at,
+      Intent.Lock.Builder lock) {
+    Row current = Transition.readsCurrent(step.getWrite()) ? rows.apply(step) : null;
+    return step.hasBounds()
+        ? boundedIncrement(step, current, at, lock)
+        : plain(step, current, at, lock);
+  }
+
+  /** Evaluates an increment on an earlier member's sum, whose expiry a commit may postpone. */
+  private static WriteOutcome following(
+      TransactionStep step, Intent.Lock earlier, Context at, Intent.Lock.Builder lock) {
+    if (earlier.hasTtlStartMillis()) {
+      lock.setTtlStartMillis(earlier.getTtlStartMillis());
+    }
+    Row sum = new Row(0, earlier.getExpiryMillis(), Steps.UNDECIDED, earlier.getPut());
+    return plain(step, sum, at, lock);
   }
 
   /** Evaluates a step regardless of its bounds, and fills in its lock. */

@@ -25,6 +25,9 @@ final class Footprint {
         slices.or(of(step.getRange().getSlices()));
       }
     }
+    for (Command.Member member : command.getMembersList()) {
+      slices.or(ofRequestId(member.getRequest()));
+    }
     return slices;
   }
 

@@ -3,6 +3,7 @@ package io.capstan.server.core;
 import io.capstan.log.v1.CommitRecord;
 import io.capstan.log.v1.Intent;
 import io.capstan.protocol.DecimalNumber;
+import io.capstan.server.core.transaction.CombinedPlans;
 import io.capstan.version.LogVersion;
 import io.capstan.version.Version;
 import java.util.OptionalLong;
@@ -33,15 +34,18 @@ public final class IntentEffects {
         lock.hasAddition()
             ? sum(lock.getAddition(), current)
             : replacement(
-                lock, Version.parse(commit.getVersion().toByteArray()), commit.getTimeMillis());
+                lock,
+                (LogVersion) Version.parse(commit.getVersion().toByteArray()),
+                commit.getTimeMillis());
     return effect instanceof Effect.Store store && !store.row().isLiveAt(time.millis())
         ? Effect.REMOVE
         : effect;
   }
 
   /** Returns the effect of a lock without an addition. A commit time of 0 is unknown. */
-  static Effect replacement(Intent.Lock lock, Version version, long commitMillis) {
+  static Effect replacement(Intent.Lock lock, LogVersion committed, long commitMillis) {
     if (lock.hasPut()) {
+      Version version = CombinedPlans.version(committed, lock.getMember());
       return new Effect.Store(new Row(0, expiry(lock, commitMillis), version, lock.getPut()));
     }
     return lock.hasDelete() ? Effect.REMOVE : Effect.NONE;

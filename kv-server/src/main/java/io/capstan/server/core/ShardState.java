@@ -30,6 +30,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.BiConsumer;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -489,16 +490,22 @@ public final class ShardState {
   }
 
   private WriteOutcome deduplicatedWrite(Command command, LogVersion at, MutableRows rows) {
+    Supplier<WriteOutcome> write = () -> write(command, at, rows);
+    return command.getMembersCount() == 0
+        ? once(command, rows, write)
+        : CombinedDecision.apply(command, (member, effect) -> once(member, rows, effect), write);
+  }
+
+  private WriteOutcome once(Command command, MutableRows rows, Supplier<WriteOutcome> write) {
     if (command.getSession() != 0) {
-      return sessions.once(command, time.millis(), () -> write(command, at, rows));
+      return sessions.once(command, time.millis(), write);
     }
     if (!command.hasIdempotency()) {
-      return write(command, at, rows);
+      return write.get();
     }
     return droppedKeyspaces.contains(command.getKeyspaceIncarnation())
         ? idempotency.afterDrop(command, rows)
-        : idempotency.once(
-            command, time.millis(), rows, droppedKeyspaces, () -> write(command, at, rows));
+        : idempotency.once(command, time.millis(), rows, droppedKeyspaces, write);
   }
 
   private WriteOutcome write(Command command, LogVersion at, MutableRows rows) {

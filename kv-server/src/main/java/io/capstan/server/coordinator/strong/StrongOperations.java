@@ -203,7 +203,10 @@ public final class StrongOperations {
       return request
           .span()
           .begin(Span.Kind.INTERNAL, "commit", "")
-          .endWith(transactions.commit(plan, primary, deadline, request.stages()))
+          .endWith(
+              state.supports(Feature.COMBINED_INCREMENTS)
+                  ? transactions.commitCombining(plan, primary, deadline, request.stages())
+                  : transactions.commit(plan, primary, deadline, request.stages()))
           .thenApply(written -> receipts.written(request.operation(), part.slices(), written));
     }
     CompletionStage<SnapshotRunner.Result> rows =

@@ -17,6 +17,10 @@ public interface TransactionRunner {
   CompletionStage<CommandResult> commit(
       Plan plan, ShardReplica primary, long deadlineNanos, Stages stages);
 
+  /** Like {@link #commit}, but batches of increments on the same rows may commit together. */
+  CompletionStage<CommandResult> commitCombining(
+      Plan plan, ShardReplica primary, long deadlineNanos, Stages stages);
+
   /** Sends {@code Command.find_key} to the leader of any shard. */
   CompletionStage<WriteOutcome> findKey(int shard, Command command, long deadlineNanos);
 

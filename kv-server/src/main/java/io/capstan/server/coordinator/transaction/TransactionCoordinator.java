@@ -8,6 +8,7 @@ import io.capstan.runtime.Futures;
 import io.capstan.runtime.Ticker;
 import io.capstan.server.coordinator.strong.TransactionRunner;
 import io.capstan.server.core.transaction.Claim;
+import io.capstan.server.core.transaction.CombinedPlans;
 import io.capstan.server.core.transaction.CommitRun;
 import io.capstan.server.core.transaction.CommitRun.Order;
 import io.capstan.server.core.transaction.Plan;
@@ -38,6 +39,7 @@ public final class TransactionCoordinator implements TransactionRunner {
   private final RunningAttempts running;
   private final Resolver resolver;
   private final LockWaits waits;
+  private final IncrementQueues increments;
   private final Ticker ticker;
   private final AtomicLong nonces;
   private final LongAdder commits = new LongAdder();
@@ -59,6 +61,7 @@ public final class TransactionCoordinator implements TransactionRunner {
     this.running = running;
     this.resolver = resolver;
     this.waits = waits;
+    this.increments = new IncrementQueues(waits);
     this.ticker = ticker;
     this.nonces = new AtomicLong(firstNonce);
   }
@@ -79,13 +82,40 @@ public final class TransactionCoordinator implements TransactionRunner {
   @Override
   public CompletionStage<CommandResult> commit(
       Plan plan, ShardReplica primary, long deadlineNanos, Stages stages) {
+    return execute(plan, primary, deadlineNanos, stages).thenApply(this::counted);
+  }
+
+  @Override
+  public CompletionStage<CommandResult> commitCombining(
+      Plan plan, ShardReplica primary, long deadlineNanos, Stages stages) {
+    if (!CombinedPlans.canCombine(plan) || unreachable.includeAnyOf(plan)) {
+      return commit(plan, primary, deadlineNanos, stages);
+    }
+    leaders.requireLeading(plan.primary());
+    QueuedBatch.Committer committer =
+        (chosen, deadline, recorded) -> execute(chosen, primary, deadline, recorded);
+    LockQueue locks = primary.rows().transactions().locks();
+    Claim own = Claim.of(plan.steps(plan.primary()));
+    return increments
+        .commit(
+            new QueuedBatch(plan, deadlineNanos, stages, committer),
+            locks.wasLockedRecently(own, primary.log().visibleIndex()))
+        .thenApply(this::counted);
+  }
+
+  private CompletionStage<CommandResult> execute(
+      Plan plan, ShardReplica primary, long deadlineNanos, Stages stages) {
     leaders.requireLeading(plan.primary());
     Execution execution = new Execution(plan, primary, deadlineNanos, stages);
     CompletionStage<WriteOutcome> outcome =
         plan.stepsByShard().size() == 1
             ? execution.decide(plan.asOneCommand())
             : execution.acrossShards();
-    return outcome.thenApply(done -> new CommandResult(countOutcome(done), execution.decidedAt));
+    return outcome.thenApply(done -> new CommandResult(done, execution.decidedAt));
+  }
+
+  private CommandResult counted(CommandResult result) {
+    return new CommandResult(countOutcome(result.outcome()), result.position());
   }
 
   @Override

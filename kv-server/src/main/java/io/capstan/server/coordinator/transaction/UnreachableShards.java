@@ -38,6 +38,10 @@ final class UnreachableShards {
         });
   }
 
+  boolean includeAnyOf(Plan plan) {
+    return plan.stepsByShard().keySet().stream().anyMatch(suspected::contains);
+  }
+
   /**
    * Completes when all suspected shards of the plan have committed a probe, or fails with a probe.
    */

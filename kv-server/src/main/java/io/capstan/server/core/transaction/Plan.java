@@ -20,6 +20,10 @@ public record Plan(
     return stepsByShard.getOrDefault(shard, List.of());
   }
 
+  public List<TransactionStep> allSteps() {
+    return stepsByShard.values().stream().flatMap(List::stream).toList();
+  }
+
   public boolean writes() {
     return stepsByShard.values().stream().anyMatch(Steps::anyWrites);
   }

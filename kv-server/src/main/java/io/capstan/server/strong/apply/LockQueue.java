@@ -41,6 +41,7 @@ public final class LockQueue {
   private final Map<AttemptId, HeldIntent> byAttempt = new LinkedHashMap<>();
   private final ClaimIndex<HeldIntent> intents = new ClaimIndex<>();
   private final ClaimIndex<Ticket> tickets = new ClaimIndex<>();
+  private final RecentLocks recent = new RecentLocks();
 
   private CompletableFuture<Boolean> nextFlush = new CompletableFuture<>();
 
@@ -108,6 +109,11 @@ public final class LockQueue {
   public synchronized boolean isContended(Claim claim) {
     return intents.conflicts(claim).stream().anyMatch(held -> held.resolution == null)
         || tickets.conflicts(claim).stream().anyMatch(ticket -> ticket.isPrepare && ticket.writes);
+  }
+
+  /** Returns true if an intent has probably locked one of the keys shortly before a log index. */
+  public synchronized boolean wasLockedRecently(Claim claim, long index) {
+    return recent.includeAnyOf(claim, index);
   }
 
   /** Returns a future for the time from which {@link #latest} reflects the conflicting intents. */
@@ -246,6 +252,7 @@ public final class LockQueue {
       byAttempt.put(intent.getAttempt(), held);
     }
     intents.add(held, held.claim);
+    recent.add(held.claim, intent.getIndex());
     tickets.conflicts(held.claim).forEach(ticket -> ticket.overtaken = true);
   }
 
@@ -416,7 +423,7 @@ public final class LockQueue {
       CommitRecord commit = CommitRecord.newBuilder().setVersion(resolution.getVersion()).build();
       return intent.getLocksList().stream()
           .filter(lock -> Claim.Key.of(lock).equals(key))
-          .findFirst()
+          .reduce((earlier, later) -> later)
           .map(lock -> IntentEffects.of(lock, null, commit, ShardTime.ZERO))
           .orElse(Effect.NONE);
     }

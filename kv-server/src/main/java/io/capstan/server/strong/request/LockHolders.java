@@ -51,7 +51,7 @@ public record LockHolders(IntFunction<String> leaders, InstantSource clock) {
   }
 
   /** Returns the wait behind requests that are queued for the same rows, but hold none yet. */
-  static Wait ofQueue(Claim.@Nullable Key key) {
+  public static Wait ofQueue(Claim.@Nullable Key key) {
     return lockWait(key, endNanos -> "earlier requests");
   }
 

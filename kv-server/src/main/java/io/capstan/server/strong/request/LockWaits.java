@@ -217,6 +217,15 @@ public final class LockWaits {
             Flushes.hereOr(workers));
   }
 
+  /**
+   * Waits for a request's turn in another queue, and fails {@code turn} on timeout. Most of the
+   * request's time remains for its locks.
+   */
+  public CompletionStage<Boolean> awaitTurn(CompletableFuture<?> turn, long deadlineNanos) {
+    long now = ticker.nanos();
+    return await(turn, now + Math.min(waitNanosMax(), (deadlineNanos - now) / 4), () -> Wait.QUEUE);
+  }
+
   /** Waits for {@link LockQueue#decided}, and returns false on timeout. */
   public CompletionStage<Boolean> awaitDecided(LockQueue locks, Claim claim, long deadlineNanos) {
     return locks.count() == 0

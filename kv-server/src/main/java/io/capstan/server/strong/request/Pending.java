@@ -50,6 +50,15 @@ sealed interface Pending {
 
     @Override
     public List<?> requestIds() {
+      return idsOf(command);
+    }
+
+    private static List<?> idsOf(Command command) {
+      if (command.getMembersCount() > 0) {
+        return command.getMembersList().stream()
+            .flatMap(member -> idsOf(member.getRequest()).stream())
+            .toList();
+      }
       if (command.hasIdempotency()) {
         return List.of(List.of(command.getKeyspaceIncarnation(), command.getIdempotency()));
       }

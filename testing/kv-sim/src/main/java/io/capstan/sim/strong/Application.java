@@ -138,6 +138,7 @@ final class Application {
       case RANGE_TRANSACTION -> writes.transact(TransactionBody::scanAndWrite);
       case MIXED_TRANSACTION -> writes.transact(TransactionBody::mixed);
       case READ_ONLY_TRANSACTION -> writes.transact(TransactionBody::readOnly);
+      case PARALLEL_INCREMENTS -> writes.parallelIncrements();
       case PARALLEL_PUTS -> writes.parallelPuts();
       case PARALLEL_SESSION_GETS ->
           writes.putOrDelete().thenCompose(written -> reads.parallelSessionGets());

@@ -100,6 +100,7 @@ final class Settlement {
     List<Action.Read> sums = new ArrayList<>();
     for (int i = 0; i < parts.size(); i++) {
       if (parts.get(i) instanceof WriteResult.Increment sum) {
+        verdict.require(call.hasVersion(sum.version()), () -> "wrong version of " + call);
         sums.add(new Action.Read(call.writtenKeys().get(i), Long.toString(sum.value())));
       }
     }

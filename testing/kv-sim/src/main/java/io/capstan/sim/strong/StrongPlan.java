@@ -59,6 +59,9 @@ public record StrongPlan(
     if (seed % 4 == 1) {
       calls.addAll(Collections.nCopies(calls.size() / 2, Workload.PAYMENT));
     }
+    if (seed % 11 == 8 || seed % 11 == 9) {
+      calls.addAll(Collections.nCopies(calls.size() / 2, Workload.PARALLEL_INCREMENTS));
+    }
     List<Nemesis.Kind> faults = someOf(Nemesis.Kind.FAULTS.toArray(Nemesis.Kind[]::new), random);
     List<Step> steps = new ArrayList<>();
     for (int burst = 0; burst < BURSTS; burst++) {

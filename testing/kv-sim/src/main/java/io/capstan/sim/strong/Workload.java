@@ -31,7 +31,8 @@ enum Workload {
   SESSION_QUERY,
   QUERY_AFTER_TRANSACTION,
   BOUNDED_QUERY,
-  EVENTUAL_QUERY;
+  EVENTUAL_QUERY,
+  PARALLEL_INCREMENTS;
 
   static final List<Workload> OF_ROWS = List.copyOf(EnumSet.range(PUT, PARALLEL_SESSION_GETS));
   static final List<Workload> QUERIES = List.copyOf(EnumSet.range(STRONG_QUERY, EVENTUAL_QUERY));

@@ -64,12 +64,29 @@ final class Writes {
       Call call = application.begin();
       puts.put(call, put(keys.one(random), call, options));
     }
+    return settleEach(puts);
+  }
+
+  /** Sends batches of increments together, so that their coordinators combine them. */
+  CompletionStage<Void> parallelIncrements() {
+    Keys counters = run.keys.counters().inOneKeyspace(random);
+    List<Key> keys = counters.some(3, random);
+    Map<Call, CompletionStage<WriteResult>> batches = new LinkedHashMap<>();
+    for (int i = random.nextInt(3, 7); i > 0; i--) {
+      Call call = application.begin();
+      batches.put(call, send(call, random.nextInt(4) > 0 ? keys : counters.some(3, random), null));
+    }
+    return settleEach(batches);
+  }
+
+  private CompletionStage<Void> settleEach(Map<Call, CompletionStage<WriteResult>> results) {
     return application
-        .toleratingFaults(Application.allOf(puts.values()))
+        .toleratingFaults(Application.allOf(results.values()))
         .thenCompose(
             ended ->
                 Application.sequentially(
-                    List.copyOf(puts.entrySet()), put -> settle(put.getKey(), put.getValue())));
+                    List.copyOf(results.entrySet()),
+                    sent -> settle(sent.getKey(), sent.getValue())));
   }
 
   private CompletionStage<WriteResult> put(Key key, Call call, RequestOptions options) {
@@ -123,6 +140,11 @@ final class Writes {
 
   private CompletionStage<Void> batch(List<Key> keys, Action.@Nullable Read condition) {
     Call call = application.begin();
+    return settle(call, send(call, keys, condition));
+  }
+
+  private CompletionStage<WriteResult> send(
+      Call call, List<Key> keys, Action.@Nullable Read condition) {
     List<WriteOp> writes = new ArrayList<>();
     for (Key key : keys) {
       if (key.isCounter()) {
@@ -134,11 +156,9 @@ final class Writes {
         writes.add(WriteOp.put(key.bytes(), newValue(key, call), ttl));
       }
     }
-    return settle(
-        call,
-        keyspace(keys.get(0), call)
-            .batchWrite(writes)
-            .thenApply(answer -> new WriteResult.Batch(answer.value())));
+    return keyspace(keys.get(0), call)
+        .batchWrite(writes)
+        .thenApply(answer -> new WriteResult.Batch(answer.value()));
   }
 
   CompletionStage<Void> deleteRange() {

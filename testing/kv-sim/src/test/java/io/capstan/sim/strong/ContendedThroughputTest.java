@@ -103,7 +103,7 @@ class ContendedThroughputTest {
   }
 
   @Test
-  void noneOf200BatchesOfIncrementsFails() {
+  void batchesOfIncrementsShareEntries() {
     Work batch =
         (client, options, random) -> {
           int from = random.nextInt(10);
@@ -115,7 +115,24 @@ class ContendedThroughputTest {
         };
     Result result = new Run(ROUND, batch).measure(200, 500);
 
-    assertTrue(result.failures == 0 && result.entries < 2, result::toString);
+    assertTrue(result.failures == 0 && result.entries < 0.3, result::toString);
+  }
+
+  /** The primary needs no intent, so its row limits nothing, and the batches must not queue. */
+  @Test
+  void batchesThatShareOnlyTheirFirstRowRunInParallel() {
+    Work batch =
+        (client, options, random) -> {
+          byte[] own = ("own" + random.nextLong()).getBytes(UTF_8);
+          return client
+              .keyspaceAsync(KEYSPACE)
+              .with(options)
+              .batchWrite(List.of(WriteOp.increment(KEYS.get(0), 1), WriteOp.increment(own, 1)));
+        };
+    Result alone = new Run(ROUND, batch).measure(1, 100);
+    Result many = new Run(ROUND, batch).measure(64, 600);
+
+    assertTrue(many.perSecond > 30 * alone.perSecond, many + " against " + alone);
   }
 
   private static Work transaction(

@@ -138,6 +138,13 @@ class StrongRunTest {
 
   @Test
   @Tag("slow")
+  void combinedBatchesThatOverwriteEachOtherAreFound() {
+    assertFound(
+        "OverwritingMembers", 20, seed -> run(seed, new OverwritingMembers()), "wrong result");
+  }
+
+  @Test
+  @Tag("slow")
   void aFeedThatSkipsAnEventIsFound() {
     assertFound("FeedSkipsEvents", 1, seed -> run(seed, new FeedSkipsEvents()), "the feed");
   }

@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 import io.capstan.log.v1.Command;
 import io.capstan.log.v1.WriteOutcome;
 import io.capstan.ring.SliceRanges;
+import io.capstan.server.core.transaction.CombinedPlans;
 import io.capstan.v1.Operation;
 import io.capstan.v1.OperationHeader;
 import io.capstan.v1.PackedPuts;
@@ -97,7 +98,27 @@ public final class CommitOrder implements WriteObserver {
           single.getWrite().hasPut() || (single.getSequence() != 0 && !single.hasFindOutcome());
       if (isWrite && outcomes.get(i).getApplied()) {
         written(Id.of(shard, single), single, outcomes.get(i), singles.size() > 1);
+      } else if (single.getMembersCount() > 0) {
+        combined(shard, single, outcomes.get(i));
       }
+    }
+  }
+
+  /** Commits the members of a decision in their order. */
+  private void combined(int shard, Command decision, WriteOutcome whole) {
+    if (!whole.getApplied()) {
+      verdict.count(Count.REFUSED_COMBINATIONS, whole.getConflict() ? 0 : 1);
+      return;
+    }
+    List<WriteOutcome> outcomes = CombinedPlans.divide(decision, whole);
+    for (int i = 0; i < outcomes.size(); i++) {
+      Command member =
+          decision.getMembers(i).getRequest().toBuilder()
+              .setTransaction(decision.getTransaction())
+              .build();
+      written(Id.of(shard, member), member, outcomes.get(i), false);
+      verdict.count(Count.COMBINED_BATCHES);
+      verdict.count(Count.COMBINED_BATCHES_IN_FEEDS, member.hasSummary() ? 1 : 0);
     }
   }
 
