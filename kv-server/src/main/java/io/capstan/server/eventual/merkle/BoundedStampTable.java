@@ -8,15 +8,17 @@ import java.util.Arrays;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Predicate;
+import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
 
 /**
  * A {@link StampTable} on the Java heap, which grows up to a budget. It stores no keys, and
- * identifies one by 88 bits of its SHA-256 hash: 8 select a {@link StampSegment}, which holds the
- * other 80. Thread-safe.
+ * identifies one by its SHA-256 hash: some bits select a {@link StampSegment}, which holds 80
+ * others. Thread-safe.
  */
 public final class BoundedStampTable implements StampTable {
-  private static final int SEGMENTS = 1 << Byte.SIZE;
+  private static final int SEGMENTS_MIN = 100;
+  private static final int ARRAY_HEADER_BYTES_MAX = 24;
   private static final ThreadLocal<MessageDigest> SHA_256 = ThreadLocal.withInitial(Sha256::begin);
 
   private final long bytesMax;
@@ -28,10 +30,13 @@ public final class BoundedStampTable implements StampTable {
    */
   private static final class Contents {
     final Set<KeyspaceSlice> slices = ConcurrentHashMap.newKeySet();
-    final StampSegment[] segments = new StampSegment[SEGMENTS];
+    final StampSegment[] segments;
 
     Contents(long bytesMax) {
-      Arrays.setAll(segments, unused -> new StampSegment(bytesMax / SEGMENTS));
+      // G1 gives a large array whole regions, so any size but a power of two would waste heap.
+      long segmentBytes = Long.highestOneBit(Math.max(1, bytesMax / SEGMENTS_MIN));
+      segments = new StampSegment[(int) Math.max(SEGMENTS_MIN, bytesMax / segmentBytes)];
+      Arrays.setAll(segments, unused -> new StampSegment(segmentBytes - ARRAY_HEADER_BYTES_MAX));
     }
   }
 
@@ -80,9 +85,9 @@ public final class BoundedStampTable implements StampTable {
     }
   }
 
-  /** Returns the heap that the entries occupy. */
-  long bytes() {
-    return Arrays.stream(contents.segments).mapToLong(StampSegment::bytes).sum();
+  /** Returns the size of each array that holds entries. */
+  LongStream arrayBytes() {
+    return Arrays.stream(contents.segments).mapToLong(StampSegment::bytes);
   }
 
   private static KeyspaceSlice sliceOf(byte[] key) {
@@ -90,7 +95,7 @@ public final class BoundedStampTable implements StampTable {
   }
 
   private static StampSegment segment(Contents contents, byte[] hash) {
-    return contents.segments[Byte.toUnsignedInt(hash[0])];
+    return contents.segments[Math.floorMod(BigEndian.getInt(hash, 13), contents.segments.length)];
   }
 
   private static StampSegment.Id idOf(byte[] hash) {

@@ -16,10 +16,11 @@ import org.junit.jupiter.api.Test;
 
 class BoundedStampTableTest {
   private static final int KEYSPACE = 2;
-  private static final int CAPACITY = 256 * 8 * 5;
 
-  private final BoundedStampTable table =
-      new BoundedStampTable((long) CAPACITY * StampSegment.ENTRY_BYTES);
+  /** The entries of 100 segments, each of which has room for 12 buckets. */
+  private static final int CAPACITY = 100 * 12 * 8;
+
+  private final BoundedStampTable table = new BoundedStampTable(100 * 4096);
 
   private static byte[] key(int number) {
     return new ShardKeys(number % 4).row(KEYSPACE, ByteString.copyFromUtf8("k" + number)).toBytes();
@@ -62,13 +63,24 @@ class BoundedStampTableTest {
 
   @Test
   void theTableGrowsWithItsEntriesUpToItsBudget() {
-    assertEquals(0, table.bytes());
+    assertEquals(0, table.arrayBytes().sum());
 
     put(0, CAPACITY / 2, false);
     assertTrue(held(0, CAPACITY / 2) > 0.98 * CAPACITY / 2);
 
     put(0, 4 * CAPACITY, true);
-    assertEquals((long) CAPACITY * StampSegment.ENTRY_BYTES, table.bytes());
+    assertEquals((long) CAPACITY * StampSegment.ENTRY_BYTES, table.arrayBytes().sum());
+  }
+
+  @Test
+  void theBudgetHoldsIfTheCollectorRoundsArraysUpToPowersOfTwo() {
+    long budget = 256 * 2600;
+    BoundedStampTable full = new BoundedStampTable(budget);
+
+    IntStream.range(0, 20_000).forEach(n -> full.put(key(n), row(n), true));
+
+    long heap = full.arrayBytes().map(bytes -> 2 * Long.highestOneBit(bytes)).sum();
+    assertTrue(heap <= budget && heap > 0.99 * budget, heap + " bytes");
   }
 
   @Test
