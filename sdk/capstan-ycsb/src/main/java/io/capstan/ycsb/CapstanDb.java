@@ -1,5 +1,7 @@
 package io.capstan.ycsb;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import io.capstan.Capstan;
 import io.capstan.CapstanException;
 import io.capstan.Codec;
@@ -32,6 +34,10 @@ import site.ycsb.Status;
  * <p>Thread safety: YCSB creates one instance per thread. All instances share one client.
  */
 public final class CapstanDb extends DB {
+  /** Unlike {@link Codec#utf8}, it accepts any stored key, so that no key fails a scan. */
+  static final Codec<String> KEYS =
+      Codec.of(key -> key.getBytes(UTF_8), bytes -> new String(bytes, UTF_8));
+
   private static final Object LOCK = new Object();
   private static final Set<String> REPORTED = ConcurrentHashMap.newKeySet();
 
@@ -207,7 +213,7 @@ public final class CapstanDb extends DB {
   }
 
   private Keyspace<String, byte[]> open(String table) {
-    Keyspace<String, byte[]> rows = client().keyspace(table, Codec.utf8(), Codec.bytes()).at(level);
+    Keyspace<String, byte[]> rows = client().keyspace(table, KEYS, Codec.bytes()).at(level);
     return quorum == null ? rows : rows.waitingFor(quorum);
   }
 
