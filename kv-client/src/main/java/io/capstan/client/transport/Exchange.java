@@ -1,6 +1,8 @@
 package io.capstan.client.transport;
 
 import io.capstan.error.CapstanException;
+import io.capstan.protocol.OperationTraits;
+import io.capstan.protocol.OperationTraits.Rows;
 import io.capstan.v1.Get;
 import io.capstan.v1.Level;
 import io.capstan.v1.Operation;
@@ -170,6 +172,11 @@ public final class Exchange {
     return operation.hasGet()
         && header.shard() != AttemptHeader.NO_SHARD
         && header.shared().getLevel() == Level.LEVEL_STRONG;
+  }
+
+  /** Returns true for a write of one row that goes through a shard's log. */
+  boolean isStrongRowWrite() {
+    return header.requestId() != null && OperationTraits.of(operation).rows() == Rows.ONE;
   }
 
   /** Returns an upper bound on the operation's size in a frame. */

@@ -28,7 +28,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Senders delegate draining to the channel's own thread, so that operations sent in quick
  * succession also share a frame. That thread first lets its {@link WokenCallers} run, and consults
- * the {@link ReadPacer}.
+ * the {@link ReadPacer} and the {@link UpdatePacer}.
  *
  * <p>When a pipeline breaks, all sent and queued operations are lost. The next operation opens a
  * new pipeline.
@@ -49,6 +49,7 @@ public final class NodeStream {
   private final StreamEvents events;
   private final AtomicBoolean writeScheduled = new AtomicBoolean();
   private final ReadPacer pacer = new ReadPacer();
+  private final UpdatePacer updates = new UpdatePacer();
 
   /** Consumed only by the drainer. Canceled exchanges stay queued until it reaches them. */
   private final Queue<Exchange> queue = new ConcurrentLinkedQueue<>();
@@ -81,13 +82,24 @@ public final class NodeStream {
     if (exchange.operation().hasGet()) {
       queuedGets.incrementAndGet();
     }
-    if (!exchange.isStrongGet()) {
-      pacer.expedite();
-    }
+    pace(exchange);
     if (closed) {
       drain();
     } else if (!writeScheduled.get() && writeScheduled.compareAndSet(false, true)) {
       submit(this::writeOrDefer);
+    }
+  }
+
+  private void pace(Exchange exchange) {
+    if (exchange.isStrongGet()) {
+      updates.getQueued();
+      return;
+    }
+    pacer.expedite();
+    if (exchange.isStrongRowWrite()) {
+      updates.writeQueued(exchange.header().shard());
+    } else {
+      updates.expedite();
     }
   }
 
@@ -107,12 +119,14 @@ public final class NodeStream {
 
   private boolean defer(Timers timers) {
     Runnable resume = () -> submit(this::write);
-    return WokenCallers.ofThisThread().defer(resume, timers)
+    return updates.defer(resume, timers)
+        || WokenCallers.ofThisThread().defer(resume, timers)
         || (hasOpenFrame() && pacer.defer(inFlight(), resume, timers));
   }
 
   private void write() {
     pacer.frameSent();
+    updates.frameSent();
     writeScheduled.set(false);
     queuedGets.set(0);
     drain();
@@ -128,7 +142,10 @@ public final class NodeStream {
    * frame does not count, because it would draw requests to the slowest node.
    */
   public boolean hasOpenFrame() {
-    return writeScheduled.get() && queuedGets.get() < GETS_PER_FRAME && !pacer.isDelaying();
+    return writeScheduled.get()
+        && queuedGets.get() < GETS_PER_FRAME
+        && !pacer.isDelaying()
+        && !updates.isDelaying();
   }
 
   /** Sends further operations on a new pipeline. Those in flight finish on the current one. */
@@ -148,6 +165,7 @@ public final class NodeStream {
     boolean elected = work.getAndIncrement() == 0;
     try {
       pacer.frameReceived();
+      updates.setSaturated(frame.getSaturated());
       events.frameArrived(frame);
       frame.getItemsList().forEach(from::answer);
     } finally {
@@ -242,7 +260,7 @@ public final class NodeStream {
   private Pipeline open() {
     // Skip gRPC's growing reconnect backoff, because there is an operation to send.
     resetBackoff.run();
-    Pipeline opened = new Pipeline(this, events, inFlight);
+    Pipeline opened = new Pipeline(this, events, inFlight, updates);
     pipeline = opened;
     KeyValueGrpc.newStub(channel).pipeline(opened);
     return opened;

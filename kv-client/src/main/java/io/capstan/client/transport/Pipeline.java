@@ -30,6 +30,7 @@ final class Pipeline implements ClientResponseObserver<RequestFrame, ResponseFra
   private final NodeStream owner;
   private final StreamEvents events;
   private final AtomicInteger inFlight;
+  private final UpdatePacer updates;
   private final Map<Long, Exchange> unanswered = new ConcurrentHashMap<>();
   private volatile @Nullable ClientCallStreamObserver<RequestFrame> requests;
   private volatile @Nullable CapstanException broken;
@@ -37,7 +38,8 @@ final class Pipeline implements ClientResponseObserver<RequestFrame, ResponseFra
   private long lastId;
   private long lastFrame;
 
-  Pipeline(NodeStream owner, StreamEvents events, AtomicInteger inFlight) {
+  Pipeline(NodeStream owner, StreamEvents events, AtomicInteger inFlight, UpdatePacer updates) {
+    this.updates = updates;
     this.owner = owner;
     this.events = events;
     this.inFlight = inFlight;
@@ -102,6 +104,9 @@ final class Pipeline implements ClientResponseObserver<RequestFrame, ResponseFra
   }
 
   private boolean claim(Exchange exchange, long id) {
+    if (exchange.isStrongRowWrite()) {
+      updates.writeSent();
+    }
     unanswered.put(id, exchange);
     inFlight.incrementAndGet();
     exchange.onCancel(() -> take(id));
@@ -157,6 +162,9 @@ final class Pipeline implements ClientResponseObserver<RequestFrame, ResponseFra
     Exchange exchange = unanswered.remove(id);
     if (exchange != null) {
       inFlight.decrementAndGet();
+      if (exchange.isStrongRowWrite()) {
+        updates.writeEnded();
+      }
     }
     return exchange;
   }

@@ -96,6 +96,7 @@ record RequestPath(
         runtime.ticker(),
         config.timeouts(),
         config.limits().streamOperations(),
+        runtime.scheduler().entries()::isSaturated,
         substitutes::newFrames);
   }
 

@@ -62,6 +62,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.LongAdder;
+import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import java.util.function.LongPredicate;
 import java.util.function.UnaryOperator;
@@ -80,6 +81,7 @@ public final class KeyValueService extends KeyValueGrpc.KeyValueImplBase {
   private final Ticker ticker;
   private final Timeouts timeouts;
   private final int streamOperations;
+  private final BooleanSupplier saturated;
   private final UnaryOperator<LongPredicate> newFrames;
   private final Set<PipelineStream> pipelines = ConcurrentHashMap.newKeySet();
   private final LongAdder droppedFrames = new LongAdder();
@@ -91,6 +93,7 @@ public final class KeyValueService extends KeyValueGrpc.KeyValueImplBase {
    *
    * @param streamOperations the number of in-flight operations at which a pipeline stops reading
    *     frames
+   * @param saturated tests whether the node has no spare CPU time; must not block
    * @param newFrames wraps or replaces each pipeline's duplicate-frame check
    */
   public KeyValueService(
@@ -102,6 +105,7 @@ public final class KeyValueService extends KeyValueGrpc.KeyValueImplBase {
       Ticker ticker,
       Timeouts timeouts,
       int streamOperations,
+      BooleanSupplier saturated,
       UnaryOperator<LongPredicate> newFrames) {
     this.coordinator = coordinator;
     this.newFrames = newFrames;
@@ -112,6 +116,7 @@ public final class KeyValueService extends KeyValueGrpc.KeyValueImplBase {
     this.ticker = ticker;
     this.timeouts = timeouts;
     this.streamOperations = streamOperations;
+    this.saturated = saturated;
     this.watches = new WatchCalls(gateway, workers, ticker);
   }
 
@@ -389,6 +394,7 @@ public final class KeyValueService extends KeyValueGrpc.KeyValueImplBase {
             workers,
             ticker,
             streamOperations,
+            saturated,
             (ServerCallStreamObserver<ResponseFrame>) answers,
             pipelines::remove);
     pipelines.add(stream);

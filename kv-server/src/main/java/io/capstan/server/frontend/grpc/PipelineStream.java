@@ -19,6 +19,7 @@ import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import java.util.List;
 import java.util.concurrent.Executor;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.LongPredicate;
 import org.jspecify.annotations.Nullable;
@@ -43,6 +44,7 @@ final class PipelineStream implements StreamObserver<RequestFrame> {
   private final Executor workers;
   private final InboundQueue inbound;
   private final Ticker ticker;
+  private final BooleanSupplier saturated;
 
   private final ServerCallStreamObserver<ResponseFrame> answers;
   private final Consumer<PipelineStream> onClose;
@@ -69,6 +71,7 @@ final class PipelineStream implements StreamObserver<RequestFrame> {
       Executor workers,
       Ticker ticker,
       int operationsMax,
+      BooleanSupplier saturated,
       ServerCallStreamObserver<ResponseFrame> answers,
       Consumer<PipelineStream> onClose) {
     this.execution = execution;
@@ -78,6 +81,7 @@ final class PipelineStream implements StreamObserver<RequestFrame> {
     this.workers = workers;
     this.inbound = new InboundQueue(workers);
     this.ticker = ticker;
+    this.saturated = saturated;
 
     this.intake = new PipelineIntake(operationsMax, memory.requests());
     this.answers = answers;
@@ -282,6 +286,7 @@ final class PipelineStream implements StreamObserver<RequestFrame> {
           .setAcceptsPackedPuts(true)
           .setAcceptsMixedPacks(true)
           .setAcceptsStrongPuts(true)
+          .setSaturated(saturated.getAsBoolean())
           .addAllItems(items)
           .build();
     }

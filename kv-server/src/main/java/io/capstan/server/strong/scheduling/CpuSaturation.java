@@ -4,6 +4,7 @@ import com.sun.management.OperatingSystemMXBean;
 import io.capstan.runtime.Ticker;
 import java.lang.management.ManagementFactory;
 import java.util.concurrent.Executor;
+import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BooleanSupplier;
@@ -50,7 +51,11 @@ final class CpuSaturation implements BooleanSupplier {
     long last = sampledNanos.get();
     long now = ticker.nanos();
     if (now - last >= SAMPLE_NANOS && sampledNanos.compareAndSet(last, now)) {
-      sampler.execute(() -> saturated = load.getAsDouble() >= (saturated ? ENDS_AT : BEGINS_AT));
+      try {
+        sampler.execute(() -> saturated = load.getAsDouble() >= (saturated ? ENDS_AT : BEGINS_AT));
+      } catch (RejectedExecutionException shutDown) {
+        // The node's last responses need no new sample.
+      }
     }
     return saturated;
   }

@@ -36,6 +36,11 @@ public final class RoundPermits {
     this.ticker = ticker;
   }
 
+  /** Returns true if the node has no spare CPU time. */
+  public boolean isSaturated() {
+    return saturated.getAsBoolean();
+  }
+
   /** Creates a shard's permit. {@code granted} runs at the end of each wait, and must not block. */
   public Permit create(Runnable granted) {
     return new Permit(granted);

@@ -105,6 +105,8 @@ class DataServiceTest {
   /** The simulated time that each request has waited for a worker. */
   private volatile long waitedNanos;
 
+  private volatile boolean saturated;
+
   /** The number of upcoming clock reads that throw. */
   private final AtomicInteger clockFailures = new AtomicInteger();
 
@@ -132,6 +134,7 @@ class DataServiceTest {
         ticker,
         config.timeouts(),
         UNANSWERED_MAX,
+        () -> saturated,
         own -> own);
   }
 
@@ -747,7 +750,14 @@ class DataServiceTest {
     assertFalse(node.shard.writerMayBlock);
   }
 
-  private static void serveWithoutFailures(ManagedChannel to, RequestFrame.Builder frame) {
+  @Test
+  void responsesTellWhetherTheNodeIsSaturated() {
+    assertFalse(serveWithoutFailures(channel, frame(0)).frames.element().getSaturated());
+    saturated = true;
+    assertTrue(serveWithoutFailures(channel, frame(0)).frames.element().getSaturated());
+  }
+
+  private static Client serveWithoutFailures(ManagedChannel to, RequestFrame.Builder frame) {
     Client client = new Client();
     var call = to.newCall(KeyValueGrpc.getPipelineMethod(), CallOptions.DEFAULT);
     call.start(client, new Metadata());
@@ -757,6 +767,7 @@ class DataServiceTest {
     assertEquals(Status.Code.OK, Await.result(client.closed).getCode());
     assertEquals(frame.getItemsCount(), client.answered().size());
     assertEquals(List.of(), failed(client));
+    return client;
   }
 
   /** Returns a channel to the service on a real port, with the smallest memory budget. */
