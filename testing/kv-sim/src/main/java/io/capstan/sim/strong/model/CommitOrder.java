@@ -1,10 +1,11 @@
 package io.capstan.sim.strong.model;
 
+import io.capstan.version.Version;
+import io.capstan.version.LogVersion;
 import com.google.protobuf.ByteString;
 import io.capstan.log.v1.Command;
 import io.capstan.log.v1.WriteOutcome;
 import io.capstan.ring.SliceRanges;
-import io.capstan.server.core.transaction.CombinedPlans;
 import io.capstan.v1.Operation;
 import io.capstan.v1.OperationHeader;
 import io.capstan.v1.PackedPuts;
@@ -104,22 +105,28 @@ public final class CommitOrder implements WriteObserver {
     }
   }
 
-  /** Commits the members of a decision in their order. */
+  /** Commits the members of a decision in their order, with consecutive versions. */
   private void combined(int shard, Command decision, WriteOutcome whole) {
     if (!whole.getApplied()) {
       verdict.count(Count.REFUSED_COMBINATIONS, whole.getConflict() ? 0 : 1);
       return;
     }
-    List<WriteOutcome> outcomes = CombinedPlans.divide(decision, whole);
-    for (int i = 0; i < outcomes.size(); i++) {
+    long first = ((LogVersion) Version.parse(whole.getVersion().toByteArray())).number();
+    for (int i = 0; i < decision.getMembersCount(); i++) {
       Command member =
           decision.getMembers(i).getRequest().toBuilder()
               .setTransaction(decision.getTransaction())
               .build();
-      written(Id.of(shard, member), member, outcomes.get(i), false);
+      written(Id.of(shard, member), member, withVersion(first + i), false);
       verdict.count(Count.COMBINED_BATCHES);
       verdict.count(Count.COMBINED_BATCHES_IN_FEEDS, member.hasSummary() ? 1 : 0);
     }
+  }
+
+  private static WriteOutcome withVersion(long number) {
+    int positions = 1 << LogVersion.POSITION_BITS;
+    LogVersion version = new LogVersion(number / positions, (int) (number % positions));
+    return WriteOutcome.newBuilder().setVersion(ByteString.copyFrom(version.toBytes())).build();
   }
 
   private void written(Id id, Command command, WriteOutcome outcome, boolean isPacked) {
