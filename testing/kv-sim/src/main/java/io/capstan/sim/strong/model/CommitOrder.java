@@ -1,7 +1,5 @@
 package io.capstan.sim.strong.model;
 
-import io.capstan.version.Version;
-import io.capstan.version.LogVersion;
 import com.google.protobuf.ByteString;
 import io.capstan.log.v1.Command;
 import io.capstan.log.v1.WriteOutcome;
@@ -12,6 +10,8 @@ import io.capstan.v1.PackedPuts;
 import io.capstan.v1.RequestFrame;
 import io.capstan.v1.RequestId;
 import io.capstan.v1.SliceRange;
+import io.capstan.version.LogVersion;
+import io.capstan.version.Version;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
