@@ -20,6 +20,7 @@ public final class FaultyRowStore implements RowStore {
   private final Set<View> openViews = ConcurrentHashMap.newKeySet();
   private final Queue<ByteString> scanStarts = new ConcurrentLinkedQueue<>();
   private int writesUntilFailure = Integer.MAX_VALUE;
+  private volatile Runnable stall = () -> {};
   private volatile boolean flushFails;
   private volatile byte[] unreadable = {};
   private volatile Supplier<StoreException> readFailure = FaultyRowStore::checksumMismatch;
@@ -35,6 +36,11 @@ public final class FaultyRowStore implements RowStore {
    */
   public void failWrite(int nth) {
     writesUntilFailure = nth;
+  }
+
+  /** Makes each write wait for an action, which stands for what happens during a stall. */
+  public void stallWrites(Runnable meanwhile) {
+    stall = meanwhile;
   }
 
   /** Sets whether flushes fail. */
@@ -89,6 +95,7 @@ public final class FaultyRowStore implements RowStore {
 
   @Override
   public void write(Batch batch) {
+    stall.run();
     writesUntilFailure--;
     if (writesUntilFailure == 0) {
       throw new StoreException("planted", new IOException("No space left on device"));

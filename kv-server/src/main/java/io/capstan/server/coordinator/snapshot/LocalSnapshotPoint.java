@@ -6,6 +6,7 @@ import io.capstan.log.v1.Intent;
 import io.capstan.log.v1.SnapshotCommand;
 import io.capstan.log.v1.SnapshotReply;
 import io.capstan.ring.ShardLayout;
+import io.capstan.runtime.Futures;
 import io.capstan.server.core.ShardTime;
 import io.capstan.server.observability.stages.Stages;
 import io.capstan.server.strong.apply.ReadView;
@@ -25,16 +26,16 @@ import java.util.concurrent.atomic.AtomicInteger;
  * <p>The views come first, and the STRONG read points second. In the opposite order, a view could
  * have a write that began after a write which another view lacks.
  *
- * <p>Thread-safe. Close it once the views are open and no read is running.
+ * <p>Thread-safe. Close it once no read is running.
  */
 final class LocalSnapshotPoint implements ViewReader, AutoCloseable {
-  /** The reads that run on their caller's thread. Later ones take turns with other keyspaces. */
-  private static final int INLINE_READS_MAX = 8;
+  private static final int INLINE_READS_MIN = 8;
 
   private final ShardLayout layout;
   private final Map<Integer, ShardReplica> replicas;
   private final Executor readers;
   private final Map<Integer, ReadView> readViews = new ConcurrentHashMap<>();
+  private final CompletableFuture<Boolean> closed = new CompletableFuture<>();
   private final IntentStatus intents = new IntentStatus();
   private final AtomicInteger reads = new AtomicInteger();
   private volatile boolean changed;
@@ -46,7 +47,7 @@ final class LocalSnapshotPoint implements ViewReader, AutoCloseable {
     this.readers = readers;
   }
 
-  /** Opens the views. The stage may complete on an apply thread. */
+  /** Opens the views, each after any write in progress. May complete on an apply thread. */
   CompletionStage<?> open() {
     return ViewCalls.each(replicas.keySet(), this::open);
   }
@@ -55,7 +56,11 @@ final class LocalSnapshotPoint implements ViewReader, AutoCloseable {
     return replica(shard)
         .rows()
         .openView(ReadView.Mode.WATCHING)
-        .thenAccept(readView -> readViews.put(shard, readView));
+        .thenAccept(
+            readView -> {
+              readViews.put(shard, readView);
+              Futures.reportFailure(closed.thenRun(readView::close));
+            });
   }
 
   /** Ends each window once it has every entry of the instant. All views must be open. */
@@ -80,8 +85,16 @@ final class LocalSnapshotPoint implements ViewReader, AutoCloseable {
   /** Reads a view. A replica that was replaced during its window fails every read. */
   @Override
   public CompletionStage<SnapshotReply> send(int shard, SnapshotCommand.Builder command) {
-    Executor executor = reads.getAndIncrement() < INLINE_READS_MAX ? Runnable::run : readers;
+    Executor executor = reads.getAndIncrement() < inlineReads() ? Runnable::run : readers;
     return CompletableFuture.supplyAsync(() -> read(shard, command), executor);
+  }
+
+  /**
+   * Returns the number of reads that run on their caller's thread. Later ones take turns with other
+   * reads and keyspaces, and so a page that needed them would hold its rows while it waits.
+   */
+  private int inlineReads() {
+    return Math.max(INLINE_READS_MIN, 2 * replicas.size());
   }
 
   @Override
@@ -129,8 +142,9 @@ final class LocalSnapshotPoint implements ViewReader, AutoCloseable {
     return Objects.requireNonNull(readViews.get(shard));
   }
 
+  /** Closes the views, including those that open later. */
   @Override
   public void close() {
-    readViews.values().forEach(ReadView::close);
+    closed.complete(true);
   }
 }

@@ -97,9 +97,7 @@ public final class LocalSnapshots {
     int keyspace = read.query.keyspaces().get(0).getIncarnation();
     Executor readers = scheduler.of(keyspace);
     var point = new LocalSnapshotPoint(read.state.layout(), read.replicas, readers);
-    return point
-        .open()
-        .thenComposeAsync(opened -> confirm(point, read, keyspace), Flushes.hereOr(workers))
+    return take(point, read, keyspace)
         .thenComposeAsync(confirmed -> QueryResult.of(read.query, point), readers)
         .thenApply(rows -> new TimedResult(rows, point.timeMillis()))
         .handleAsync(
@@ -115,15 +113,19 @@ public final class LocalSnapshots {
                     : CompletableFuture.completedFuture(recorded(result)));
   }
 
-  /** Leaves most of the read's time to the leaders. */
-  private CompletionStage<?> confirm(LocalSnapshotPoint point, Read read, int keyspace) {
+  /** Opens and confirms the views, but leaves most of the read's time to the leaders. */
+  private CompletionStage<?> take(LocalSnapshotPoint point, Read read, int keyspace) {
     long nanos =
         Math.min(
             leaders.roundTrips().extend(WAIT_MAX, 3).toNanos(),
             (read.deadlineNanos - ticker.nanos()) / 4);
-    return timers.failAfter(
-        Duration.ofNanos(nanos),
-        point.confirm(read.deadlineNanos, keyspace, read.stages).toCompletableFuture());
+    CompletionStage<?> confirmed =
+        point
+            .open()
+            .thenComposeAsync(
+                opened -> point.confirm(read.deadlineNanos, keyspace, read.stages),
+                Flushes.hereOr(workers));
+    return timers.failAfter(Duration.ofNanos(nanos), confirmed.toCompletableFuture());
   }
 
   private Optional<TimedResult> recorded(Optional<TimedResult> result) {

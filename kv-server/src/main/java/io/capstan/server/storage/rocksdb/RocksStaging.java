@@ -9,8 +9,6 @@ import java.nio.file.Path;
 final class RocksStaging implements Staging {
   private static final String DIRECTORY = "staging";
 
-  /** Less than half of the 20 files in level 0 at which RocksDB slows writes. */
-
   /** The level-0 files, beyond those that start a compaction, at which an ingestion waits. */
   private static final int EXCESS_FILES_MAX = 4;
 

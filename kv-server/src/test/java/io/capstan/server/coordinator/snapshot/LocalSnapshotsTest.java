@@ -17,15 +17,18 @@ import io.capstan.server.coordinator.transaction.Leaders;
 import io.capstan.server.core.Commands;
 import io.capstan.server.metadata.ClusterState;
 import io.capstan.server.observability.stages.Stages;
+import io.capstan.server.storage.FaultyRowStore;
 import io.capstan.server.storage.MemoryRowStore;
 import io.capstan.server.strong.shard.ShardReplica;
 import io.capstan.server.testing.FakeTimers;
+import io.capstan.server.testing.FormedClusters;
 import io.capstan.v1.Get;
 import io.capstan.v1.OperationHeader;
 import io.capstan.v1.RangeRead;
 import io.capstan.v1.Transact.Step;
 import io.capstan.v1.TransactResult.StepResult;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -44,7 +47,7 @@ class LocalSnapshotsTest {
   private ClusterState state = inFormat(Feature.LATEST_FORMAT);
   private final int keyspace = state.served("strong", 0).getIncarnation();
   private final FakeTimers timers = new FakeTimers();
-  private final MemoryRowStore store = new MemoryRowStore();
+  private final FaultyRowStore store = new FaultyRowStore(new MemoryRowStore());
   private final FakeFollower first = new FakeFollower(state.shard(0), store);
   private final FakeFollower second = new FakeFollower(state.shard(1), store);
   private final Map<Integer, ShardReplica> replicas =
@@ -148,6 +151,43 @@ class LocalSnapshotsTest {
   }
 
   @Test
+  void aStalledWriteDelaysAReadOnlyBrieflyAndLeavesNoView() {
+    store.stallWrites(
+        () -> {
+          var read = read(get(a), get(b));
+          timers.advance(LocalSnapshots.WAIT_MAX);
+
+          assertEquals(Optional.empty(), values(read));
+          assertEquals(0, store.openViews());
+        });
+    put(second, b, "1");
+
+    assertEquals(0, store.openViews());
+    assertTrue(first.checks.isEmpty());
+  }
+
+  /** Concurrent pages would otherwise all hold a large row per shard while they take turns. */
+  @Test
+  void aPageReadsAllOfSixteenShardsInOneTask() {
+    var bootstrap = OneNode.bootstrap("n1", "n2", "n3").toBuilder().setStrongShards(16).build();
+    state = new ClusterState(FormedClusters.of(bootstrap));
+    var rows = new MemoryRowStore();
+    List<FakeFollower> followers =
+        IntStream.range(0, 16).mapToObj(id -> new FakeFollower(state.shard(id), rows)).toList();
+    followers.forEach(each -> replicas.put(each.replica().shard().getId(), each.replica()));
+    List<Runnable> laterTasks = new ArrayList<>();
+    try (var point = new LocalSnapshotPoint(state.layout(), replicas, laterTasks::add)) {
+      var unused = point.open().thenCompose(opened -> point.confirm(0, keyspace, Stages.NONE));
+      followers.forEach(FakeFollower::confirm);
+
+      var page = QueryResult.of(query(SCAN), point).toCompletableFuture();
+
+      assertEquals(0, laterTasks.size());
+      assertTrue(page.join().isApplied());
+    }
+  }
+
+  @Test
   void aNodeThatLacksAShardOrLeadsAllSendsNoChecks() {
     leader = "n1";
     assertEquals(Optional.empty(), values(read(get(a), get(b))));
@@ -242,12 +282,14 @@ class LocalSnapshotsTest {
     return Step.newBuilder().setGet(Get.newBuilder().setKey(Commands.text(key))).build();
   }
 
-  private CompletableFuture<Optional<TimedResult>> read(Step... steps) {
+  private SnapshotQuery query(Step... steps) {
     OperationHeader header = OperationHeader.newBuilder().setKeyspace("strong").build();
-    SnapshotQuery query =
-        SnapshotQuery.of(state, header, List.of(steps), SnapshotHandles.parts(state.layout()));
+    return SnapshotQuery.of(state, header, List.of(steps), SnapshotHandles.parts(state.layout()));
+  }
+
+  private CompletableFuture<Optional<TimedResult>> read(Step... steps) {
     long deadline = timers.nanos() + Duration.ofSeconds(10).toNanos();
-    return local.read(state, query, deadline, Stages.NONE).toCompletableFuture();
+    return local.read(state, query(steps), deadline, Stages.NONE).toCompletableFuture();
   }
 
   /** Returns the values of a finished read, or empty if it was left to the leaders. */
