@@ -38,6 +38,7 @@ class KeyspaceOptionTest {
         "replacing_epoch",
         "over_limit",
         "conversion",
+        "conversion_abandoned",
         "origin",
         "fence_epoch",
         "former_name",
