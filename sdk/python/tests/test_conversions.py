@@ -75,3 +75,12 @@ def test_ensure_continues_if_a_swap_overtakes_its_request_for_the_indexes(connec
     proxy.fault = lambda it: faults.pop(0)(it) if faults else it.forward()
     connect(proxy.url).ensure(name, indexes={"by-n": ["/n"]})
     assert [method for method, _, _ in proxy.requests][:4] == ["PUT", "GET", "PUT", "GET"]
+
+
+@pytest.mark.parametrize("outage", [Exchange.refuse, Exchange.lose])
+def test_ensure_outlasts_a_brief_outage_of_its_repeated_request(connect, proxy, name, caplog, outage):
+    faults = [Exchange.forward, lambda it: it.refuse("KEYSPACE_GONE", retryable=False), outage, outage]
+    proxy.fault = lambda it: faults.pop(0)(it) if faults else it.forward()
+    connect(proxy.url).ensure(name, indexes={"by-n": ["/n"]})
+    assert [method for method, _, _ in proxy.requests][:6] == ["PUT", "GET", "PUT", "PUT", "PUT", "GET"]
+    assert caplog.text == ""
