@@ -227,7 +227,9 @@ public final class Participant implements ShardCalls {
       ShardReplica replica, Command command, long deadlineNanos, Stages stages) {
     TransactionCommand message = command.getTransaction();
     LockQueue locks = replica.rows().transactions().locks();
-    if (locks.has(message.getAttempt())) {
+    Preparation preparation = Preparation.of(replica, command);
+    // A duplicate that queued behind its original would lock the keys again after the resolution.
+    if (preparing.containsKey(preparation) || locks.has(message.getAttempt())) {
       return CompletableFuture.completedFuture(DUPLICATE);
     }
     StepReads rows = new StepReads(replica.rows(), message.getStepsList());
@@ -239,7 +241,7 @@ public final class Participant implements ShardCalls {
             .thenApply(
                 outcome ->
                     outcome.getConflict() && locks.has(message.getAttempt()) ? DUPLICATE : outcome);
-    track(Preparation.of(replica, command), vote);
+    track(preparation, vote);
     if (message.getStepsList().stream().anyMatch(step -> step.getWrite().hasGet())) {
       vote = vote.thenApplyAsync(rows::underLocks, workers);
     }

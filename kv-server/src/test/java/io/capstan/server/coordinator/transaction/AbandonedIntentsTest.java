@@ -123,6 +123,34 @@ class AbandonedIntentsTest extends FaultyNodeFixture {
   }
 
   @Test
+  void aDuplicateOfAWaitingPrepareLeavesNoIntent() {
+    AtomicReference<CompletionStage<?>> duplicate = new AtomicReference<>();
+    AtomicInteger logged = new AtomicInteger();
+    node.preparesMayPass = new CompletableFuture<>();
+    node.dropped =
+        command -> {
+          logged.addAndGet(command.hasPrepare() ? 1 : 0);
+          return false;
+        };
+    node.calls =
+        own ->
+            (shard, command, deadline) -> {
+              CompletionStage<WriteOutcome> reply = own.call(shard, command, deadline);
+              if (command.getTransaction().hasPrepare()) {
+                duplicate.set(own.call(shard, command, deadline));
+                node.preparesMayPass.complete(true);
+              }
+              return reply;
+            };
+
+    assertTrue(node.transact(put(b, "new"), put(a, "new")).getApplied());
+    Await.result(Objects.requireNonNull(duplicate.get()));
+    node.awaitFinished();
+
+    assertEquals(1, logged.get());
+  }
+
+  @Test
   void attemptsThatNeedAnUnreachableShardLockNothingUntilItReturns() {
     AtomicInteger prepares = new AtomicInteger();
     node.calls =
