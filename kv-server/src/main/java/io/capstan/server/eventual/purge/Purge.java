@@ -43,8 +43,8 @@ public final class Purge {
 
   /**
    * The ratio of rest time to the time spent scanning whole slices. Work that is proportional to
-   * the writes must keep up with them, so it earns no rest, and a run may do this many times as
-   * much.
+   * the writes must keep up with them, so a run may do this many times as much of it, and it earns
+   * no rest unless it has changed nothing.
    */
   private static final int REST = 9;
 
@@ -76,6 +76,7 @@ public final class Purge {
   private final IntToLongFunction deferralMillis;
   private final PeerTimeout timeout;
   private final AtomicLong removed = new AtomicLong();
+  private final AtomicLong reclaimed = new AtomicLong();
   private final Ticker ticker;
   // Confined to the thread that calls run().
   private final Lane indexed;
@@ -154,6 +155,7 @@ public final class Purge {
     // Changes of many slices share a sync. Waiting for each slice's would use up the run's time.
     List<CompletionStage<?>> changes = new ArrayList<>();
     List<MerkleTree> swept = new ArrayList<>();
+    long reclaimedBefore = reclaimed.get();
     long scanNanos = 0;
     long proportionalNanos = 0;
     while (!lane.queue.isEmpty() && scanNanos + proportionalNanos / REST < RUN_NANOS) {
@@ -178,7 +180,8 @@ public final class Purge {
     } catch (ReplicaLostException e) {
       LOG.debug("Tombstone GC is still waiting for the disk", e);
     }
-    lane.restsUntilNanos = ticker.nanos() + restNanos(scanNanos);
+    long futileNanos = reclaimed.get() == reclaimedBefore ? proportionalNanos : 0;
+    lane.restsUntilNanos = ticker.nanos() + restNanos(scanNanos + futileNanos);
   }
 
   /**
@@ -266,14 +269,15 @@ public final class Purge {
     }
   }
 
-  private static CompletionStage<?> retriedLater(
-      CompletionStage<?> change, Row row, SliceSweep sweep) {
-    return change.exceptionally(
-        failure -> {
-          LOG.debug("Cannot reclaim a row now; will retry", failure);
-          sweep.keep(row);
-          return null;
-        });
+  private CompletionStage<?> retriedLater(CompletionStage<?> change, Row row, SliceSweep sweep) {
+    return change
+        .thenRun(reclaimed::incrementAndGet)
+        .exceptionally(
+            failure -> {
+              LOG.debug("Cannot reclaim a row now; will retry", failure);
+              sweep.keep(row);
+              return null;
+            });
   }
 
   private CompletionStage<?> expire(ReplicaKey key, Row row, long expiredMillis) {
@@ -297,6 +301,7 @@ public final class Purge {
       folds.add(
           folder
               .fold(slice.keyspaceIncarnation(), crdt, purgedMillis)
+              .thenRun(reclaimed::incrementAndGet)
               .exceptionally(
                   failure -> {
                     LOG.debug("Cannot fold a CRDT now; will retry", failure);

@@ -68,6 +68,7 @@ class PurgeTest {
   private long expiredMillis;
   private long nanos;
   private long pageNanos; // 0, so that the purge is not throttled
+  private Runnable afterPage = () -> {};
   private boolean full;
   private boolean lacksRows;
   private boolean mayDowngrade;
@@ -93,6 +94,7 @@ class PurgeTest {
             read -> {
               nanos += pageNanos;
               read.run();
+              afterPage.run();
             },
             Runnable::run,
             () -> full ? Optional.of("the disk is full") : Optional.empty(),
@@ -359,6 +361,25 @@ class PurgeTest {
     purge.run(List.of(SLICE));
 
     assertEquals(2, purge.deletedRows());
+  }
+
+  @Test
+  void aSlowRunThatReclaimedNothingIsFollowedByARest() throws Exception {
+    var unused = writer.trees().of(SLICE);
+    store("a", expiring(10, 20));
+    expiredMillis = 100;
+    pageNanos = Duration.ofSeconds(3).toNanos();
+    afterPage = () -> store.failToReadForNow(key("a").toBytes());
+    purge.run(List.of(SLICE));
+    afterPage = () -> {};
+    store.readAgain();
+
+    purge.run(List.of(SLICE));
+    assertEquals(0, purge.deletedRows());
+
+    nanos += Duration.ofMinutes(1).toNanos();
+    purge.run(List.of(SLICE));
+    assertEquals(1, purge.deletedRows());
   }
 
   @Test
