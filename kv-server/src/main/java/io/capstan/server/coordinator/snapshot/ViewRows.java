@@ -228,8 +228,11 @@ final class ViewRows {
     decisions.getCommitsList().forEach(commit -> commits.put(commit.getAttempt(), commit));
     for (Intent intent : readView.intents()) {
       AttemptId attempt = intent.getAttempt();
+      // With combined increments, a row's later locks replace the one that matters (R44).
+      Set<Claim.Key> rows = new HashSet<>();
       for (Intent.Lock lock : intent.getLocksList()) {
-        if (locks.test(lock)) {
+        if (rows.contains(keyOf(lock)) || locks.test(lock)) {
+          rows.add(keyOf(lock));
           examine(intent, lock, commits.get(attempt), unknown.contains(attempt));
         }
       }
