@@ -99,20 +99,26 @@ final class IncrementQueues {
   private void advance(Queue queue) {
     for (List<QueuedBatch> batches = next(queue); !batches.isEmpty(); batches = next(queue)) {
       batches.removeIf(batch -> !batch.taken.complete(true));
-      if (!batches.isEmpty()) {
-        start(queue, batches);
+      if (!batches.isEmpty() && start(queue, batches)) {
         return;
       }
     }
   }
 
-  private void start(Queue queue, List<QueuedBatch> batches) {
+  /**
+   * Starts a transaction that advances the queue when it ends. Returns false if it has ended at
+   * once, as on a deposed leader. The caller then advances, which bounds the depth of the stack.
+   */
+  private boolean start(Queue queue, List<QueuedBatch> batches) {
     CompletionStage<List<CommandResult>> results =
         batches.size() == 1 ? batches.get(0).commitAlone().thenApply(List::of) : combine(batches);
+    boolean running = !results.toCompletableFuture().isDone();
     Futures.onCompletion(
         results,
         (each, failure) -> {
-          advance(queue);
+          if (running) {
+            advance(queue);
+          }
           for (int i = 0; i < batches.size(); i++) {
             if (failure != null) {
               batches.get(i).result.completeExceptionally(failure);
@@ -124,6 +130,7 @@ final class IncrementQueues {
             }
           }
         });
+    return running;
   }
 
   /** Commits batches together. Returns their results, or none if nothing was written. */

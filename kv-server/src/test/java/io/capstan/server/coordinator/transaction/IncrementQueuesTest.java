@@ -152,6 +152,28 @@ class IncrementQueuesTest {
     }
   }
 
+  @Test
+  void aDeposedLeaderRefusesALongQueueOfBatchesThatCannotJoin() {
+    var unused = send();
+    QueuedBatch.Committer deposed =
+        (plan, deadlineNanos, stages) -> {
+          throw CapstanException.of(Failure.NOT_LEADER, "injected");
+        };
+    List<CompletableFuture<CommandResult>> results = new ArrayList<>();
+    for (int i = 0; i < 3000; i++) {
+      Plan plan = Plans.of(0, "0+ 1+");
+      plan.stepsByShard().put(2 + i, plan.steps(1));
+      var batch = new QueuedBatch(plan, timers.nanos() + DEADLINE.toNanos(), Stages.NONE, deposed);
+      results.add(queues.commit(batch, false).toCompletableFuture());
+    }
+
+    started.get(0).fail(Failure.NOT_LEADER, true);
+
+    assertEquals(0, results.stream().filter(result -> !result.isDone()).count());
+    unused = send();
+    assertEquals(List.of(1, 1), sizes());
+  }
+
   private CompletableFuture<CommandResult> send() {
     return send("0+ 1+", DEADLINE);
   }
