@@ -134,11 +134,16 @@ final class IncrementQueues {
   }
 
   /** Commits batches together. Returns their results, or none if nothing was written. */
-  private static CompletionStage<List<CommandResult>> combine(List<QueuedBatch> batches) {
+  private CompletionStage<List<CommandResult>> combine(List<QueuedBatch> batches) {
     Plan plan = CombinedPlans.combine(batches.stream().map(batch -> batch.plan).toList());
     QueuedBatch latest = batches.get(0);
     for (QueuedBatch batch : batches) {
       latest = batch.deadlineNanos - latest.deadlineNanos > 0 ? batch : latest;
+    }
+    for (QueuedBatch batch : batches) {
+      if (batch.deadlineNanos != latest.deadlineNanos) {
+        waits.limitWait(batch.result, batch.deadlineNanos);
+      }
     }
     return latest
         .commit(plan, Stages.NONE)

@@ -226,6 +226,19 @@ public final class LockWaits {
     return await(turn, now + Math.min(waitNanosMax(), (deadlineNanos - now) / 4), () -> Wait.QUEUE);
   }
 
+  /** Fails a write's result with OUTCOME_UNKNOWN, unless it is complete by the deadline. */
+  public void limitWait(CompletableFuture<?> result, long deadlineNanos) {
+    Runnable fail =
+        () ->
+            result.completeExceptionally(
+                CapstanException.of(
+                    Failure.OUTCOME_UNKNOWN,
+                    "the deadline passed before the write was known to be committed"));
+    Duration left = Duration.ofNanos(Math.max(0, deadlineNanos - ticker.nanos()));
+    Timers.Timer timer = timers.schedule(left, () -> workers.execute(fail));
+    Futures.onCompletion(result, (done, failure) -> timer.cancel());
+  }
+
   /** Waits for {@link LockQueue#decided}, and returns false on timeout. */
   public CompletionStage<Boolean> awaitDecided(LockQueue locks, Claim claim, long deadlineNanos) {
     return locks.count() == 0

@@ -153,6 +153,24 @@ class IncrementQueuesTest {
   }
 
   @Test
+  void aMemberIsAnsweredByItsOwnDeadline() {
+    var results = List.of(send(), send("0+ 1+", Duration.ofMillis(100)), send());
+    started.get(0).commit();
+
+    timers.advance(Duration.ofMillis(100));
+
+    assertEquals(
+        Failure.OUTCOME_UNKNOWN,
+        results
+            .get(1)
+            .handle((done, error) -> CapstanException.from(error).failure())
+            .getNow(null));
+    started.get(1).commit();
+    assertTrue(results.get(2).join().outcome().getApplied());
+    assertEquals(List.of(1, 2), sizes());
+  }
+
+  @Test
   void aDeposedLeaderRefusesALongQueueOfBatchesThatCannotJoin() {
     var unused = send();
     QueuedBatch.Committer deposed =
