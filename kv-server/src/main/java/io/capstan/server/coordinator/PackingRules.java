@@ -63,6 +63,7 @@ final class PackingRules {
           Keyspace.INDEXES_FIELD_NUMBER,
           Keyspace.OVER_LIMIT_FIELD_NUMBER,
           Keyspace.CONVERSION_FIELD_NUMBER,
+          Keyspace.CONVERSION_ABANDONED_FIELD_NUMBER,
           Keyspace.ORIGIN_FIELD_NUMBER,
           Keyspace.FENCE_EPOCH_FIELD_NUMBER,
           Keyspace.FORMER_NAME_FIELD_NUMBER);
@@ -77,6 +78,7 @@ final class PackingRules {
           Keyspace.OPTIONS_FIELD_NUMBER,
           Keyspace.HASH_TAGS_FIELD_NUMBER,
           Keyspace.CONVERSION_FIELD_NUMBER,
+          Keyspace.CONVERSION_ABANDONED_FIELD_NUMBER,
           Keyspace.ORIGIN_FIELD_NUMBER,
           Keyspace.FENCE_EPOCH_FIELD_NUMBER,
           Keyspace.FORMER_NAME_FIELD_NUMBER);
