@@ -13,7 +13,7 @@ import java.util.function.Supplier;
 
 /**
  * The deduplication of a transaction that has several requests as members
- * (protocols/transactions.md R44).
+ * (protocols/transactions.md R43).
  */
 final class CombinedDecision {
   /** Not a conflict, after which the leader would submit the same decision again. */

@@ -228,7 +228,7 @@ final class ViewRows {
     decisions.getCommitsList().forEach(commit -> commits.put(commit.getAttempt(), commit));
     for (Intent intent : readView.intents()) {
       AttemptId attempt = intent.getAttempt();
-      // With combined increments, a row's later locks replace the one that matters (R44).
+      // With combined increments, a row's later locks replace the one that matters (R43).
       Set<Claim.Key> rows = new HashSet<>();
       for (Intent.Lock lock : intent.getLocksList()) {
         if (rows.contains(keyOf(lock)) || locks.test(lock)) {

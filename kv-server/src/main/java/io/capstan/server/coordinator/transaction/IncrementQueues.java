@@ -27,7 +27,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The queues in which batches of increments wait for a transaction on the same rows, and then
- * commit together (protocols/transactions.md R44). A batch whose rows are in no queue starts at
+ * commit together (protocols/transactions.md R43). A batch whose rows are in no queue starts at
  * once.
  *
  * <p>Thread safety: the monitor guards the queues, and no future completes while it is held. Never

@@ -14,7 +14,7 @@ import java.util.TreeMap;
 
 /**
  * Functions that combine batches of increments into one transaction, and divide its outcome
- * (protocols/transactions.md R44). The batches are its members, and take effect in their order.
+ * (protocols/transactions.md R43). The batches are its members, and take effect in their order.
  */
 public final class CombinedPlans {
   private CombinedPlans() {}

@@ -6,7 +6,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The stamps and hashes of large or expiring values, with which a replica replaces or removes a row
- * without reading it (repair.md R42). An entry may be missing, but one that exists describes the
+ * without reading it (repair.md R41). An entry may be missing, but one that exists describes the
  * stored row. {@link MerkleTrees} keeps it so, because every change of a row passes through that
  * class.
  *

@@ -3,7 +3,7 @@ package io.capstan.server.storage.rocksdb;
 /**
  * The sizes at which RocksDB compacts its two upper levels. Larger levels merge more writes in one
  * compaction, but keep more overwritten rows on disk and in the way of scans. They therefore grow
- * with the store (decision 047).
+ * with the store (decision 045).
  *
  * @param levelZeroFiles the number of flushed files that starts a compaction
  * @param baseBytes the size of the level that receives them, which also limits that of level 0

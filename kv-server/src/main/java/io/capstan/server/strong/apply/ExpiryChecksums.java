@@ -17,7 +17,7 @@ import java.util.stream.StreamSupport;
 
 /**
  * In-memory checksums of the expiring rows that an applier has written, which verify the expiry
- * index without reading the rows (state-machine.md R43).
+ * index without reading the rows (state-machine.md R42).
  *
  * <p>Each keyspace's rows are grouped into buckets by their expiry. A bucket sums the hashes of the
  * index keys that its rows should have. If the stored index keys have the same sum, each of them
