@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.capstan.Capstan;
 import io.capstan.CapstanException;
 import io.capstan.Codec;
+import io.capstan.Failure;
 import io.capstan.Keyspace;
 import io.capstan.Level;
 import io.capstan.Quorum;
@@ -38,6 +39,9 @@ public final class CapstanDb extends DB {
   static final Codec<String> KEYS =
       Codec.of(key -> key.getBytes(UTF_8), bytes -> new String(bytes, UTF_8));
 
+  private static final List<String> PROPERTIES =
+      List.of("capstan.seeds", "capstan.level", "capstan.quorum", "capstan.region");
+
   private static final Object LOCK = new Object();
   private static final Set<String> REPORTED = ConcurrentHashMap.newKeySet();
 
@@ -56,6 +60,7 @@ public final class CapstanDb extends DB {
   @Override
   public void init() throws DBException {
     try {
+      getProperties().stringPropertyNames().forEach(CapstanDb::requireKnown);
       level = level(getProperties().getProperty("capstan.level", "strong"));
       quorum = quorum(getProperties().getProperty("capstan.quorum"));
       client =
@@ -67,8 +72,15 @@ public final class CapstanDb extends DB {
     }
   }
 
+  private static void requireKnown(String property) {
+    if (property.startsWith("capstan.") && !PROPERTIES.contains(property)) {
+      throw new IllegalArgumentException(
+          "unknown property " + property + "; use one of " + String.join(", ", PROPERTIES));
+    }
+  }
+
   private static Level level(String name) {
-    return switch (name) {
+    return switch (name.toLowerCase(Locale.ROOT)) {
       case "strong" -> Level.STRONG;
       case "session" -> Level.SESSION;
       case "eventual" -> Level.EVENTUAL;
@@ -207,6 +219,9 @@ public final class CapstanDb extends DB {
       String name = e instanceof CapstanException error ? error.failure().name() : "BAD_REQUEST";
       if (REPORTED.add(name)) {
         System.err.println("capstan: " + e.getMessage());
+        if (level == Level.STRONG && name.equals(Failure.LEVEL_UNSUPPORTED.name())) {
+          System.err.println("capstan: for an EVENTUAL keyspace, add -p capstan.level=session");
+        }
       }
       return new Status(name, "the request failed");
     }
