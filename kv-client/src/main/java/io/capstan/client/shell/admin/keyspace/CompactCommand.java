@@ -83,12 +83,7 @@ public final class CompactCommand implements Callable<Integer> {
     long started = state.getId();
     for (int polls = 0; state.getRunning(); polls++) {
       if (polls % POLLS_PER_LINE == 0) {
-        terminal.say(
-            "%s: compacted %s of %s"
-                .formatted(
-                    id,
-                    ByteSizes.text(state.getBytesDone()),
-                    ByteSizes.text(state.getBytesBefore())));
+        terminal.say(id + ": " + progressText(state));
       }
       if (!Poll.system().pause()) {
         throw CommandFailed.unavailable(
@@ -97,6 +92,13 @@ public final class CompactCommand implements Callable<Integer> {
       state = flags.ask(terminal, client -> orFailed(progress(client, id, started)));
     }
     return state;
+  }
+
+  private static String progressText(Compaction state) {
+    String total = ByteSizes.text(state.getBytesBefore());
+    return state.getBytesDone() == 0
+        ? "compacting " + total
+        : "compacted %s of %s".formatted(ByteSizes.text(state.getBytesDone()), total);
   }
 
   private static CompletionStage<Compaction> progress(

@@ -53,7 +53,7 @@ final class CompactCommandTest {
   @Test
   void showsProgressAndTheResult() {
     kv(0, "admin compact orders --node n1");
-    assertContains("n1: compacted 0 B of 120 B", terminal.err());
+    assertContains("n1: compacting 120 B", terminal.err());
     assertEquals("n1: 120 B before, 100 B after\n", terminal.out());
   }
 
