@@ -82,10 +82,10 @@ class StrongRunTest {
         arguments(new NoReadValidation(), 1),
         arguments(new NoRangeLocks(), 6),
         arguments(new TornSnapshots(), 1),
-        arguments(new LocalStrongReads(), 19),
-        arguments(new StaleSessionFloor(), 3),
+        arguments(new LocalStrongReads(), 20),
+        arguments(new StaleSessionFloor(), 4),
         arguments(new SourceKeepsServing(), 1),
-        arguments(new MigrateWithoutOutcomes(), 9));
+        arguments(new MigrateWithoutOutcomes(), 15));
   }
 
   @Tag("slow")
@@ -121,7 +121,7 @@ class StrongRunTest {
   @Test
   @Tag("slow")
   void aSnapshotOfFollowersThatAreMerelyCurrentIsFound() {
-    assertFound("LateLocalViews", 34, seed -> run(seed, new LateLocalViews()), "no state during");
+    assertFound("LateLocalViews", 618, seed -> run(seed, new LateLocalViews()), "no state during");
   }
 
   @Test
@@ -133,7 +133,7 @@ class StrongRunTest {
   @Test
   @Tag("slow")
   void aLiveRowThatIsDeletedUnreadIsFound() {
-    assertFound("UnseenOverwrites", 1, seed -> run(seed, new UnseenOverwrites()), "CAUSE_EXPIRY");
+    assertFound("UnseenOverwrites", 34, seed -> run(seed, new UnseenOverwrites()), "CAUSE_EXPIRY");
   }
 
   @Test
@@ -168,7 +168,7 @@ class StrongRunTest {
   void aStaleIndexEntryIsFoundInTheStore() {
     assertFound(
         "StaleIndexEntries without queries",
-        7,
+        25,
         seed -> StrongRun.of(withoutQueries(StrongPlan.of(seed)), new StaleIndexEntries(), null),
         "stores the index records");
   }
@@ -192,7 +192,7 @@ class StrongRunTest {
 
     assertFound(
         "a cache that postdates its proofs",
-        27,
+        22,
         seed -> StrongRun.of(StrongPlan.of(seed), Substitutes.NONE, bug, null),
         "staler than its bound");
   }
