@@ -9,6 +9,7 @@ import io.capstan.log.v1.Tally;
 import io.capstan.ring.PartKey;
 import io.capstan.ring.Token;
 import java.math.BigInteger;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -112,9 +113,25 @@ public final class Counters {
               .filter(part -> part.isRequest() && part.millis() < sealed && !isFolded(state, part))
               .map(Part::amount)
               .reduce(BigInteger.ZERO, BigInteger::add);
-      added = Tallies.foldRequests(added, sealed, sum);
+      added = Tallies.foldRequests(added, sealed, sum.add(lost(state, parts, sealed)));
     }
     return CrdtRows.merge(state, update(CounterState.newBuilder().setAdded(added), 0));
+  }
+
+  /**
+   * Returns the sum of the additions before a time that a deletion has observed, but whose rows
+   * were lost before they had settled. Their offsets are about to apply to the folded sum, so it
+   * must include them.
+   */
+  private static BigInteger lost(CrdtState state, List<Part> parts, long beforeMillis) {
+    Map<Long, Offset> missing = new HashMap<>(offsets(state));
+    parts.stream()
+        .filter(part -> !part.row().isDeleted())
+        .forEach(part -> missing.remove(hash(part.key())));
+    return missing.values().stream()
+        .filter(offset -> offset.getRequest() && offset.getWrittenMillis() < beforeMillis)
+        .map(offset -> BigInteger.valueOf(offset.getAmount()))
+        .reduce(BigInteger.ZERO, BigInteger::add);
   }
 
   /** Returns true if the state includes the amount of a part row. */

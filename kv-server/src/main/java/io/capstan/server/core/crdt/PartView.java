@@ -72,8 +72,11 @@ public final class PartView {
     if (!hasOffset(part)) {
       return Optional.of(part);
     }
-    BigInteger rest = part.amount().subtract(offset(part.key()));
-    return rest.signum() == 0 ? Optional.empty() : Optional.of(part.withAmount(rest));
+    Offset observed = offset(part.key());
+    BigInteger rest = part.amount().subtract(BigInteger.valueOf(observed.getAmount()));
+    // The later version that the deletion observed may not have arrived, or may be lost.
+    boolean isOutdated = part.millis() < observed.getWrittenMillis();
+    return isOutdated || rest.signum() == 0 ? Optional.empty() : Optional.of(part.withAmount(rest));
   }
 
   /**
@@ -96,11 +99,11 @@ public final class PartView {
 
   /** Returns the amount to store under {@link Part#share} for that part to show {@code amount}. */
   public BigInteger storedShare(BigInteger amount) {
-    return amount.subtract(Counters.share(state)).add(offset(Part.share(key.key())));
+    long deleted = offset(Part.share(key.key())).getAmount();
+    return amount.subtract(Counters.share(state)).add(BigInteger.valueOf(deleted));
   }
 
-  private BigInteger offset(PartKey part) {
-    return BigInteger.valueOf(
-        offsets.getOrDefault(Counters.hash(part), Offset.getDefaultInstance()).getAmount());
+  private Offset offset(PartKey part) {
+    return offsets.getOrDefault(Counters.hash(part), Offset.getDefaultInstance());
   }
 }
