@@ -219,7 +219,7 @@ public final class CapstanDb extends DB {
       String name = e instanceof CapstanException error ? error.failure().name() : "BAD_REQUEST";
       if (REPORTED.add(name)) {
         System.err.println("capstan: " + e.getMessage());
-        if (level == Level.STRONG && name.equals(Failure.LEVEL_UNSUPPORTED.name())) {
+        if (level.equals(Level.STRONG) && name.equals(Failure.LEVEL_UNSUPPORTED.name())) {
           System.err.println("capstan: for an EVENTUAL keyspace, add -p capstan.level=session");
         }
       }
