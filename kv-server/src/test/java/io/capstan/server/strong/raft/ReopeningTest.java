@@ -124,8 +124,8 @@ class ReopeningTest {
   void votersThatAFullDiskEmptiedAreKnownAfterARestart() throws IOException {
     RaftCluster.Node node = cluster.awaitFollower();
     Await.until("it has the entry", () -> node.disk.entries().size() == 1);
-    LogPosition applied = node.group().applied();
     List.of("n1", "n2", "n3").forEach(cluster::stop);
+    LogPosition applied = node.disk.counter().recorded();
     Path log = new RaftDirectory(node.storage, RaftCluster.FINGERPRINT).log(RaftCluster.LINEAGE);
     // As after a snapshot, no entry names the voters.
     deleteLog(node);
