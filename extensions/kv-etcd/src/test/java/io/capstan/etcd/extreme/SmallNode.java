@@ -146,7 +146,7 @@ public final class SmallNode implements AutoCloseable {
     }
   }
 
-  private void createKeyspaces() {
+  void createKeyspaces() {
     var admin = AdminGrpc.newBlockingStub(channel);
     var request = CreateKeyspaceRequest.newBuilder().setMode(Mode.MODE_STRONG);
     admin.createKeyspace(request.setName(BYSTANDER).build());
@@ -167,7 +167,7 @@ public final class SmallNode implements AutoCloseable {
     put(BYSTANDER, "small", ByteString.copyFromUtf8("value"));
   }
 
-  private void put(String keyspace, String key, ByteString value) {
+  void put(String keyspace, String key, ByteString value) {
     var request = PutRequest.newBuilder();
     request.getHeaderBuilder().setKeyspace(keyspace);
     request.getPutBuilder().setKey(ByteString.copyFromUtf8(key)).setValue(value);

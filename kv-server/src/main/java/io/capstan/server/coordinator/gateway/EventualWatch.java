@@ -204,8 +204,8 @@ final class EventualWatch implements KeyspaceWatch {
   }
 
   /**
-   * Reports a failed read. A front end fetches a withheld page with a permit or memory that other
-   * watches wait for, so that read ends at once, and the next one reports the failure.
+   * Reports a failed read. A front end fetches a withheld page with memory that other watches wait
+   * for, so that read ends at once, and the next one reports the failure.
    */
   private CompletionStage<Page> failed(String node, int maxBytes) {
     if (maxBytes > 0) {

@@ -6,9 +6,11 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.error.GrpcErrors;
+import io.capstan.limits.Limits;
 import io.capstan.runtime.Futures;
+import io.capstan.runtime.Randoms;
 import io.capstan.runtime.Ticker;
-import io.capstan.server.coordinator.admission.Permits;
+import io.capstan.runtime.Timers;
 import io.capstan.server.coordinator.gateway.Gateway;
 import io.capstan.server.coordinator.gateway.KeyspaceWatch;
 import io.capstan.server.coordinator.gateway.KeyspaceWatch.EventualOptions;
@@ -17,6 +19,7 @@ import io.capstan.server.coordinator.gateway.KeyspaceWatch.Reader;
 import io.capstan.server.observability.metrics.CallOutcomes;
 import io.capstan.server.observability.metrics.ClientRequest;
 import io.capstan.server.security.Caller;
+import io.capstan.server.transport.budget.StreamMemory;
 import io.capstan.v1.Change;
 import io.capstan.v1.Operation;
 import io.capstan.v1.OperationHeader;
@@ -30,12 +33,12 @@ import java.util.ArrayDeque;
 import java.util.List;
 import java.util.Queue;
 import java.util.Set;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
+import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /** The calls of {@code KeyValue.Watch} on one node. Thread-safe. */
@@ -48,13 +51,17 @@ final class WatchCalls {
    */
   private static final int EVENTUAL_MAX = 256;
 
-  /** The number of large pages that those watches fetch at a time. */
-  private static final int LARGE_READS_MAX = 4;
-
   /** The memory with which those watches together suppress duplicates. */
   private static final long REMEMBERED_BYTES = 16 << 20;
 
   private static final int SMALL_PAGE_BYTES = 16 << 10;
+
+  /** The size of a full page whose last change has the largest value. */
+  private static final int LARGE_PAGE_BYTES = Limits.SCAN_BYTES_MAX + Limits.VALUE_BYTES_MAX;
+
+  /** The longest wait for memory between attempts. One change can wake every watch at once. */
+  private static final int PAUSE_MILLIS_MAX = 200;
+
   private static final Duration TIMEOUT = Duration.ofSeconds(10);
   private static final Duration HEARTBEAT = Duration.ofSeconds(9);
 
@@ -64,7 +71,7 @@ final class WatchCalls {
   private final Set<OpenCall> calls = ConcurrentHashMap.newKeySet();
   private final AtomicInteger readersOfNode = new AtomicInteger();
   private final AtomicInteger eventualCalls = new AtomicInteger();
-  private final Permits largeReads = new Permits(LARGE_READS_MAX, EVENTUAL_MAX);
+  private final RandomGenerator jitter = Randoms.system();
 
   /** Names no region, because the request has none and a node never assumes its own. */
   private final EventualOptions options =
@@ -108,17 +115,18 @@ final class WatchCalls {
 
   /**
    * One stream. It reads only while its client accepts data, so a stalled client holds at most a
-   * small page per reader and one large page. Guarded by its own monitor.
+   * small page per reader and one large page. A large page is read only after its memory has been
+   * reserved. Guarded by its own monitor.
    */
   private final class OpenCall {
     private final ServerCallStreamObserver<WatchResponse> answers;
     private final ClientRequest counted = CallOutcomes.current();
+    private final StreamMemory memory = StreamMemory.current();
     private final Queue<Reader> unread = new ArrayDeque<>();
     private final Queue<Reader> withheld = new ArrayDeque<>();
     private @Nullable KeyspaceWatch watch;
-    private CompletableFuture<Boolean> permit = completedFuture(false);
     private int readers;
-    private boolean readingLargePage;
+    private boolean awaitingLargePage;
     private boolean scanning;
     private long sentNanos;
 
@@ -148,27 +156,27 @@ final class WatchCalls {
         Reader reader = unread.remove();
         then(reader.read(SMALL_PAGE_BYTES), page -> arrived(reader, page));
       }
-      if (!readingLargePage && !withheld.isEmpty()) {
-        readingLargePage = true;
-        Reader reader = withheld.remove();
-        then(
-            requireNonNull(watch).isEventual() ? readWithPermit(reader) : reader.read(0),
-            page -> {
-              readingLargePage = false;
-              arrived(reader, page);
-            });
+      if (!awaitingLargePage && !withheld.isEmpty()) {
+        readLargePage();
       }
     }
 
-    private CompletionStage<Page> readWithPermit(Reader reader) {
-      permit = largeReads.acquire();
-      return permit.thenCompose(
-          granted ->
-              granted
-                  ? completedFuture(0)
-                      .thenCompose(reader::read)
-                      .whenComplete((page, failure) -> largeReads.release())
-                  : CompletableFuture.failedFuture(overloaded()));
+    private void readLargePage() {
+      awaitingLargePage = true;
+      if (!memory.canQueue(LARGE_PAGE_BYTES)) {
+        Duration pause = Duration.ofMillis(jitter.nextInt(PAUSE_MILLIS_MAX));
+        then(Timers.system().delay(pause), elapsed -> awaitingLargePage = false);
+        return;
+      }
+      memory.setBacklog(LARGE_PAGE_BYTES);
+      Reader reader = withheld.remove();
+      then(
+          reader.read(0),
+          page -> {
+            arrived(reader, page);
+            memory.setBacklog(0); // The transport now counts what it has not sent.
+            awaitingLargePage = false;
+          });
     }
 
     private void arrived(Reader reader, Page page) {
@@ -197,7 +205,7 @@ final class WatchCalls {
     }
 
     /** Runs a step on a worker, and then the reads that the client has room for. */
-    private <T> void then(CompletionStage<T> stage, Consumer<T> step) {
+    private <T extends @Nullable Object> void then(CompletionStage<T> stage, Consumer<T> step) {
       Futures.onCompletionAsync(
           stage,
           workers,
@@ -237,8 +245,8 @@ final class WatchCalls {
       if (wasOpen && watch != null) {
         readersOfNode.addAndGet(-readers);
         eventualCalls.addAndGet(watch.isEventual() ? -1 : 0);
-        permit.complete(false);
         watch.close();
+        memory.setBacklog(0); // The call keeps its memory until the client has read the status.
       }
       return wasOpen;
     }

@@ -3,6 +3,7 @@ package io.capstan.server.transport.budget;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.grpc.Metadata;
+import io.grpc.MethodDescriptor.MethodType;
 import io.grpc.ServerCall;
 import io.grpc.ServerCallHandler;
 import io.grpc.netty.shaded.io.netty.buffer.ByteBuf;
@@ -59,7 +60,7 @@ final class InboundCall<Q, R> extends ServerCall.Listener<InputStream> {
       refuse(slot.shortage());
       return this;
     }
-    if (unary) {
+    if (outbound.getMethodDescriptor().getType() == MethodType.UNARY) {
       service = handler.startCall(outbound, headers);
     } else {
       streamMemory =
@@ -130,7 +131,7 @@ final class InboundCall<Q, R> extends ServerCall.Listener<InputStream> {
   }
 
   private void admit(long heapBytes) {
-    if (streamMemory != null) {
+    if (!unary && streamMemory != null) {
       noteProgress();
       streamMemory.delivering(heapBytes);
       received.resize(Math.min(received.bytes(), bufferedBytes));
@@ -175,9 +176,15 @@ final class InboundCall<Q, R> extends ServerCall.Listener<InputStream> {
 
   @Override
   public void onHalfClose() {
-    if (service != null) {
-      halfClosed = true;
-      service.onHalfClose();
+    ServerCall.Listener<Q> listener = service;
+    if (listener == null) {
+      return;
+    }
+    halfClosed = true;
+    if (unary && streamMemory != null) {
+      streamMemory.runAsCurrent(listener::onHalfClose); // The service starts its stream only now.
+    } else {
+      listener.onHalfClose();
     }
   }
 

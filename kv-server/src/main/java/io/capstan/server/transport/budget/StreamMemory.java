@@ -5,9 +5,9 @@ import io.grpc.Context;
 import java.util.function.Supplier;
 
 /**
- * The reservations of a stream that multiplexes operations. Its service charges the frames that it
- * retains and the responses that it queues, so that it can refuse single operations and keep the
- * stream open. Thread-safe.
+ * The reservations of a stream. Its service charges the frames that it retains and the responses
+ * that it queues, so that it can refuse or delay single operations and keep the stream open.
+ * Thread-safe.
  */
 public final class StreamMemory {
   private static final Context.Key<StreamMemory> CURRENT = Context.key("capstan-stream-memory");
@@ -50,6 +50,10 @@ public final class StreamMemory {
     } finally {
       context.detach(previous);
     }
+  }
+
+  void runAsCurrent(Runnable start) {
+    Context.current().withValue(CURRENT, this).run(start);
   }
 
   void delivering(long heapBytes) {

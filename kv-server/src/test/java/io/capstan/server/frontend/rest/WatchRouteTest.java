@@ -121,7 +121,7 @@ class WatchRouteTest {
     api.put("eventual/keys/grpc/old", "").expect(200);
     String bookmark;
     try (GrpcWatch watch = new GrpcWatch(node, request)) {
-      for (int i = 0; i < 6; i++) { // more large pages than there are permits for them
+      for (int i = 0; i < 6; i++) { // each of these pages is withheld at first
         api.put("eventual/keys/outside", "").expect(200);
         api.put("eventual/keys/grpc/k", "x".repeat(20_000 + i)).expect(200);
         Change put = watch.next().get(0);
