@@ -13,6 +13,7 @@ import io.grpc.ClientCall;
 import io.grpc.ManagedChannel;
 import io.grpc.Metadata;
 import io.grpc.Status;
+import io.grpc.netty.shaded.io.grpc.netty.NettyChannelBuilder;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -24,6 +25,7 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -64,6 +66,41 @@ class ManyWatchersTest {
           watchers.stream().map(watcher -> watcher.outcome.join()).collect(Collectors.toSet()));
     } finally {
       channels.forEach(ManagedChannel::shutdownNow);
+    }
+  }
+
+  @Test
+  void smallPagesThatThousandsOfWatchersDoNotReadAreLimited(@TempDir Path directory)
+      throws IOException {
+    try (var node = new SmallNode(directory)) {
+      node.awaitReady();
+      node.createKeyspaces();
+      ManagedChannel healthy = SmallNode.connect(node.dataPort);
+      ManagedChannel stalled =
+          NettyChannelBuilder.forAddress("127.0.0.1", node.dataPort)
+              .usePlaintext()
+              .proxyDetector(target -> null)
+              .flowControlWindow(1024)
+              .build();
+      try {
+        for (int batch = 0; batch < 90; batch++) {
+          awaitAll(
+              Stream.generate(() -> new Watcher(stalled, "history")).limit(100).toList(),
+              watcher -> watcher.started);
+        }
+        ByteString value = ByteString.copyFrom(new byte[15 << 10]);
+        for (int round = 0; round < 3; round++) {
+          var reader = new Watcher(healthy, "history");
+          reader.started.join();
+          reader.call.request(Integer.MAX_VALUE);
+          KEYS.forEach(key -> node.put("history", key, key.equals("a") ? value : ByteString.EMPTY));
+          assertEquals(KEYS.toString(), reader.outcome.join());
+        }
+        assertEquals(List.of(), node.memoryErrors());
+      } finally {
+        healthy.shutdownNow();
+        stalled.shutdownNow();
+      }
     }
   }
 

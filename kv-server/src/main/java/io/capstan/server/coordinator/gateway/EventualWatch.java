@@ -240,8 +240,8 @@ final class EventualWatch implements KeyspaceWatch {
 
   /**
    * The substitute for a withheld page of a suspect. If that node hangs, each watch that has such a
-   * page would in turn hold a front end's permit or memory until a timeout. After this page, the
-   * watch polls the node again, which needs neither.
+   * page would in turn hold a front end's memory until a timeout. After this page, the watch polls
+   * the node again, which needs none.
    */
   private record SkippedPage() implements Page {
     @Override

@@ -90,6 +90,9 @@ final class WatchCalls {
     call.counted.describe(
         Operation.KindCase.READ_CHANGES,
         OperationHeader.newBuilder().setKeyspace(request.getKeyspace()).build());
+    // The budget counts only what exceeds the threshold, and a client can have thousands of
+    // watches.
+    answers.setOnReadyThreshold(StreamMemory.COVERED_BYTES);
     answers.setOnCancelHandler(call::close);
     answers.setOnReadyHandler(() -> call.then(completedFuture(true), ready -> {}));
     calls.add(call);
@@ -115,8 +118,8 @@ final class WatchCalls {
 
   /**
    * One stream. It reads only while its client accepts data, so a stalled client holds at most a
-   * small page per reader and one large page. A large page is read only after its memory has been
-   * reserved. Guarded by its own monitor.
+   * small page per reader and one large page. A page waits until the node has memory for it, and a
+   * large one waits before it is read. Guarded by its own monitor.
    */
   private final class OpenCall {
     private final ServerCallStreamObserver<WatchResponse> answers;
@@ -154,18 +157,31 @@ final class WatchCalls {
     private void read() {
       while (!unread.isEmpty()) {
         Reader reader = unread.remove();
-        then(reader.read(SMALL_PAGE_BYTES), page -> arrived(reader, page));
+        then(reader.read(SMALL_PAGE_BYTES), page -> smallPageArrived(reader, page));
       }
       if (!awaitingLargePage && !withheld.isEmpty()) {
         readLargePage();
       }
     }
 
+    private void smallPageArrived(Reader reader, Page page) {
+      long bytes = page.changes().stream().mapToLong(Change::getSerializedSize).sum();
+      if (memory.canQueueWithHeadroom(bytes)) {
+        arrived(reader, page);
+      } else {
+        afterPause(() -> smallPageArrived(reader, page));
+      }
+    }
+
+    private void afterPause(Runnable step) {
+      Duration pause = Duration.ofMillis(jitter.nextInt(PAUSE_MILLIS_MAX));
+      then(Timers.system().delay(pause), elapsed -> step.run());
+    }
+
     private void readLargePage() {
       awaitingLargePage = true;
-      if (!memory.canQueue(LARGE_PAGE_BYTES)) {
-        Duration pause = Duration.ofMillis(jitter.nextInt(PAUSE_MILLIS_MAX));
-        then(Timers.system().delay(pause), elapsed -> awaitingLargePage = false);
+      if (!memory.canQueueWithHeadroom(LARGE_PAGE_BYTES)) {
+        afterPause(() -> awaitingLargePage = false);
         return;
       }
       memory.setBacklog(LARGE_PAGE_BYTES);

@@ -22,6 +22,10 @@ public final class CallReservation {
     return share.hasRoom(size, size);
   }
 
+  boolean hasSpareRoom(long size) {
+    return share.hasSpareRoom(size);
+  }
+
   /** Adds an item if the pool has room for it. */
   public boolean tryAdd(long size) {
     boolean fits = hasRoom(size);

@@ -61,6 +61,11 @@ final class MemoryPool {
       return fits;
     }
 
+    /** Returns true if a new reservation would fit and leave a quarter of the pool to others. */
+    boolean hasSpareRoom(long size) {
+      return hasRoom(size, size + limit / 4);
+    }
+
     /**
      * Returns true if memory that could not be refused has overfilled the pool, and this connection
      * holds some of it.

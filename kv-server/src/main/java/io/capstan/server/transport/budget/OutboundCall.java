@@ -89,7 +89,7 @@ final class OutboundCall<Q, R> extends ServerCall<Q, R> {
     }
   }
 
-  /** Charges a message unless the call is still ready, which means that under 32 KiB are unsent. */
+  /** Charges a message unless the call is still ready, by default with under 32 KiB unsent. */
   private void chargeStreamed(Message response) {
     if (!call.isReady() && policy.chargeFor(response) != PortPolicy.Charge.NONE) {
       if (unsent.bytes() == 0) {
@@ -163,6 +163,11 @@ final class OutboundCall<Q, R> extends ServerCall<Q, R> {
   @Override
   public boolean isReady() {
     return call.isReady();
+  }
+
+  @Override
+  public void setOnReadyThreshold(int bytes) {
+    call.setOnReadyThreshold(bytes);
   }
 
   @Override

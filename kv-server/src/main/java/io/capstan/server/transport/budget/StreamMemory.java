@@ -10,6 +10,9 @@ import java.util.function.Supplier;
  * Thread-safe.
  */
 public final class StreamMemory {
+  /** The unsent bytes that the fixed charge for a call covers. */
+  public static final int COVERED_BYTES = InboundCall.CALL_BYTES / 2;
+
   private static final Context.Key<StreamMemory> CURRENT = Context.key("capstan-stream-memory");
 
   private final CallReservation state;
@@ -77,6 +80,14 @@ public final class StreamMemory {
   /** Returns true if the node has room for a further response of this serialized size. */
   public boolean canQueue(long bytes) {
     return backlog.hasRoom(onHeap(bytes));
+  }
+
+  /**
+   * Like {@link #canQueue}, for a response that can wait. It leaves room for the responses that
+   * would be refused instead.
+   */
+  public boolean canQueueWithHeadroom(long bytes) {
+    return bytes < COVERED_BYTES || backlog.hasSpareRoom(onHeap(bytes));
   }
 
   /** Returns the error for a response that cannot be queued. */
