@@ -90,9 +90,6 @@ final class WatchCalls {
     call.counted.describe(
         Operation.KindCase.READ_CHANGES,
         OperationHeader.newBuilder().setKeyspace(request.getKeyspace()).build());
-    // The budget counts only what exceeds the threshold, and a client can have thousands of
-    // watches.
-    answers.setOnReadyThreshold(StreamMemory.COVERED_BYTES);
     answers.setOnCancelHandler(call::close);
     answers.setOnReadyHandler(() -> call.then(completedFuture(true), ready -> {}));
     calls.add(call);

@@ -28,6 +28,7 @@ final class BudgetedConnection extends Http2FrameListenerDecorator {
   final MemoryPool.Share requests;
   final MemoryPool.Share streamBuffers;
   final MemoryPool.Share responses;
+  final MemoryPool.Share sendBuffers;
   final Ticker ticker;
 
   private final ChannelHandlerContext context;
@@ -43,6 +44,7 @@ final class BudgetedConnection extends Http2FrameListenerDecorator {
     this.requests = memory.requests.new Share();
     this.streamBuffers = memory.streamBuffers.new Share();
     this.responses = memory.responses.new Share();
+    this.sendBuffers = memory.sendBuffers.new Share();
     this.ticker = memory.ticker;
     this.windowUpdateNanos = ticker.nanos();
   }

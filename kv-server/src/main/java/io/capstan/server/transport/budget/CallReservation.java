@@ -22,8 +22,8 @@ public final class CallReservation {
     return share.hasRoom(size, size);
   }
 
-  boolean hasSpareRoom(long size) {
-    return share.hasSpareRoom(size);
+  boolean hasRoomWithHeadroom(long size) {
+    return share.hasRoomWithHeadroom(size);
   }
 
   /** Adds an item if the pool has room for it. */

@@ -24,6 +24,10 @@ public final class GrpcMemory {
   final MemoryPool requests;
   final MemoryPool streamBuffers;
   final MemoryPool responses;
+
+  /** The allowances of streams for unsent bytes. A stream that gets none is not refused. */
+  final MemoryPool sendBuffers;
+
   final Ticker ticker;
 
   private final Set<BudgetedConnection> connections = ConcurrentHashMap.newKeySet();
@@ -42,6 +46,7 @@ public final class GrpcMemory {
     this.streamBuffers =
         pool("partly received stream messages", directBytes / 3, /* heapWeight= */ 0);
     this.responses = pool("unsent responses", either / 4, /* heapWeight= */ 1);
+    this.sendBuffers = new MemoryPool("send buffers", either / 16, /* heapWeight= */ 0, () -> {});
     HeapCeiling.reclaimFrom(this);
   }
 

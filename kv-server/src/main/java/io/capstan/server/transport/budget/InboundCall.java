@@ -33,7 +33,7 @@ final class InboundCall<Q, R> extends ServerCall.Listener<InputStream> {
 
   private final BoundedParser<Q> parser;
   private final BudgetedConnection connection;
-  private final boolean unary;
+  private final boolean oneRequest;
   private final CallReservation slot;
   private final CallReservation received;
   private ServerCall.@Nullable Listener<Q> service;
@@ -49,9 +49,10 @@ final class InboundCall<Q, R> extends ServerCall.Listener<InputStream> {
     this.outbound = outbound;
     this.parser = parser;
     this.connection = connection;
-    this.unary = outbound.getMethodDescriptor().getType().clientSendsOneMessage();
+    this.oneRequest = outbound.getMethodDescriptor().getType().clientSendsOneMessage();
     this.slot = new CallReservation(connection.calls);
-    this.received = new CallReservation(unary ? connection.requests : connection.streamBuffers);
+    this.received =
+        new CallReservation(oneRequest ? connection.requests : connection.streamBuffers);
     this.progressNanos = connection.ticker.nanos();
   }
 
@@ -67,6 +68,7 @@ final class InboundCall<Q, R> extends ServerCall.Listener<InputStream> {
           new StreamMemory(
               slot, connection.requests, connection.responses, outbound::resetIfOverdrawn);
       service = streamMemory.asCurrent(() -> handler.startCall(outbound, headers));
+      outbound.reserveSendBuffer();
     }
     slot.add(CALL_BYTES); // Only now, because gRPC reports no end if the handler throws.
     connection.opened(outbound.stream, this);
@@ -82,7 +84,7 @@ final class InboundCall<Q, R> extends ServerCall.Listener<InputStream> {
     int size = data.readableBytes();
     boolean first = bufferedBytes == 0;
     bytesSinceProgress += size;
-    if ((first && !unary) || bytesSinceProgress >= PROGRESS_BYTES) {
+    if ((first && !oneRequest) || bytesSinceProgress >= PROGRESS_BYTES) {
       noteProgress();
     }
     bufferedBytes += Math.max(size, FRAME_BYTES_MIN);
@@ -90,7 +92,7 @@ final class InboundCall<Q, R> extends ServerCall.Listener<InputStream> {
       return false;
     }
     long length = PREFIX_BYTES + data.getUnsignedInt(data.readerIndex() + 1);
-    declaredBytes = unary ? length : 0;
+    declaredBytes = oneRequest ? length : 0;
     return length <= size;
   }
 
@@ -102,7 +104,7 @@ final class InboundCall<Q, R> extends ServerCall.Listener<InputStream> {
   /** Charges the bytes that gRPC still holds after a frame, or refuses the call. */
   void chargeBuffered() {
     // The service runs a unary request at the half-close, so it is too late to refuse it then.
-    if (service != null && !(unary && halfClosed) && !tryCharge()) {
+    if (service != null && !(oneRequest && halfClosed) && !tryCharge()) {
       refuse(received.shortage());
     }
   }
@@ -131,7 +133,7 @@ final class InboundCall<Q, R> extends ServerCall.Listener<InputStream> {
   }
 
   private void admit(long heapBytes) {
-    if (!unary && streamMemory != null) {
+    if (!oneRequest && streamMemory != null) {
       noteProgress();
       streamMemory.delivering(heapBytes);
       received.resize(Math.min(received.bytes(), bufferedBytes));
@@ -149,7 +151,7 @@ final class InboundCall<Q, R> extends ServerCall.Listener<InputStream> {
     } else if (connection.unrequestedBytes(outbound.stream) > 0 && service != null) {
       noteProgress(); // The client is waiting for this node.
     } else if (!halfClosed
-        && (unary || received.bytes() > 0)
+        && (oneRequest || received.bytes() > 0)
         && connection.isStalledSince(progressNanos)) {
       if (service == null) {
         connection.reset(outbound.stream); // The client has not even read its refusal.
@@ -181,7 +183,7 @@ final class InboundCall<Q, R> extends ServerCall.Listener<InputStream> {
       return;
     }
     halfClosed = true;
-    if (unary && streamMemory != null) {
+    if (oneRequest && streamMemory != null) {
       streamMemory.runAsCurrent(listener::onHalfClose); // The service starts its stream only now.
     } else {
       listener.onHalfClose();

@@ -62,7 +62,7 @@ final class MemoryPool {
     }
 
     /** Returns true if a new reservation would fit and leave a quarter of the pool to others. */
-    boolean hasSpareRoom(long size) {
+    boolean hasRoomWithHeadroom(long size) {
       return hasRoom(size, size + limit / 4);
     }
 

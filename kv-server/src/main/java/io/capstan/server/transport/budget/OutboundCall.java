@@ -20,6 +20,9 @@ import org.jspecify.annotations.Nullable;
  * Thread-safe, because the event loop may refuse a stream while its service is sending.
  */
 final class OutboundCall<Q, R> extends ServerCall<Q, R> {
+  /** gRPC's default for the unsent bytes up to which a stream is ready. */
+  private static final int SEND_BUFFER_BYTES = 32 << 10;
+
   final Http2Stream stream;
 
   private final ServerCall<?, R> call;
@@ -27,6 +30,7 @@ final class OutboundCall<Q, R> extends ServerCall<Q, R> {
   private final PortPolicy policy;
   private final BudgetedConnection connection;
   private final CallReservation unsent;
+  private final CallReservation sendBuffer;
   private final ClientRequest counted = CallOutcomes.current();
   private volatile long progressNanos;
 
@@ -44,6 +48,17 @@ final class OutboundCall<Q, R> extends ServerCall<Q, R> {
     this.connection = connection;
     this.stream = connection.newestStream();
     this.unsent = new CallReservation(connection.responses);
+    this.sendBuffer = new CallReservation(connection.sendBuffers);
+  }
+
+  /**
+   * Reserves the bytes that a stream may have unsent while it is ready, which nothing else counts.
+   * If the node has too many streams for that, the stream may have only what its call covers.
+   */
+  void reserveSendBuffer() {
+    if (!sendBuffer.tryAdd(SEND_BUFFER_BYTES)) {
+      call.setOnReadyThreshold(StreamMemory.COVERED_BYTES);
+    }
   }
 
   @Override
@@ -89,7 +104,7 @@ final class OutboundCall<Q, R> extends ServerCall<Q, R> {
     }
   }
 
-  /** Charges a message unless the call is still ready, by default with under 32 KiB unsent. */
+  /** Charges a whole message, unless the call is still ready and its send buffer covers it. */
   private void chargeStreamed(Message response) {
     if (!call.isReady() && policy.chargeFor(response) != PortPolicy.Charge.NONE) {
       if (unsent.bytes() == 0) {
@@ -153,6 +168,7 @@ final class OutboundCall<Q, R> extends ServerCall<Q, R> {
 
   void release() {
     unsent.close();
+    sendBuffer.close();
   }
 
   @Override
@@ -163,11 +179,6 @@ final class OutboundCall<Q, R> extends ServerCall<Q, R> {
   @Override
   public boolean isReady() {
     return call.isReady();
-  }
-
-  @Override
-  public void setOnReadyThreshold(int bytes) {
-    call.setOnReadyThreshold(bytes);
   }
 
   @Override
