@@ -13,7 +13,6 @@ import io.grpc.ClientCall;
 import io.grpc.ManagedChannel;
 import io.grpc.Metadata;
 import io.grpc.Status;
-import io.grpc.netty.shaded.io.grpc.netty.NettyChannelBuilder;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -76,12 +75,7 @@ class ManyWatchersTest {
       node.awaitReady();
       node.createKeyspaces();
       ManagedChannel healthy = SmallNode.connect(node.dataPort);
-      ManagedChannel stalled =
-          NettyChannelBuilder.forAddress("127.0.0.1", node.dataPort)
-              .usePlaintext()
-              .proxyDetector(target -> null)
-              .flowControlWindow(1024)
-              .build();
+      ManagedChannel stalled = SmallNode.connectWithSmallWindow(node.dataPort);
       try {
         for (int batch = 0; batch < 90; batch++) {
           awaitAll(

@@ -20,6 +20,7 @@ import io.etcd.jetcd.api.KVGrpc;
 import io.grpc.Grpc;
 import io.grpc.InsecureChannelCredentials;
 import io.grpc.ManagedChannel;
+import io.grpc.netty.shaded.io.grpc.netty.NettyChannelBuilder;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -92,6 +93,15 @@ public final class SmallNode implements AutoCloseable {
         .directExecutor()
         .disableRetry()
         .maxInboundMessageSize(Integer.MAX_VALUE)
+        .build();
+  }
+
+  /** Connects with a window so small that the responses of a stalled stream stay in the node. */
+  static ManagedChannel connectWithSmallWindow(int port) {
+    return NettyChannelBuilder.forAddress("127.0.0.1", port)
+        .usePlaintext()
+        .proxyDetector(target -> null)
+        .flowControlWindow(1024)
         .build();
   }
 

@@ -18,7 +18,6 @@ import io.grpc.ManagedChannel;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import io.grpc.Status;
-import io.grpc.netty.shaded.io.grpc.netty.NettyChannelBuilder;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -115,14 +114,8 @@ class StalledStreamsTest {
     return frame.build();
   }
 
-  /** Connects with a window so small that the responses of a stalled stream stay in the node. */
   private ManagedChannel connect(int port) {
-    ManagedChannel channel =
-        NettyChannelBuilder.forAddress("127.0.0.1", port)
-            .usePlaintext()
-            .proxyDetector(target -> null)
-            .flowControlWindow(1024)
-            .build();
+    ManagedChannel channel = SmallNode.connectWithSmallWindow(port);
     channels.add(channel);
     return channel;
   }

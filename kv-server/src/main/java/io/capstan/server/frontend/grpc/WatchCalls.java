@@ -115,8 +115,8 @@ final class WatchCalls {
 
   /**
    * One stream. It reads only while its client accepts data, so a stalled client holds at most a
-   * small page per reader and one large page. A page waits until the node has memory for it, and a
-   * large one waits before it is read. Guarded by its own monitor.
+   * small page per reader and one large page. A small page for which the node has no memory is read
+   * again later, and a large one waits before it is read. Guarded by its own monitor.
    */
   private final class OpenCall {
     private final ServerCallStreamObserver<WatchResponse> answers;
@@ -163,11 +163,24 @@ final class WatchCalls {
 
     private void smallPageArrived(Reader reader, Page page) {
       long bytes = page.changes().stream().mapToLong(Change::getSerializedSize).sum();
-      if (memory.canQueueWithHeadroom(bytes)) {
+      boolean covered = bytes == 0 || (bytes < StreamMemory.COVERED_BYTES && answers.isReady());
+      if (covered || memory.canQueueWithHeadroom(bytes)) {
         arrived(reader, page);
       } else {
-        afterPause(() -> smallPageArrived(reader, page));
+        readAgainWithRoom(reader, bytes);
       }
+    }
+
+    /** Waits without the page, whose memory nothing would count. */
+    private void readAgainWithRoom(Reader reader, long bytes) {
+      afterPause(
+          () -> {
+            if (memory.canQueueWithHeadroom(bytes)) {
+              unread.add(reader);
+            } else {
+              readAgainWithRoom(reader, bytes);
+            }
+          });
     }
 
     private void afterPause(Runnable step) {

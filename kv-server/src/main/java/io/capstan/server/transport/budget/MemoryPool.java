@@ -47,14 +47,19 @@ final class MemoryPool {
 
     /** Returns true if a reservation may grow by {@code growth} to {@code size}. */
     boolean hasRoom(long size, long growth) {
+      return hasRoom(size, growth, /* headroom= */ 0);
+    }
+
+    private boolean hasRoom(long size, long growth, long headroom) {
       long free = limit - used.get() - growth;
       long own = held.get() + growth;
       boolean fits =
-          size <= SMALL_BYTES_MAX
-              ? own <= SMALL_MULTIPLE * free
-              : own <= LARGE_MULTIPLE * free
-                  && free >= limit / 16
-                  && (heapWeight == 0 || HeapCeiling.hasRoom(heapWeight * growth));
+          free >= headroom
+              && (size <= SMALL_BYTES_MAX
+                  ? own <= SMALL_MULTIPLE * free
+                  : own <= LARGE_MULTIPLE * free
+                      && free >= limit / 16
+                      && (heapWeight == 0 || HeapCeiling.hasRoom(heapWeight * growth)));
       if (!fits) {
         onShortage.run();
       }
@@ -63,7 +68,7 @@ final class MemoryPool {
 
     /** Returns true if a new reservation would fit and leave a quarter of the pool to others. */
     boolean hasRoomWithHeadroom(long size) {
-      return hasRoom(size, size + limit / 4);
+      return hasRoom(size, size, limit / 4);
     }
 
     /**

@@ -11,7 +11,7 @@ import java.util.function.Supplier;
  */
 public final class StreamMemory {
   /** The unsent bytes that the fixed charge for a call covers. */
-  static final int COVERED_BYTES = InboundCall.CALL_BYTES / 2;
+  public static final int COVERED_BYTES = InboundCall.CALL_BYTES / 2;
 
   private static final Context.Key<StreamMemory> CURRENT = Context.key("capstan-stream-memory");
 
@@ -87,7 +87,7 @@ public final class StreamMemory {
    * would be refused instead.
    */
   public boolean canQueueWithHeadroom(long bytes) {
-    return bytes < COVERED_BYTES || backlog.hasRoomWithHeadroom(onHeap(bytes));
+    return backlog.hasRoomWithHeadroom(onHeap(bytes));
   }
 
   /** Returns the error for a response that cannot be queued. */

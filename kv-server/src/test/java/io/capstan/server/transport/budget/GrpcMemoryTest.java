@@ -65,7 +65,7 @@ class GrpcMemoryTest {
       PutRequest.newBuilder().setPut(Put.newBuilder().setValue(VALUE)).build();
 
   private final AtomicLong nanos = new AtomicLong();
-  private final GrpcMemory memory = new GrpcMemory(0, 0, nanos::get);
+  private final GrpcMemory memory = new GrpcMemory(64 << 20, 64 << 20, nanos::get);
   private final AtomicInteger largePuts = new AtomicInteger();
   private final AtomicInteger gets = new AtomicInteger();
   private final CompletableFuture<Void> stored = new CompletableFuture<>();
@@ -132,7 +132,7 @@ class GrpcMemoryTest {
       socket.close();
     }
     try (server) {
-      Await.until("the pools are empty", () -> memory.usedBytes() == 0);
+      Await.until("the pools are empty", () -> memory.usedBytes() + memory.sendBuffers.used() == 0);
     }
   }
 

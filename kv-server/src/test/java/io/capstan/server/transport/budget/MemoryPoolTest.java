@@ -17,7 +17,7 @@ class MemoryPoolTest {
       pool.new Share().add(pageBytes);
     }
 
-    assertTrue(pool.used() > LIMIT / 2, "watches may use most of the pool");
+    assertTrue(pool.used() > LIMIT / 10 * 7, "large pages wait no sooner than small ones");
     assertFalse(pool.used() > LIMIT / 4 * 3);
     assertTrue(pool.new Share().hasRoom(4 << 20, 4 << 20));
   }
