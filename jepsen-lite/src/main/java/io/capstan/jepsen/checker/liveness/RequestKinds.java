@@ -2,8 +2,12 @@ package io.capstan.jepsen.checker.liveness;
 
 import io.capstan.jepsen.history.Event;
 import io.capstan.jepsen.history.Operation;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Function;
 import java.util.stream.Collectors;
@@ -28,7 +32,29 @@ final class RequestKinds {
   /** Returns the requests by kind, without those that show neither progress nor failure. */
   static Map<String, List<Operation>> group(List<Operation> operations) {
     return groupBy(
-        operations.stream().filter(RequestKinds::isEvidence).toList(), RequestKinds::kind);
+        withoutProvokedLosses(operations).stream().filter(RequestKinds::isEvidence).toList(),
+        RequestKinds::kind);
+  }
+
+  /**
+   * Drops the request after a holder's stall if it found the lock lost, as the workload intends.
+   */
+  private static List<Operation> withoutProvokedLosses(List<Operation> operations) {
+    List<Operation> kept = new ArrayList<>();
+    Set<Integer> stalled = new HashSet<>();
+    for (Operation request :
+        operations.stream()
+            .sorted(Comparator.comparingLong(one -> one.invoke().nanos()))
+            .toList()) {
+      int process = request.invoke().process();
+      if (!(stalled.remove(process) && failedWith(List.of("LOCK_LOST"), request))) {
+        kept.add(request);
+      }
+      if (request.invoke().operation().equals("stall") && request.acknowledged()) {
+        stalled.add(process);
+      }
+    }
+    return kept;
   }
 
   /** Returns the requests by kind, with a separate group for each operation that writes. */

@@ -69,6 +69,19 @@ class LivenessTest {
   }
 
   @Test
+  void aLostLockIsAFailureUnlessItsHolderWasStalled() {
+    failing("n1", "write", 0, 0);
+    for (int second = 20; second < 40; second += 4) {
+      add("n1", "stall", second + 0.1, second + 0.2, "");
+      add("n1", "write-guarded", second + 0.3, second + 0.6, "LOCK_LOST: expired");
+    }
+    assertVerdict(Verdict.Kind.VALID, "1.0 s", MINUTE);
+
+    history.removeIf(request -> request.invoke().operation().equals("stall"));
+    assertVerdict(Verdict.Kind.INVALID, "write-guarded requests beside n1", MINUTE);
+  }
+
+  @Test
   void anOutageThatNeverEndsIsInvalid() {
     failing("n1", "write", 45, 60);
     assertVerdict(Verdict.Kind.INVALID, "not served for 15.0 s", MINUTE);
