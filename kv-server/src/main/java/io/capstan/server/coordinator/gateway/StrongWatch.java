@@ -155,8 +155,9 @@ final class StrongWatch implements KeyspaceWatch {
       }
       return read.thenApply(
           page -> {
-            if (page.getWithheld() && uncovered(request, page).isEmpty()) {
-              request = after(page); // The skipped positions may be discarded already.
+            if (uncovered(request, page).isEmpty()) {
+              // The skipped positions may be discarded by the time that the page is read again.
+              request = before(page);
             }
             return new ShardPage(this, page);
           });
@@ -194,6 +195,19 @@ final class StrongWatch implements KeyspaceWatch {
         }
         return groups;
       }
+    }
+
+    /** Returns the request that starts at the first change of a page, even a withheld one. */
+    private ReadChanges before(ChangesResult page) {
+      if (page.getWithheld()) {
+        return after(page);
+      } else if (page.hasFeed()) {
+        return from(request, FeedBookmarks.before(request.getFeed().getFrom(), page));
+      }
+      long first = page.getChangesCount() == 0 ? 0 : page.getChanges(0).getRevision();
+      return first > request.getFrom().getRevision()
+          ? request.toBuilder().setFrom(Position.newBuilder().setRevision(first)).build()
+          : request;
     }
 
     private ReadChanges after(ChangesResult page) {

@@ -163,9 +163,11 @@ final class WatchCalls {
 
     private void smallPageArrived(Reader reader, Page page) {
       long bytes = page.changes().stream().mapToLong(Change::getSerializedSize).sum();
-      boolean covered = bytes == 0 || (bytes < StreamMemory.COVERED_BYTES && answers.isReady());
-      if (covered || memory.canQueueWithHeadroom(bytes)) {
+      boolean tiny = bytes < StreamMemory.COVERED_BYTES;
+      if (bytes == 0 || (tiny && answers.isReady()) || memory.canQueueWithHeadroom(bytes)) {
         arrived(reader, page);
+      } else if (tiny) {
+        unread.add(reader); // It needs no memory once the stream is ready.
       } else {
         readAgainWithRoom(reader, bytes);
       }

@@ -71,7 +71,11 @@ public final class GrpcMemory {
 
   /** Returns the bytes in use in all pools. */
   public long usedBytes() {
-    return calls.used() + requests.used() + streamBuffers.used() + responses.used();
+    return calls.used()
+        + requests.used()
+        + streamBuffers.used()
+        + responses.used()
+        + sendBuffers.used();
   }
 
   void evictStalledCalls() {

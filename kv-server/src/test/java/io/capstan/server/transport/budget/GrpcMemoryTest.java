@@ -132,7 +132,7 @@ class GrpcMemoryTest {
       socket.close();
     }
     try (server) {
-      Await.until("the pools are empty", () -> memory.usedBytes() + memory.sendBuffers.used() == 0);
+      Await.until("the pools are empty", () -> memory.usedBytes() == 0);
     }
   }
 
