@@ -47,7 +47,7 @@ final class RequestKinds {
             .sorted(Comparator.comparingLong(one -> one.invoke().nanos()))
             .toList()) {
       int process = request.invoke().process();
-      if (!(stalled.remove(process) && failedWith(List.of("LOCK_LOST"), request))) {
+      if (!(stalled.remove(process) && isPromptRefusal(List.of("LOCK_LOST"), request))) {
         kept.add(request);
       }
       if (request.invoke().operation().equals("stall") && request.acknowledged()) {
@@ -80,7 +80,12 @@ final class RequestKinds {
   private static boolean isEvidence(Operation request) {
     return !request.invoke().operation().equals("stall")
         && !isContended(request)
-        && !failedWith(FAILED_CONDITIONS, request);
+        && !isPromptRefusal(FAILED_CONDITIONS, request);
+  }
+
+  /** Returns true if a request got a correct refusal, which is no excuse for a long wait. */
+  private static boolean isPromptRefusal(List<String> errors, Operation request) {
+    return failedWith(errors, request) && request.latency().compareTo(Liveness.BOUND) <= 0;
   }
 
   private static boolean failedWith(List<String> errors, Operation request) {

@@ -82,6 +82,28 @@ class LivenessTest {
   }
 
   @Test
+  void aStallExcusesNeitherALongWaitNorAnotherError() {
+    failing("n1", "write", 0, 0);
+    add("n1", "stall", 20.1, 20.2, "");
+    add("n1", "write-guarded", 20.3, 32.3, "LOCK_LOST: expired");
+    assertVerdict(Verdict.Kind.INVALID, "not served for 12.0 s", MINUTE);
+
+    history.removeIf(request -> request.invoke().operation().equals("write-guarded"));
+    for (int second = 24; second < 44; second += 4) {
+      add("n1", "stall", second + 0.1, second + 0.2, "");
+      add("n1", "write-guarded", second + 0.3, second + 0.6, "UNAVAILABLE");
+    }
+    assertVerdict(Verdict.Kind.INVALID, "write-guarded requests beside n1", MINUTE);
+  }
+
+  @Test
+  void aFailedConditionDoesNotExcuseALongWait() {
+    failing("n1", "write", 0, 0);
+    add("n1", "write", 20, 32, "CONDITION_FAILED");
+    assertVerdict(Verdict.Kind.INVALID, "not served for 12.0 s", MINUTE);
+  }
+
+  @Test
   void anOutageThatNeverEndsIsInvalid() {
     failing("n1", "write", 45, 60);
     assertVerdict(Verdict.Kind.INVALID, "not served for 15.0 s", MINUTE);
