@@ -1,5 +1,6 @@
 import asyncio
 import random
+import time
 from concurrent.futures import ThreadPoolExecutor
 
 import pytest
@@ -93,6 +94,28 @@ def test_inconsistent_reads_never_leave_the_body(db, ks, other, raises):
         return seen[-1]
 
     assert db.transact(body) == (2, 2) and seen == [(1, 2), (2, 2)]
+
+
+@pytest.mark.parametrize("writes", [False, True])
+def test_only_a_reader_retries_when_there_is_little_time_for_a_commit(db, ks, other, monkeypatch, writes):
+    runs = []
+    monkeypatch.setattr("capstan._transaction.monotonic", lambda: time.monotonic() + len(runs) * 0.4 * TIMEOUT)
+
+    def body(tx):
+        a = tx.get(ks, "a")
+        if not runs:
+            other.batch([capstan.Put("a", 2), capstan.Put("b", 2)])
+        runs.append((a, tx.get(ks, "b")))
+        if writes:
+            tx.put(ks, "c", 1)
+        return runs[-1]
+
+    if writes:
+        with refused("TRANSACTION_CONFLICT"):
+            db.transact(body)
+        assert runs == [(None, 2)] and ks.get("c") is None
+    else:
+        assert db.transact(body) == (2, 2) and runs == [(None, 2), (2, 2)]
 
 
 def test_a_failed_body_writes_nothing(db, ks):

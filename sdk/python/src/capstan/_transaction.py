@@ -163,9 +163,11 @@ async def transact(cluster: Cluster, tokens: Tokens, body: Body, timeout: float,
             else:
                 raise
             took = monotonic() - started
-            # A reader retries from one snapshot, so it needs no pause.
-            pause = backoff(conflicts, took, 0.25) if attempt.writes or conflicts else 0
-            if monotonic() + pause + 2 * took >= deadline:
+            # A reader retries from one snapshot, so it needs neither a pause nor time for a commit.
+            from_snapshot = not attempt.writes and not conflicts
+            pause = 0 if from_snapshot else backoff(conflicts, took, 0.25)
+            reserve = took / 2 if from_snapshot and last is None else 2 * took
+            if monotonic() + pause + reserve >= deadline:
                 raise RefusedError(e.code, f"{e.message} (attempts: {conflicts + 1})") from None
         conflicts += 1
         await cluster.io.sleep(pause)
