@@ -87,6 +87,8 @@ public final class Liveness {
         });
     RequestKinds.byOperation(operations)
         .forEach((kind, requests) -> check.judgeContention(kind, requests, phases));
+    RequestKinds.byOperation(RequestKinds.correctRefusals(operations))
+        .forEach((kind, requests) -> check.judgeWaits(kind, requests, phases));
     return new Result(check.verdict(unjudged), Duration.ofNanos(check.longestOutageNanos));
   }
 
@@ -133,6 +135,26 @@ public final class Liveness {
       }
     }
     return judged;
+  }
+
+  /** Judges only how long each request took, for those that are neither progress nor failure. */
+  private void judgeWaits(String kind, List<Operation> requests, List<Phase> phases) {
+    for (String node : nodesOf(requests)) {
+      for (Window window : Window.of(node, phases)) {
+        List<Outage> waits =
+            requests.stream()
+                .filter(one -> one.invoke().node().equals(node) && window.overlaps(one))
+                .map(one -> waitOf(one, window))
+                .toList();
+        var unused = judgeOutages(kind + " beside " + node, waits, window);
+      }
+    }
+  }
+
+  private static Outage waitOf(Operation request, Window window) {
+    return new Outage(
+        Math.max(request.invoke().nanos(), window.fromNanos()),
+        Math.min(request.end().nanos(), window.untilNanos()));
   }
 
   private static List<String> nodesOf(List<Operation> requests) {
@@ -183,9 +205,10 @@ public final class Liveness {
     long lastSuccess = window.fromNanos();
     Outage failing = null;
     for (Operation request : byCompletion) {
-      long from = Math.max(request.invoke().nanos(), window.fromNanos());
-      long until = Math.min(request.end().nanos(), window.untilNanos());
-      outages.add(new Outage(from, until));
+      Outage wait = waitOf(request, window);
+      long from = wait.fromNanos();
+      long until = wait.untilNanos();
+      outages.add(wait);
       if (!request.acknowledged()) {
         long since = Math.max(from, lastSuccess);
         if (failing != null) {

@@ -31,30 +31,33 @@ final class RequestKinds {
 
   /** Returns the requests by kind, without those that show neither progress nor failure. */
   static Map<String, List<Operation>> group(List<Operation> operations) {
+    Set<Operation> refusals = new HashSet<>(correctRefusals(operations));
     return groupBy(
-        withoutProvokedLosses(operations).stream().filter(RequestKinds::isEvidence).toList(),
+        operations.stream().filter(one -> isEvidence(one) && !refusals.contains(one)).toList(),
         RequestKinds::kind);
   }
 
   /**
-   * Drops the request after a holder's stall if it found the lock lost, as the workload intends.
+   * Returns the requests whose condition failed, and those that found their lock lost right after a
+   * stall, as the workload intends.
    */
-  private static List<Operation> withoutProvokedLosses(List<Operation> operations) {
-    List<Operation> kept = new ArrayList<>();
+  static List<Operation> correctRefusals(List<Operation> operations) {
+    List<Operation> refusals = new ArrayList<>();
     Set<Integer> stalled = new HashSet<>();
     for (Operation request :
         operations.stream()
             .sorted(Comparator.comparingLong(one -> one.invoke().nanos()))
             .toList()) {
       int process = request.invoke().process();
-      if (!(stalled.remove(process) && isPromptRefusal(List.of("LOCK_LOST"), request))) {
-        kept.add(request);
+      boolean provoked = stalled.remove(process) && failedWith(List.of("LOCK_LOST"), request);
+      if (provoked || (failedWith(FAILED_CONDITIONS, request) && isEvidence(request))) {
+        refusals.add(request);
       }
       if (request.invoke().operation().equals("stall") && request.acknowledged()) {
         stalled.add(process);
       }
     }
-    return kept;
+    return refusals;
   }
 
   /** Returns the requests by kind, with a separate group for each operation that writes. */
@@ -78,14 +81,7 @@ final class RequestKinds {
   }
 
   private static boolean isEvidence(Operation request) {
-    return !request.invoke().operation().equals("stall")
-        && !isContended(request)
-        && !isPromptRefusal(FAILED_CONDITIONS, request);
-  }
-
-  /** Returns true if a request got a correct refusal, which is no excuse for a long wait. */
-  private static boolean isPromptRefusal(List<String> errors, Operation request) {
-    return failedWith(errors, request) && request.latency().compareTo(Liveness.BOUND) <= 0;
+    return !request.invoke().operation().equals("stall") && !isContended(request);
   }
 
   private static boolean failedWith(List<String> errors, Operation request) {

@@ -104,6 +104,14 @@ class LivenessTest {
   }
 
   @Test
+  void aSlowFailedConditionDoesNotStartAnOutage() {
+    add("n1", "write", 5, 16, "CONDITION_FAILED");
+    add("n1", "write", 16, 21, "");
+    add("n1", "write", 30, 31, "");
+    assertVerdict(Verdict.Kind.VALID, "6.0 s", List.of(phase(0, 10, Set.of()), phase(10, 60, ALL)));
+  }
+
+  @Test
   void anOutageThatNeverEndsIsInvalid() {
     failing("n1", "write", 45, 60);
     assertVerdict(Verdict.Kind.INVALID, "not served for 15.0 s", MINUTE);
