@@ -163,10 +163,10 @@ async def transact(cluster: Cluster, tokens: Tokens, body: Body, timeout: float,
             else:
                 raise
             took = monotonic() - started
-            # A reader retries from one snapshot, so it needs neither a pause nor time for a commit.
+            # A reader retries from one snapshot, so it needs neither a pause nor a margin for a commit.
             from_snapshot = not attempt.writes and not conflicts
             pause = 0 if from_snapshot else backoff(conflicts, took, 0.25)
-            reserve = took / 2 if from_snapshot and last is None else 2 * took
+            reserve = took if from_snapshot and last is None else 2 * took
             if monotonic() + pause + reserve >= deadline:
                 raise RefusedError(e.code, f"{e.message} (attempts: {conflicts + 1})") from None
         conflicts += 1
