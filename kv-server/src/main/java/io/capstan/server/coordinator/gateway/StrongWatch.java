@@ -197,7 +197,7 @@ final class StrongWatch implements KeyspaceWatch {
       }
     }
 
-    /** Returns the request that starts at the first change of a page, even a withheld one. */
+    /** Returns a request that omits the positions which a page has skipped before its changes. */
     private ReadChanges before(ChangesResult page) {
       if (page.getWithheld()) {
         return after(page);
