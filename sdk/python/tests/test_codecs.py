@@ -2,7 +2,7 @@ import inspect
 import json
 import re
 from dataclasses import dataclass, field
-from datetime import datetime, timezone
+from datetime import UTC, datetime
 from decimal import Decimal
 from enum import Enum
 from uuid import UUID
@@ -12,6 +12,7 @@ import pytest
 from conftest import REPOSITORY
 
 import capstan
+from capstan._values import field_bytes
 
 VECTORS = REPOSITORY / "kv-proto/src/test/resources/io/capstan/testing/tuples.jsonl"
 
@@ -45,7 +46,7 @@ def test_tuple_keys_match_the_shared_vectors(line):
 
 def test_times_come_back_as_datetimes_unless_that_would_round_them():
     codec = capstan.tuple_keys()
-    key = (datetime(1, 1, 1, 0, 0, 0, 1, timezone.utc), capstan.Instant(1), instant("0000-02-29T01:02:03Z"))
+    key = (datetime(1, 1, 1, 0, 0, 0, 1, UTC), capstan.Instant(1), instant("0000-02-29T01:02:03Z"))
     assert codec.decode(codec.encode(key)) == key
     assert codec.encode(key).endswith(b"%t0000-02-29T01:02:03.000000000Z#")
 
@@ -83,7 +84,7 @@ class Order:
 
 def test_nested_dataclasses_keep_their_types():
     codec = capstan.json_of(Order)
-    order = Order(UUID(int=1), datetime.now(timezone.utc), State.OPEN, [Line(Decimal("0.10"), "é")], {1: (2, 3)})
+    order = Order(UUID(int=1), datetime.now(UTC), State.OPEN, [Line(Decimal("0.10"), "é")], {1: (2, 3)})
     assert codec.decode(codec.encode(order)) == order
     assert capstan.json_of(Line).decode(b'{"price":"1","added_later":0}') == Line(Decimal(1))
     with pytest.raises(TypeError):
@@ -143,3 +144,8 @@ def test_both_forms_have_the_same_interface(name):
         }
 
     assert interface(capstan) == interface(capstan.aio)
+
+
+@pytest.mark.parametrize("encoded", ["+/8=", "-_8"])
+def test_binary_fields_are_read_in_both_base64_alphabets(encoded):
+    assert field_bytes({"value_base64": encoded}, "value") == b"\xfb\xff"

@@ -1,6 +1,6 @@
 import json
 from dataclasses import dataclass, make_dataclass
-from datetime import datetime, timedelta, timezone
+from datetime import UTC, datetime, timedelta, timezone
 from decimal import Decimal
 from enum import Enum, IntEnum
 from uuid import UUID
@@ -13,7 +13,7 @@ from proxy import Exchange, disk_full
 import capstan
 
 BY_STATUS = {"by-status": ["/status", "/n"]}
-NOON = datetime(2026, 3, 5, 12, tzinfo=timezone.utc)
+NOON = datetime(2026, 3, 5, 12, tzinfo=UTC)
 
 
 class Color(Enum):

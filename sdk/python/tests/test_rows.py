@@ -1,5 +1,5 @@
 from concurrent.futures import ThreadPoolExecutor
-from datetime import datetime, timedelta, timezone
+from datetime import UTC, datetime, timedelta
 
 import pytest
 from conftest import refused
@@ -36,7 +36,7 @@ def test_a_write_is_applied_only_if_its_condition_holds(ks):
 def test_expiry_is_set_kept_and_removed(ks):
     ks.put("a", 1, ttl=timedelta(hours=2))
     expiry = ks.get_row("a").expires_at
-    assert expiry > datetime.now(timezone.utc) + timedelta(hours=1)
+    assert expiry > datetime.now(UTC) + timedelta(hours=1)
     ks.put("a", 2, keep_expiry=True)
     assert ks.update("a", lambda value: value + 1, ttl=5) == 3
     assert ks.get_row("a").expires_at == expiry

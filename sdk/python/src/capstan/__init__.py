@@ -4,8 +4,6 @@ with capstan.connect("http://127.0.0.1:7600") as db:
     db.keyspace("strong").put("greeting", "hello")
 """
 
-from __future__ import annotations
-
 import importlib
 from typing import TYPE_CHECKING
 

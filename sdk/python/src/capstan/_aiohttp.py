@@ -1,8 +1,7 @@
 """The asyncio form's I/O, on aiohttp."""
 
-from __future__ import annotations
-
 import asyncio
+import contextlib
 import inspect
 import ssl
 from collections.abc import Callable, Coroutine
@@ -14,7 +13,7 @@ from yarl import URL
 from ._io import Flag, Gate, NetworkError, Response, Stream
 
 _CONNECTIONS_MAX = 128
-_FAILURES = (aiohttp.ClientError, asyncio.TimeoutError, OSError)
+_FAILURES = (aiohttp.ClientError, OSError)  # OSError includes TimeoutError.
 
 
 class AsyncIo:
@@ -126,75 +125,33 @@ class _Stream:
         self._response.close()
 
 
-class _Waiters:
-    """Timed waits without asyncio.wait_for, which can swallow a cancellation before Python 3.12."""
-
-    def __init__(self) -> None:
-        self._waiting: set[asyncio.Future[None]] = set()
-
-    async def until(self, condition: Callable[[], bool], timeout: float) -> bool:
-        loop = asyncio.get_running_loop()
-        deadline = loop.time() + timeout
-        while not condition():
-            if loop.time() >= deadline:
-                return False
-            woken: asyncio.Future[None] = loop.create_future()
-            timer = loop.call_at(deadline, _wake, woken)
-            self._waiting.add(woken)
-            try:
-                await woken
-            finally:
-                timer.cancel()
-                self._waiting.discard(woken)
-        return True
-
-    def wake(self) -> None:
-        for woken in self._waiting:
-            _wake(woken)
-
-
-def _wake(future: asyncio.Future[None]) -> None:
-    if not future.done():
-        future.set_result(None)
-
-
 class _Gate:
-    """A lock that is handed to the longest waiter."""
-
     def __init__(self) -> None:
-        self._queue: dict[_Waiters, None] = {}
+        self._lock = asyncio.Lock()
 
     async def acquire(self, timeout: float) -> bool:
-        own = _Waiters()
-        self._queue[own] = None
-        acquired = False
         try:
-            acquired = await own.until(lambda: next(iter(self._queue)) is own, timeout)
-            return acquired
-        finally:
-            if not acquired:
-                self._leave(own)
+            async with asyncio.timeout(timeout):
+                return await self._lock.acquire()
+        except TimeoutError:
+            return False
 
     def release(self) -> None:
-        self._leave(next(iter(self._queue)))
-
-    def _leave(self, waiter: _Waiters) -> None:
-        del self._queue[waiter]
-        if self._queue:
-            next(iter(self._queue)).wake()
+        self._lock.release()
 
 
 class _Flag:
     def __init__(self) -> None:
-        self._set = False
-        self._waiters = _Waiters()
+        self._event = asyncio.Event()
 
     def set(self) -> None:
-        self._set = True
-        self._waiters.wake()
+        self._event.set()
 
     def is_set(self) -> bool:
-        return self._set
+        return self._event.is_set()
 
     async def wait(self, timeout: float) -> bool:
-        return await self._waiters.until(self.is_set, timeout)
+        with contextlib.suppress(TimeoutError):
+            async with asyncio.timeout(timeout):
+                await self._event.wait()
+        return self.is_set()

@@ -1,9 +1,7 @@
 """One attempt of an optimistic transaction: its reads, its buffered writes and its commit."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable
-from datetime import datetime, timedelta, timezone
+from datetime import UTC, datetime, timedelta
 from typing import NamedTuple
 
 from ._call import Call, Scope, result_of
@@ -13,7 +11,7 @@ from ._io import Response
 from ._locks import Hold
 from ._ranges import PAGE_ROWS_MAX, Range
 from ._tokens import Tokens
-from ._values import Json, T, b64, field_bytes, to_json
+from ._values import Json, b64, field_bytes, to_json
 from ._writes import Add, Write, blind, combine
 
 _STEPS_MAX = 512
@@ -127,7 +125,7 @@ class Attempt:
         if self.holds or len({id(self._fetched[read][1]) for read in self.used}) > 1:
             await self._send(self._checks(), lambda results: None)
 
-    async def commit(self, result: T, last: Json | None) -> T:
+    async def commit[T](self, result: T, last: Json | None) -> T:
         """Applies the writes and the step `last`, and returns the result, also when it is settled later."""
         if not self.writes and last is None:
             await self.validate()
@@ -169,7 +167,7 @@ class Attempt:
         for row, stored in zip(rows, await self._send(steps, lambda results: results), strict=False):
             combine(row.key, self.writes[row], field_bytes(stored, "value"))
 
-    async def _send(self, steps: list[Json], finish: Callable[[list[Json]], T], *, writes: bool = False) -> T:
+    async def _send[T](self, steps: list[Json], finish: Callable[[list[Json]], T], *, writes: bool = False) -> T:
         if len(steps) > _STEPS_MAX:
             message = f"the transaction has {len(steps)} keys and ranges, and the limit is {_STEPS_MAX}"
             raise RefusedError("LIMIT_EXCEEDED", message + "; divide it into smaller ones")
@@ -248,5 +246,5 @@ def _overlay(key: bytes, writes: list[Write], stored: Json) -> Json | None:
     if write.keep_expiry and "version" in stored:
         expiry = stored.get("expires_at")
     elif write.ttl_millis is not None:
-        expiry = (datetime.now(timezone.utc) + timedelta(milliseconds=write.ttl_millis)).isoformat()
+        expiry = (datetime.now(UTC) + timedelta(milliseconds=write.ttl_millis)).isoformat()
     return {"key_base64": b64(key), "value_base64": b64(write.value), "version": "", "expires_at": expiry}

@@ -1,21 +1,19 @@
 """One read or write in a keyspace: its session, its identity, and its outcome."""
 
-from __future__ import annotations
-
 import json
 import os
 import time
 from collections.abc import Callable, Iterable, Sequence
 from dataclasses import dataclass
 from time import monotonic
-from typing import Any, Generic, NoReturn
+from typing import Any, NoReturn
 
 from ._cluster import Cluster, Description, enter
 from ._errors import CapstanError, ConditionFailedError, OutcomeUnknownError, RefusedError
 from ._io import Response, backoff, log, mutex
 from ._nodes import Failure, Request
 from ._tokens import Tokens
-from ._values import Bounded, Duration, Json, Level, Quorum, T, duration_text, seconds
+from ._values import Bounded, Duration, Json, Level, Quorum, duration_text, seconds
 
 _TICKS_PER_MILLI = 4096
 _CLOCK_STEP_TICKS = 5000 * _TICKS_PER_MILLI
@@ -53,7 +51,7 @@ class Scope:
     def quorum_query(self) -> str:
         return "" if self.quorum is None else f"quorum={self.quorum}&"
 
-    def read(
+    def read[T](
         self,
         route: str,
         finish: Callable[[Response], T],
@@ -70,7 +68,7 @@ class Scope:
         call.level = level
         return call
 
-    def write(self, method: str, route: str, finish: Callable[[Response], T], body: bytes | None = None) -> Call[T]:
+    def write[T](self, method: str, route: str, finish: Callable[[Response], T], body: bytes | None = None) -> Call[T]:
         call = Call(self, method, route, finish, body)
         call.writes = call.keyed = True
         return call
@@ -99,7 +97,7 @@ def result_of(response: Response) -> Json:
     raise failed
 
 
-class Call(Generic[T]):
+class Call[T]:
     """A call whose `finish` turns the response into the result. Callers adjust the attributes before `run`."""
 
     writes = False
@@ -277,7 +275,7 @@ class Call(Generic[T]):
         return self._result()
 
 
-def _remember(finish: Callable[[Response], T], response: Response) -> Callable[[], T]:
+def _remember[T](finish: Callable[[Response], T], response: Response) -> Callable[[], T]:
     try:
         value = finish(response)
     except CapstanError as e:

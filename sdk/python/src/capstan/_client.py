@@ -1,7 +1,5 @@
 """Clients and sessions."""
 
-from __future__ import annotations
-
 import ssl
 from collections.abc import Awaitable, Callable, Sequence
 from time import monotonic
@@ -17,7 +15,7 @@ from ._keyspace import Keyspace, View, check_owner
 from ._nodes import Nodes
 from ._tokens import Tokens
 from ._transaction import Transaction, transact
-from ._values import Duration, K, Start, T, V, int64, millis, seconds
+from ._values import Duration, Start, int64, millis, seconds
 
 
 class Session:
@@ -30,11 +28,11 @@ class Session:
     @overload
     def keyspace(self, name: str) -> Keyspace[str, str]: ...
     @overload
-    def keyspace(self, name: str, *, codec: Codec[V]) -> Keyspace[str, V]: ...
+    def keyspace[V](self, name: str, *, codec: Codec[V]) -> Keyspace[str, V]: ...
     @overload
-    def keyspace(self, name: str, *, key_codec: Codec[K]) -> Keyspace[K, str]: ...
+    def keyspace[K](self, name: str, *, key_codec: Codec[K]) -> Keyspace[K, str]: ...
     @overload
-    def keyspace(self, name: str, *, codec: Codec[V], key_codec: Codec[K]) -> Keyspace[K, V]: ...
+    def keyspace[K, V](self, name: str, *, codec: Codec[V], key_codec: Codec[K]) -> Keyspace[K, V]: ...
     def keyspace(self, name: str, *, codec: Codec[Any] = TEXT, key_codec: Codec[Any] = TEXT) -> Keyspace[Any, Any]:
         return Keyspace(self._scope(name), Format(key_codec, codec))
 
@@ -50,15 +48,17 @@ class Session:
         return await self._tokens.export(max_length, monotonic() + self._cluster.timeout)
 
     @overload
-    async def transact(self, body: Callable[[Transaction], Awaitable[T]], *, timeout: Duration | None = None) -> T: ...
+    async def transact[T](
+        self, body: Callable[[Transaction], Awaitable[T]], *, timeout: Duration | None = None
+    ) -> T: ...
     @overload
-    async def transact(self, body: Callable[[Transaction], T], *, timeout: Duration | None = None) -> T: ...
+    async def transact[T](self, body: Callable[[Transaction], T], *, timeout: Duration | None = None) -> T: ...
     async def transact(self, body: Callable[[Transaction], Any], *, timeout: Duration | None = None) -> Any:
         cluster = self._cluster
         limit = cluster.timeout if timeout is None else seconds("timeout", timeout)
         return await transact(cluster, self._tokens, lambda tx: cluster.io.resolve(body(tx)), limit)
 
-    def consumer(
+    def consumer[K, V](
         self,
         name: str,
         keyspace: View[K, V],

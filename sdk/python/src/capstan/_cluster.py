@@ -1,7 +1,5 @@
 """The state that all sessions of a client share."""
 
-from __future__ import annotations
-
 import json
 from time import monotonic
 from typing import NamedTuple
@@ -70,7 +68,7 @@ class Cluster:
             options: Json = json.loads(response.body)
             incarnation = response.headers.get("Capstan-Incarnation")
             found = Description(incarnation, options["mode"] == "strong", options["history"], options["siblings"])
-        except (ValueError, LookupError, TypeError):
+        except ValueError, LookupError, TypeError:
             raise RefusedError("UNAVAILABLE", "the server is not a Capstan node; check the URLs") from None
         if incarnation is not None and not self.merges_tokens:
             self.note_upgrade()

@@ -1,26 +1,23 @@
 """Conversions between an application's keys and values, and stored bytes."""
 
-from __future__ import annotations
-
 import contextlib
 import dataclasses
 import json
 import re
-import types
 import typing
 from collections.abc import Callable
 from datetime import date, datetime
 from decimal import Decimal
 from enum import Enum
 from functools import cache
-from typing import Any, Generic, Protocol
+from typing import Any, Protocol
 from uuid import UUID
 
 from ._errors import CodecError
-from ._values import Change, Json, K, Previous, Row, T, V, field_bytes, instant
+from ._values import Change, Json, Previous, Row, field_bytes, instant
 
 
-class Codec(Protocol[T]):
+class Codec[T](Protocol):
     """A conversion of keys or values. Any object with these two methods is a codec."""
 
     def encode(self, value: T, /) -> bytes: ...
@@ -28,7 +25,7 @@ class Codec(Protocol[T]):
     def decode(self, data: bytes, /) -> T: ...
 
 
-class _Functions(Generic[T]):
+class _Functions[T]:
     def __init__(self, encode: Callable[[T], bytes], decode: Callable[[bytes], T]) -> None:
         self.encode = encode
         self.decode = decode
@@ -76,7 +73,7 @@ BYTES: Codec[bytes] = _Functions(_bytes, bytes)
 JSON: Codec[Any] = _Functions(_json, json.loads)
 
 
-def json_of(model: type[T]) -> Codec[T]:
+def json_of[T](model: type[T]) -> Codec[T]:
     """Returns a codec that stores a dataclass or a Pydantic model as JSON."""
     pydantic = getattr(model, "model_validate_json", None)
     if pydantic is None and not dataclasses.is_dataclass(model):
@@ -124,7 +121,9 @@ def _distance(stored: Any, converted: Any) -> tuple[int, bool]:
     def dropped(before: Any, after: Any) -> int:
         if isinstance(before, dict) and isinstance(after, dict):
             return sum(dropped(each, after[name]) if name in after else 1 for name, each in before.items())
-        return sum(map(dropped, before, after)) if isinstance(before, list) and isinstance(after, list) else 0
+        if isinstance(before, list) and isinstance(after, list):
+            return sum(map(dropped, before, after, strict=False))
+        return 0
 
     again = json.loads(_json(converted, plain))
     return dropped(stored, again), again != stored
@@ -136,7 +135,7 @@ def _typed(hint: Any, value: Any) -> Any:
     origin, arguments = typing.get_origin(hint) or hint, typing.get_args(hint)
     if hint is Any or (origin is typing.Literal and value in arguments):
         return value
-    if origin in (typing.Union, types.UnionType):
+    if origin is typing.Union:
         members = []
         for option in arguments:
             with contextlib.suppress(TypeError, ValueError, ArithmeticError):
@@ -153,7 +152,7 @@ def _typed(hint: Any, value: Any) -> Any:
         keys, values = arguments or (Any, Any)
         return {int(k) if keys is int else _typed(keys, k): _typed(values, v) for k, v in value.items()}
     elif hint in (date, datetime) and isinstance(value, str):
-        return hint.fromisoformat(re.sub(r"(\.\d{6})\d+", r"\1", value).replace("Z", "+00:00"))
+        return hint.fromisoformat(value)
     elif hint in (UUID, Decimal) and isinstance(value, str | int | float):
         return hint(str(value))
     elif isinstance(origin, type) and issubclass(origin, Enum):
@@ -166,7 +165,7 @@ def _typed(hint: Any, value: Any) -> Any:
 _RECIPE = re.compile(rb"\{[^}]+\}(rate/buckets|rate|queue|(?:lock|election|queue)/.*)", re.DOTALL)
 
 
-class Format(Generic[K, V]):
+class Format[K, V]:
     """The codecs of a keyspace's keys and values."""
 
     def __init__(self, keys: Codec[K], values: Codec[V]) -> None:

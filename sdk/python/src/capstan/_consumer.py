@@ -1,12 +1,10 @@
 """Named consumers, whose bookmark and membership the node keeps."""
 
-from __future__ import annotations
-
 import contextlib
 import os
 from collections.abc import Callable
 from time import monotonic
-from typing import Any, Generic
+from typing import Any
 from urllib.parse import quote
 
 from ._attempt import Conflict
@@ -16,7 +14,7 @@ from ._errors import CapstanError, LockLostError, OutcomeUnknownError, RefusedEr
 from ._io import Flag, backoff, log
 from ._nodes import OUTAGES
 from ._transaction import Body, Transaction, transact
-from ._values import Change, Duration, Json, K, Start, V, b64, duration_text, seconds, to_json
+from ._values import Change, Duration, Json, Start, b64, duration_text, seconds, to_json
 from ._watch import check_start
 
 _BATCH_CHANGES_MAX = 100
@@ -33,7 +31,7 @@ async def _no_writes(tx: Transaction) -> None:
     pass
 
 
-class Consumer(Generic[K, V]):
+class Consumer[K, V]:
     """The asyncio form of `capstan.Consumer`. Canceling its task also stops it."""
 
     def __init__(

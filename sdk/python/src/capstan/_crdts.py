@@ -1,15 +1,13 @@
 """Counters, sets and maps, whose concurrent updates merge. They need an EVENTUAL keyspace with siblings."""
 
-from __future__ import annotations
-
 import re
-from typing import Any, Generic
+from typing import Any
 from urllib.parse import quote
 
 from ._call import Scope, level_query, result_of
 from ._codecs import TEXT, Format
 from ._io import Response
-from ._values import Duration, Level, V, duration_text, field_bytes, int64
+from ._values import Duration, Level, duration_text, field_bytes, int64
 
 
 def _nothing(response: Response) -> None:
@@ -43,7 +41,7 @@ class Counter:
         await call.run()
 
 
-class _Collection(Generic[V]):
+class _Collection[V]:
     def __init__(self, scope: Scope, form: Format[Any, V], route: str) -> None:
         self._scope = scope
         self._format = form
@@ -60,7 +58,7 @@ class _Collection(Generic[V]):
         await call.run(deadline)
 
 
-class Set(_Collection[V]):
+class Set[V](_Collection[V]):
     """The asyncio form of `capstan.Set`."""
 
     def _element(self, element: V) -> str:
@@ -81,7 +79,7 @@ class Set(_Collection[V]):
         return [self._format.value(element, element) for element in elements]
 
 
-class Map(_Collection[V]):
+class Map[V](_Collection[V]):
     """The asyncio form of `capstan.Map`."""
 
     def _field(self, field: str) -> str:

@@ -1,7 +1,5 @@
 """The creation of a keyspace and of its indexes, unless they exist."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from time import monotonic
 from typing import Any

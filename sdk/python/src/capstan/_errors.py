@@ -1,7 +1,5 @@
 """The exceptions of the client."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from typing import Any
 

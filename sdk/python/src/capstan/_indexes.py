@@ -1,11 +1,9 @@
 """The secondary indexes of a keyspace, and their administration."""
 
-from __future__ import annotations
-
 import dataclasses
 import json
 from time import monotonic
-from typing import Any, Generic
+from typing import Any
 from urllib.parse import quote
 
 from ._call import Scope
@@ -13,10 +11,10 @@ from ._codecs import Format
 from ._errors import OutcomeUnknownError, RefusedError
 from ._nodes import Failure, Request
 from ._queries import IndexValue, Query, conditions, within
-from ._values import Duration, IndexStatus, Json, K, Level, V, seconds
+from ._values import Duration, IndexStatus, Json, Level, seconds
 
 
-class Index(Generic[K, V]):
+class Index[K, V]:
     """The asyncio form of `capstan.Index`, which documents the methods."""
 
     def __init__(self, scope: Scope, form: Format[K, V], name: str) -> None:

@@ -4,16 +4,12 @@ The logic is written once, as coroutines that wait only through an `Io`. The asy
 the blocking form, the `Io` blocks instead of suspending, so `run` completes a coroutine in a single step.
 """
 
-from __future__ import annotations
-
 import logging
 import os
 import random
 import threading
 from collections.abc import Callable, Coroutine, Mapping
 from typing import Any, NamedTuple, Protocol, cast
-
-from ._values import T
 
 log = logging.getLogger("capstan")
 
@@ -108,7 +104,7 @@ class Io(Protocol):
     async def close(self) -> None: ...
 
 
-def run(work: Coroutine[Any, Any, T]) -> T:
+def run[T](work: Coroutine[Any, Any, T]) -> T:
     """Completes a coroutine of the blocking form."""
     try:
         work.send(None)

@@ -1,13 +1,11 @@
 """The operations of a keyspace."""
 
-from __future__ import annotations
-
 import dataclasses
 import re
 import typing
 from collections.abc import AsyncIterator, Awaitable, Callable, Iterable
 from time import monotonic
-from typing import Any, Generic
+from typing import Any
 
 from ._call import Scope, level_query, result_of
 from ._cluster import Cluster, enter
@@ -26,14 +24,11 @@ from ._values import (
     Increment,
     IndexStatus,
     Json,
-    K,
     Level,
     Put,
     Quorum,
     Row,
     Start,
-    T,
-    V,
     Written,
     b64,
     duration_text,
@@ -46,7 +41,7 @@ from ._values import (
 from ._watch import Watch
 
 
-class View(Generic[K, V]):
+class View[K, V]:
     """A keyspace of either form. Transactions and consumers take it for its name and codecs."""
 
     def __init__(self, scope: Scope, form: Format[K, V]) -> None:
@@ -60,11 +55,11 @@ class View(Generic[K, V]):
     def __repr__(self) -> str:
         return f"<Keyspace {self.name!r}>"
 
-    def _with_format(self, form: Format[K, T]) -> View[K, T]:
+    def _with_format[T](self, form: Format[K, T]) -> View[K, T]:
         return View(self._scope, form)
 
 
-class Keyspace(View[K, V]):
+class Keyspace[K, V](View[K, V]):
     """The asyncio form of `capstan.Keyspace`, which documents the methods."""
 
     def with_options(
@@ -289,7 +284,7 @@ class Keyspace(View[K, V]):
         return Map(self._scope, self._format, self._route("maps", key))
 
 
-def check_owner(keyspace: View[K, V], cluster: Cluster, tokens: Tokens) -> None:
+def check_owner[K, V](keyspace: View[K, V], cluster: Cluster, tokens: Tokens) -> None:
     """Raises unless the keyspace is of the session, or of its client's default session."""
     if not isinstance(keyspace, View) or keyspace._scope.cluster is not cluster:
         raise TypeError("expected a keyspace of the same client")
@@ -297,7 +292,7 @@ def check_owner(keyspace: View[K, V], cluster: Cluster, tokens: Tokens) -> None:
         raise TypeError(f"the keyspace '{keyspace.name}' belongs to another session; make this call on that session")
 
 
-def encode_keys(form: Format[K, V], keys: Iterable[K]) -> list[bytes]:
+def encode_keys[K, V](form: Format[K, V], keys: Iterable[K]) -> list[bytes]:
     if isinstance(keys, str | bytes):
         raise TypeError("expected a list of keys, not a single key")
     return [form.keys.encode(key) for key in keys]

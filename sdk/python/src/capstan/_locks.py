@@ -4,15 +4,13 @@ The holder row has no TTL, and its version is the fencing token. The liveness ro
 is renewed, so that renewals do not conflict with the transactions that require the lock.
 """
 
-from __future__ import annotations
-
 import contextlib
 import dataclasses
 import math
 import os
 from collections.abc import Awaitable, Callable, Coroutine, Generator
 from time import monotonic
-from typing import Any, Generic
+from typing import Any
 
 from ._call import Call, Scope, result_of
 from ._cluster import Description
@@ -20,7 +18,7 @@ from ._codecs import Format
 from ._errors import CapstanError, ConditionFailedError, OutcomeUnknownError, RefusedError
 from ._io import Response, backoff, log
 from ._nodes import OUTAGES
-from ._values import Duration, Json, Leader, T, V, b64, duration_text, field_bytes, seconds, to_json
+from ._values import Duration, Json, Leader, b64, duration_text, field_bytes, seconds, to_json
 
 _ID_LENGTH = 32
 _GONE = ("KEYSPACE_GONE", "KEYSPACE_UNKNOWN")
@@ -47,7 +45,7 @@ class _Rows:
     def put_alive(self, holder_id: str) -> Json:
         return {"op": "put", **self.alive, "value": holder_id, "ttl": duration_text("ttl", self.ttl)}
 
-    def write(self, keyspace: Description, finish: Callable[[Response], T], *steps: Json) -> Call[T]:
+    def write[T](self, keyspace: Description, finish: Callable[[Response], T], *steps: Json) -> Call[T]:
         call = self.scope.write("POST", "/transact?", finish, to_json({"steps": steps}))
         call.pinned = keyspace
         return call
@@ -236,7 +234,7 @@ class Lock:
         return Acquisition(self._rows.acquire(b"", timeout))
 
 
-class Election(Generic[V]):
+class Election[V]:
     """The asyncio form of `capstan.Election`."""
 
     def __init__(self, scope: Scope, form: Format[Any, V], name: str, ttl: Duration) -> None:

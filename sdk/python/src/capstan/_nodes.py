@@ -1,7 +1,5 @@
 """The nodes of a cluster, and the attempts of one request at them."""
 
-from __future__ import annotations
-
 import json
 import re
 from collections.abc import Sequence
@@ -51,7 +49,7 @@ class Failure(NamedTuple):
                 return Failure("VERSION_UNSUPPORTED", message, True, True, unusable=True)
             transient = error["retryable"] or code in ("DEADLINE_EXCEEDED", "OUTCOME_UNKNOWN")
             return Failure(code, error["message"], refused, transient)
-        except (ValueError, LookupError, TypeError):
+        except ValueError, LookupError, TypeError:
             message = f"{url} is not a Capstan node, or a proxy has failed: status {status}, {body[:100]!r}"
             return Failure("UNAVAILABLE", message, False, status >= 500 or status in (408, 429))
 

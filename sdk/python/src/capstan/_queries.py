@@ -1,7 +1,5 @@
 """Queries of secondary indexes."""
 
-from __future__ import annotations
-
 import json
 import math
 import re
@@ -10,7 +8,6 @@ from contextvars import ContextVar
 from datetime import date
 from decimal import Decimal
 from enum import Enum
-from typing import Generic
 from urllib.parse import quote
 from uuid import UUID
 
@@ -19,7 +16,7 @@ from ._cluster import Cluster
 from ._codecs import BYTES, TEXT, Codec, Format, plain
 from ._ranges import Pages, row_limit
 from ._tuples import Instant, iso_time
-from ._values import Duration, Json, K, Level, Page, Row, V, b64, field_bytes, int64
+from ._values import Duration, Json, Level, Page, Row, b64, field_bytes, int64
 
 IndexValue = str | int | float | bool | date | Instant | UUID | Decimal | Enum
 
@@ -68,7 +65,7 @@ def _literal(value: object) -> str:
     return json.dumps(value, ensure_ascii=False)
 
 
-def within(codec: Codec[K], tag: K | None) -> str:
+def within[K](codec: Codec[K], tag: K | None) -> str:
     """Returns the URL parameter for a hash tag. A partial or longer key would silently select other rows."""
     if tag is None:
         return ""
@@ -84,7 +81,7 @@ def within(codec: Codec[K], tag: K | None) -> str:
     return f"tag_base64={b64(found[1])}&"
 
 
-class Query(Generic[K, V]):
+class Query[K, V]:
     """The asyncio form of `capstan.Query`, which documents the methods."""
 
     def __init__(

@@ -1,9 +1,7 @@
 """Scans and deletions of key ranges, which take several requests."""
 
-from __future__ import annotations
-
 from time import monotonic
-from typing import Any, Generic, NamedTuple
+from typing import Any, NamedTuple
 from urllib.parse import quote
 
 from ._call import Call, Scope, result_of
@@ -11,7 +9,7 @@ from ._cluster import Description
 from ._codecs import Codec, Format
 from ._errors import OutcomeUnknownError, RefusedError
 from ._io import Response
-from ._values import Duration, Json, K, Level, V, b64, duration_text, int64, seconds
+from ._values import Duration, Json, Level, b64, duration_text, int64, seconds
 
 PAGE_ROWS_MAX = 1000
 
@@ -24,7 +22,7 @@ class Range(NamedTuple):
     end: bytes | None
 
     @staticmethod
-    def of(codec: Codec[K], prefix: K | None, start: K | None, end: K | None) -> Range:
+    def of[K](codec: Codec[K], prefix: K | None, start: K | None, end: K | None) -> Range:
         bounds = Range(*(None if bound is None else codec.encode(bound) for bound in (prefix, start, end)))
         if bounds.end == b"":
             raise ValueError("end cannot be empty; omit it to continue to the last key")
@@ -50,7 +48,7 @@ def row_limit(limit: int | None) -> int:
     return 2**63 if limit is None else limit
 
 
-class Pages(Generic[K, V]):
+class Pages[K, V]:
     """The pages of a scan or query. Each has its own timeout, and all come from one keyspace, even if converted."""
 
     def __init__(

@@ -10,8 +10,6 @@ cost the node n merges per call. Two rules avoid that:
 - Calls that do depend on it share one merge request when they would have to send many.
 """
 
-from __future__ import annotations
-
 import json
 import re
 from collections.abc import Iterable

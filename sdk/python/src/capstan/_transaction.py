@@ -1,7 +1,5 @@
 """The interface of a transaction's body, and the loop that runs the body until it commits."""
 
-from __future__ import annotations
-
 import contextlib
 from collections.abc import Awaitable, Callable, Iterable, Iterator
 from time import monotonic
@@ -17,7 +15,7 @@ from ._nodes import OUTAGES
 from ._queries import in_body
 from ._ranges import Range, row_limit
 from ._tokens import Tokens
-from ._values import INT_MAX, INT_MIN, Duration, Json, K, Row, V, field_bytes, int64, millis
+from ._values import INT_MAX, INT_MIN, Duration, Json, Row, field_bytes, int64, millis
 from ._writes import Add, Replace, Write
 
 _GONE = ("KEYSPACE_GONE", "KEYSPACE_UNKNOWN")
@@ -29,7 +27,7 @@ class Buffering:
     def __init__(self, attempt: Attempt) -> None:
         self._attempt = attempt
 
-    def put(
+    def put[K, V](
         self,
         keyspace: View[K, V],
         key: K,
@@ -42,12 +40,12 @@ class Buffering:
         with self._call(keyspace):
             self._write(keyspace, key, Replace(keyspace._format.values.encode(value), _ttl(ttl), keep_expiry))
 
-    def delete(self, keyspace: View[K, V], key: K) -> None:
+    def delete[K, V](self, keyspace: View[K, V], key: K) -> None:
         """Deletes a row at the commit, if it exists."""
         with self._call(keyspace):
             self._write(keyspace, key, Replace(None))
 
-    def increment(
+    def increment[K, V](
         self,
         keyspace: View[K, V],
         key: K,
@@ -82,7 +80,7 @@ class Buffering:
             if hold not in holds:
                 holds.append(hold)
 
-    def _write(self, keyspace: View[K, V], key: K, write: Write) -> None:
+    def _write[K, V](self, keyspace: View[K, V], key: K, write: Write) -> None:
         row = RowId(keyspace.name, keyspace._format.keys.encode(key))
         self._attempt.writes.setdefault(row, []).append(write)
 
@@ -102,10 +100,10 @@ class Buffering:
 class Transaction(Buffering):
     """The asyncio form of `capstan.Transaction`. Await the reads; the other methods only buffer."""
 
-    async def get(self, keyspace: View[K, V], key: K) -> V | None:
+    async def get[K, V](self, keyspace: View[K, V], key: K) -> V | None:
         return (await self.get_many(keyspace, [key]))[0]
 
-    async def get_many(self, keyspace: View[K, V], keys: Iterable[K]) -> list[V | None]:
+    async def get_many[K, V](self, keyspace: View[K, V], keys: Iterable[K]) -> list[V | None]:
         with self._call(keyspace):
             form = keyspace._format
             ids = [RowId(keyspace.name, key) for key in encode_keys(form, keys)]
@@ -114,7 +112,7 @@ class Transaction(Buffering):
                 for each, row in zip(ids, await self._attempt.rows(ids), strict=True)
             ]
 
-    async def scan(
+    async def scan[K, V](
         self,
         keyspace: View[K, V],
         *,

@@ -1,19 +1,17 @@
 """Tuple keys, stored exactly as the Java client stores them. docs/guide/keys.md specifies the text."""
 
-from __future__ import annotations
-
 import math
 import re
 import struct
 from dataclasses import dataclass
-from datetime import date, datetime, timedelta, timezone
+from datetime import UTC, date, datetime, timedelta
 from typing import Any
 from uuid import UUID
 
 from ._codecs import Codec
 from ._values import INT_MIN, int64
 
-_EPOCH = datetime(1970, 1, 1, tzinfo=timezone.utc)
+_EPOCH = datetime(1970, 1, 1, tzinfo=UTC)
 _BILLION = 10**9
 _YEAR_0, _YEAR_1, _YEAR_10000 = -62167219200, -62135596800, 253402300800
 _SECONDS_MIN, _SECONDS_MAX = -31557014167219200, 31556889864403199
@@ -59,7 +57,7 @@ class _TupleCodec:
             key = tuple(_parse(part) for part in parts)
             if self.encode(key) == data:
                 return key
-        except (ValueError, OverflowError):
+        except ValueError, OverflowError:
             pass
         raise ValueError(f"it is not a key of tuple_keys(tag={self.tag}); use the codec that wrote it")
 
@@ -78,7 +76,7 @@ def _format(component: object) -> str:
         return "%t" + _format_time(component.epoch_nanos)
     if isinstance(component, datetime):
         if component.utcoffset() is None:
-            raise ValueError("a datetime in a key needs a time zone, such as timezone.utc")
+            raise ValueError("a datetime in a key needs a time zone, such as datetime.UTC")
         return "%t" + _format_time((component - _EPOCH) // timedelta(microseconds=1) * 1000)
     raise TypeError(
         f"a key cannot contain a {type(component).__name__}; convert it to str, int, float, datetime or UUID"

@@ -1,20 +1,17 @@
 """Unique values, each kept by a claim row: its key is the value, and its value is the owner."""
 
-from __future__ import annotations
-
 from collections.abc import Coroutine
-from typing import TYPE_CHECKING, Any, Generic
+from typing import Any
 
 from ._codecs import BYTES, Format
 from ._errors import ValueTakenError
-from ._values import K, T, V
 
-if TYPE_CHECKING:
-    from ._keyspace import View
-    from ._transaction import Transaction
+# These modules import this one.
+lazy from ._keyspace import View
+lazy from ._transaction import Transaction
 
 
-class Unique(Generic[K, V]):
+class Unique[K, V]:
     """The asyncio form of `capstan.Unique`, which documents the methods."""
 
     def __init__(self, claims: View[K, V]) -> None:
@@ -58,7 +55,7 @@ class Unique(Generic[K, V]):
         return encoded, await tx.get_many(self._raw, values)
 
 
-def _awaited_in(tx: Transaction, work: Coroutine[Any, Any, T]) -> Coroutine[Any, Any, T]:
+def _awaited_in[T](tx: Transaction, work: Coroutine[Any, Any, T]) -> Coroutine[Any, Any, T]:
     """Prevents the commit until the work has ended. A forgotten await would otherwise omit the claim."""
     attempt = getattr(tx, "_attempt", None)
     if attempt is None:

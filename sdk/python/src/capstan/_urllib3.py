@@ -1,7 +1,5 @@
 """The blocking form's I/O, on urllib3 and threads."""
 
-from __future__ import annotations
-
 import contextlib
 import inspect
 import os

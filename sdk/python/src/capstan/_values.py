@@ -1,20 +1,13 @@
 """The arguments and results of calls, and their forms in the HTTP API."""
 
-from __future__ import annotations
-
 import base64
-import binascii
 import json
 import math
 from dataclasses import KW_ONLY, InitVar, dataclass
 from datetime import datetime, timedelta
-from typing import Any, Generic, Literal, TypeVar
+from typing import Any, Literal
 
 from ._errors import CodecError
-
-K = TypeVar("K")
-V = TypeVar("V")
-T = TypeVar("T")
 
 Json = dict[str, Any]
 Duration = float | timedelta
@@ -22,7 +15,6 @@ Duration = float | timedelta
 
 INT_MIN = -(2**63)
 INT_MAX = 2**63 - 1
-_URL_SAFE = bytes.maketrans(b"+/", b"-_")
 
 
 @dataclass(frozen=True)
@@ -38,7 +30,7 @@ Start = Literal["now", "oldest", "scan"]
 
 
 @dataclass(frozen=True)
-class Row(Generic[K, V]):
+class Row[K, V]:
     """A stored row. A row that a transaction has written but not committed has an empty version."""
 
     key: K
@@ -48,7 +40,7 @@ class Row(Generic[K, V]):
 
 
 @dataclass(frozen=True)
-class Page(Generic[K, V]):
+class Page[K, V]:
     """Some rows of a query. The cursor is URL-safe text, and only its absence marks the last page."""
 
     rows: list[Row[K, V]]
@@ -83,7 +75,7 @@ class Written:
 
 
 @dataclass(frozen=True)
-class Previous(Generic[V]):
+class Previous[V]:
     """A recorded previous value, or the reason why the codec cannot decode it."""
 
     value: V | None = None
@@ -91,7 +83,7 @@ class Previous(Generic[V]):
 
 
 @dataclass(frozen=True)
-class Change(Generic[K, V]):
+class Change[K, V]:
     """A put or delete that a watch or consumer reports. `cause` and `time` need a change feed."""
 
     op: Literal["put", "delete"]
@@ -130,7 +122,7 @@ class Change(Generic[K, V]):
 
 
 @dataclass(frozen=True)
-class Leader(Generic[V]):
+class Leader[V]:
     """The leader of an election: the value that it published, and the token of its hold."""
 
     value: V
@@ -138,7 +130,7 @@ class Leader(Generic[V]):
 
 
 @dataclass(frozen=True)
-class Put(Generic[K, V]):
+class Put[K, V]:
     """A put in a batch, with the options of `Keyspace.put`."""
 
     key: K
@@ -151,7 +143,7 @@ class Put(Generic[K, V]):
 
 
 @dataclass(frozen=True)
-class Delete(Generic[K]):
+class Delete[K]:
     """A delete in a batch, with the options of `Keyspace.delete`."""
 
     key: K
@@ -161,7 +153,7 @@ class Delete(Generic[K]):
 
 
 @dataclass(frozen=True)
-class Increment(Generic[K]):
+class Increment[K]:
     """An increment in a batch, with the options of `Keyspace.increment`."""
 
     key: K
@@ -197,7 +189,7 @@ def int64(name: str, number: int) -> int:
 
 def b64(data: bytes) -> str:
     """Returns Base64 that needs no escaping in a URL."""
-    return binascii.b2a_base64(data).translate(_URL_SAFE, b"=\n").decode()
+    return base64.urlsafe_b64encode(data, padded=False).decode()
 
 
 def field_bytes(fields: Json, name: str) -> bytes | None:
@@ -205,11 +197,12 @@ def field_bytes(fields: Json, name: str) -> bytes | None:
     if name in fields:
         return str(fields[name]).encode()
     encoded = fields.get(name + "_base64")
-    return None if encoded is None else base64.urlsafe_b64decode(encoded + "==")
+    # A node sends the standard alphabet, but a transaction's own writes have that of b64.
+    return None if encoded is None else base64.b64decode(encoded.replace("-", "+").replace("_", "/"), padded=False)
 
 
 def instant(text: str | None) -> datetime | None:
-    return None if text is None else datetime.fromisoformat(text.replace("Z", "+00:00"))
+    return None if text is None else datetime.fromisoformat(text)
 
 
 def to_json(body: Json) -> bytes:

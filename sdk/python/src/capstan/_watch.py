@@ -1,20 +1,17 @@
 """Watches: streams of Server-Sent Events that resume at another node after a failure."""
 
-from __future__ import annotations
-
 import json
 import typing
 from collections import deque
 from collections.abc import Callable
 from time import monotonic
-from typing import Generic
 from urllib.parse import quote
 
 from ._call import Scope
 from ._codecs import Format
 from ._io import NetworkError, Stream, backoff, log
 from ._nodes import Failure
-from ._values import Change, Json, K, Start, V, b64
+from ._values import Change, Json, Start, b64
 
 # A node sends a heartbeat every 10 seconds.
 _SILENCE_SECONDS_MAX = 25.0
@@ -31,7 +28,7 @@ class _Interrupted(Exception):
         self.failure = failure
 
 
-class Watch(Generic[K, V]):
+class Watch[K, V]:
     """The asyncio form of `capstan.Watch`."""
 
     def __init__(

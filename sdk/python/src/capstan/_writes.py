@@ -1,7 +1,5 @@
 """The buffered writes of one key in a transaction, and their combined effect. Does no I/O."""
 
-from __future__ import annotations
-
 import re
 from typing import NamedTuple
 

@@ -1,7 +1,5 @@
 """The asyncio form of the client. Errors, codecs and results are those of `capstan`."""
 
-from __future__ import annotations
-
 import ssl
 from collections.abc import Sequence
 

@@ -1,10 +1,8 @@
 """Clients, sessions, transactions and consumers."""
 
-from __future__ import annotations
-
 import ssl
 from collections.abc import Callable, Iterable, Sequence
-from typing import Any, Generic, Literal, overload
+from typing import Any, Literal, overload
 
 from .. import _client, _consumer, _transaction
 from .._codecs import TEXT, Codec
@@ -12,7 +10,7 @@ from .._ensure import Indexes
 from .._io import run
 from .._keyspace import View
 from .._urllib3 import BlockingIo
-from .._values import Change, Duration, K, Row, Start, T, V
+from .._values import Change, Duration, Row, Start
 from .handles import Hold
 from .keyspace import Keyspace
 
@@ -45,15 +43,15 @@ class Transaction(_transaction.Buffering):
         super().__init__(core._attempt)
         self._core = core
 
-    def get(self, keyspace: View[K, V], key: K) -> V | None:
+    def get[K, V](self, keyspace: View[K, V], key: K) -> V | None:
         """Returns a row's value, or None if there is no row."""
         return run(self._core.get(keyspace, key))
 
-    def get_many(self, keyspace: View[K, V], keys: Iterable[K]) -> list[V | None]:
+    def get_many[K, V](self, keyspace: View[K, V], keys: Iterable[K]) -> list[V | None]:
         """Returns values in the order of the keys, with one request."""
         return run(self._core.get_many(keyspace, keys))
 
-    def scan(
+    def scan[K, V](
         self,
         keyspace: View[K, V],
         *,
@@ -71,7 +69,7 @@ class Transaction(_transaction.Buffering):
         self._require(hold._core if isinstance(hold, Hold) else hold)
 
 
-class Consumer(Generic[K, V]):
+class Consumer[K, V]:
     """A named reader of a change feed, whose bookmark the cluster stores. Instances divide the keys.
 
     If the handler raises, the exception is logged, and the same change is tried again with backoff.
@@ -102,11 +100,11 @@ class Session:
     @overload
     def keyspace(self, name: str) -> Keyspace[str, str]: ...
     @overload
-    def keyspace(self, name: str, *, codec: Codec[V]) -> Keyspace[str, V]: ...
+    def keyspace[V](self, name: str, *, codec: Codec[V]) -> Keyspace[str, V]: ...
     @overload
-    def keyspace(self, name: str, *, key_codec: Codec[K]) -> Keyspace[K, str]: ...
+    def keyspace[K](self, name: str, *, key_codec: Codec[K]) -> Keyspace[K, str]: ...
     @overload
-    def keyspace(self, name: str, *, codec: Codec[V], key_codec: Codec[K]) -> Keyspace[K, V]: ...
+    def keyspace[K, V](self, name: str, *, codec: Codec[V], key_codec: Codec[K]) -> Keyspace[K, V]: ...
     def keyspace(self, name: str, *, codec: Codec[Any] = TEXT, key_codec: Codec[Any] = TEXT) -> Keyspace[Any, Any]:
         """Returns a keyspace whose calls belong to this session. Sends nothing."""
         return Keyspace(self._core.keyspace(name, codec=codec, key_codec=key_codec))
@@ -122,7 +120,7 @@ class Session:
         """
         return run(self._core.text(max_length))
 
-    def transact(self, body: Callable[[Transaction], T], *, timeout: Duration | None = None) -> T:
+    def transact[T](self, body: Callable[[Transaction], T], *, timeout: Duration | None = None) -> T:
         """Runs a serializable transaction, and returns the result of its body.
 
         After a conflict the body runs again, so it should have no other effects. If the body raises,
@@ -130,7 +128,7 @@ class Session:
         """
         return run(self._core.transact(lambda tx: body(Transaction(tx)), timeout=timeout))
 
-    def consumer(
+    def consumer[K, V](
         self,
         name: str,
         keyspace: View[K, V],

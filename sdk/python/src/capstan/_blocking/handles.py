@@ -1,15 +1,11 @@
 """The watches, locks and CRDTs of a keyspace."""
 
-from __future__ import annotations
-
-from typing import Generic
-
 from .. import _crdts, _locks, _watch
 from .._io import run
-from .._values import Change, Duration, K, Leader, Level, V
+from .._values import Change, Duration, Leader, Level
 
 
-class Watch(Generic[K, V]):
+class Watch[K, V]:
     """An endless iterator of changes, which resumes after failures. It starts at `with`, or when first read."""
 
     def __init__(self, core: _watch.Watch[K, V]) -> None:
@@ -83,7 +79,7 @@ class Lock:
         return Hold(run(self._core.acquire(timeout)))
 
 
-class Election(Generic[V]):
+class Election[V]:
     """A lock whose holder, the leader, publishes a value."""
 
     def __init__(self, core: _locks.Election[V]) -> None:
@@ -116,7 +112,7 @@ class Counter:
         run(self._core.reset())
 
 
-class Set(Generic[V]):
+class Set[V]:
     """A set in which an addition wins over a concurrent removal. Elements are equal if their bytes are."""
 
     def __init__(self, core: _crdts.Set[V]) -> None:
@@ -135,7 +131,7 @@ class Set(Generic[V]):
         return run(self._core.elements(level=level))
 
 
-class Map(Generic[V]):
+class Map[V]:
     """A map whose fields merge independently. Of concurrent puts of one field, the latest wins."""
 
     def __init__(self, core: _crdts.Map[V]) -> None:

@@ -1,17 +1,14 @@
 """Secondary indexes and their queries."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
-from typing import Generic
 
 from .. import _indexes, _queries
 from .._io import run
 from .._queries import IndexValue
-from .._values import Duration, IndexStatus, K, Level, Page, Row, V, field_bytes
+from .._values import Duration, IndexStatus, Level, Page, Row, field_bytes
 
 
-class Query(Generic[K, V]):
+class Query[K, V]:
     """The rows that match, in the order of an index. Each iteration runs the query, and fetches pages as needed."""
 
     def __init__(self, core: _queries.Query[K, V]) -> None:
@@ -35,7 +32,7 @@ class Query(Generic[K, V]):
         return run(self._core.page(size, cursor))
 
 
-class Index(Generic[K, V]):
+class Index[K, V]:
     """A secondary index, which finds rows by fields of their JSON values. Thread-safe."""
 
     def __init__(self, core: _indexes.Index[K, V]) -> None:

@@ -1,7 +1,5 @@
 """The operations of a keyspace."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable, Iterator
 from typing import Any
 
@@ -13,13 +11,11 @@ from .._values import (
     Duration,
     Increment,
     IndexStatus,
-    K,
     Level,
     Put,
     Quorum,
     Row,
     Start,
-    V,
     Written,
     field_bytes,
 )
@@ -28,7 +24,7 @@ from .indexes import Index
 from .unique import Unique
 
 
-class Keyspace(_keyspace.View[K, V]):
+class Keyspace[K, V](_keyspace.View[K, V]):
     """The rows of a keyspace, with keys of type K and values of type V. Thread-safe.
 
     A write returns if it is done, raises RefusedError if it had no effect, and raises OutcomeUnknownError

@@ -1,18 +1,13 @@
 """Unique values."""
 
-from __future__ import annotations
-
-from typing import TYPE_CHECKING, Generic
-
 from .. import _transaction, _unique
 from .._io import run
-from .._values import K, V
 
-if TYPE_CHECKING:
-    from .client import Transaction
+# The client imports this module.
+lazy from .client import Transaction
 
 
-class Unique(Generic[K, V]):
+class Unique[K, V]:
     """Values of type K that each have at most one owner of type V, such as e-mail addresses and user IDs.
 
     Each value is the key of a claim row, which the caller's transaction writes. The Java and TypeScript
