@@ -54,7 +54,9 @@ export function keyOf(json: object): Binary {
 
 /** Returns a request's value field. JSON would expand a control character to six bytes. */
 export function valueField(value: Data): { value: string } | { value_base64: string } {
-  return typeof value === "string" && !/[\p{Cc}]/u.test(value) ? { value } : { value_base64: btoa(toBinary(value)) };
+  return typeof value === "string" && !/[\p{Cc}]/u.test(value)
+    ? { value }
+    : { value_base64: toBytes(value).toBase64() };
 }
 
 /** Quotes a key for an error message. */

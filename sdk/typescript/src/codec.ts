@@ -51,14 +51,10 @@ export function json<T = unknown>(parse?: (value: unknown) => T): Codec<T> {
   };
 }
 
-/** @internal JSON.parse and JSON.stringify cannot handle a bigint in Node.js 20, so it passes as a marked string. */
+/** @internal Like JSON.stringify, but writes a bigint as a number, and rejects what JSON would lose. */
 export function stringify(root: unknown): string {
-  let mark: string | undefined;
   const result = JSON.stringify(root, (_, value: unknown) => {
-    if (typeof value === "bigint") {
-      mark ??= crypto.randomUUID();
-      return mark + value;
-    }
+    if (typeof value === "bigint") return JSON.rawJSON(String(value));
     if (typeof value === "number" && !Number.isFinite(value)) {
       throw new TypeError(`JSON cannot store ${value}`);
     }
@@ -68,18 +64,14 @@ export function stringify(root: unknown): string {
     return value;
   });
   if (result === undefined) throw wrongType("a JSON value", root);
-  return mark ? result.replace(new RegExp(`"${mark}(-?\\d+)"`, "g"), "$1") : result;
+  return result;
 }
 
-function parseExactly(source: string): unknown {
-  const rounded: unknown = JSON.parse(source);
-  if (!/\d{16}/.test(source)) return rounded;
-  const mark = crypto.randomUUID();
-  const marked = source.replace(/"[^"\\]*(?:\\.[^"\\]*)*"|-?\d[\d.eE+-]*/g, (token) =>
-    /^-?\d+$/.test(token) && !Number.isSafeInteger(Number(token)) ? `"${mark}${token}"` : token,
-  );
-  return JSON.parse(marked, (_, value: unknown) =>
-    typeof value === "string" && value.startsWith(mark) ? BigInt(value.slice(mark.length)) : value,
+function parseExactly(json: string): unknown {
+  // A reviver is slow, and a shorter integer is always exact.
+  if (!/\d{16}/.test(json)) return JSON.parse(json);
+  return JSON.parse(json, (_, value: unknown, { source = "" }) =>
+    !Number.isSafeInteger(value) && /^-?\d+$/.test(source) ? BigInt(source) : value,
   );
 }
 

@@ -85,7 +85,7 @@ export async function* pages<K, V>(
   const fixed = selection + parameter("reverse", options.reverse) + parameter("keys_only", keysOnly);
   const first = parameter("snapshot", duration("snapshotMs", options.snapshotMs));
   let bound: Description | undefined;
-  for (let left = rowLimit(options.limit); left > 0; ) {
+  for (let left = rowLimit(options.limit); left > 0;) {
     const position = cursor ? parameter("cursor", cursor) : first;
     const query = fixed + position + parameter("limit", Math.min(left, PAGE_ROWS));
     const request: HttpRequest = { method: "GET", path, query };

@@ -56,7 +56,7 @@ const waiters = new WeakMap<AbortSignal, Set<() => void>>();
 
 /**
  * Runs an action once, unless the returned function is called first. `AbortSignal.timeout` and
- * `AbortSignal.any` are slower, and retain memory in Node.js 20.
+ * `AbortSignal.any` are slower.
  */
 export function onTimeoutOrAbort(millis: number, signal: AbortSignal | undefined, action: () => void) {
   const actions = signal && waitersOf(signal);
@@ -90,8 +90,8 @@ export class Turns {
 
   async run<T>(name: string, deadline: Deadline, task: () => Promise<T>): Promise<T> {
     const before = this.#last.get(name);
-    let finish = () => {};
-    const mine = Promise.all([before, new Promise<void>((resolve) => (finish = resolve))]).then(() => {
+    const { promise: finished, resolve: finish } = Promise.withResolvers<void>();
+    const mine = Promise.all([before, finished]).then(() => {
       if (this.#last.get(name) === mine) this.#last.delete(name);
     });
     this.#last.set(name, mine);

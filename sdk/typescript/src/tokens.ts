@@ -64,7 +64,7 @@ export class Tokens {
   /** Returns at most one token, which covers all that are held now. Concurrent callers share the work. */
   async merged(deadline: Deadline): Promise<string[]> {
     // A merge that began before this call may lack some of the tokens.
-    for (let stale = this.#merging; this.#held.size > 1; ) {
+    for (let stale = this.#merging; this.#held.size > 1;) {
       const running = this.#merging;
       if (!running) {
         this.#merging = this.#merge(deadline).finally(() => {

@@ -134,7 +134,7 @@ export class Transaction {
   async #scan<K, V>(rows: Rows<K, V>, range: Bounds, reverse: boolean, limit: number) {
     const writes = new Map(this.writes.get(rows.name));
     const found = [];
-    for (let rest: Bounds | undefined = range; rest && found.length < limit; ) {
+    for (let rest: Bounds | undefined = range; rest && found.length < limit;) {
       const page = await this.#reads.page(rows.name, rest, reverse, Math.min(limit - found.length, PAGE_ROWS));
       const written = [...writes.keys()].filter((key) => contains(page.bounds, key));
       const keys = [...new Set([...page.rows.keys(), ...written])].sort();

@@ -162,7 +162,7 @@ async function* serverEvents(body: ReadableStream<Uint8Array>, signal: AbortSign
   const decoder = new TextDecoder();
   const close = () => reader.cancel().catch(ignore);
   try {
-    for (let buffer = ""; !signal?.aborted; ) {
+    for (let buffer = ""; !signal?.aborted;) {
       const cancel = onTimeoutOrAbort(SILENCE_MAX_MS, signal, close);
       const chunk = await reader.read().catch(ignore).finally(cancel);
       if (!chunk || chunk.done) return;

@@ -41,6 +41,8 @@ test("JSON keeps large integers exact", () => {
   const value = json<{ id: bigint; small: number }>().decode(Buffer.from(source));
   assert.deepEqual([value.id, value.small], [9007199254740993n, 1234567890123456]);
   assert.equal(json().encode(value), source);
+  const mixed = ["€", -(2n ** 63n), { "😀": 10n ** 400n }, 1e21, "12345678901234567"];
+  assert.deepEqual(json().decode(Buffer.from(json().encode(mixed))), mixed);
 });
 
 test("bad input is rejected before any request", async () => {

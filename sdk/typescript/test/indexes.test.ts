@@ -213,9 +213,7 @@ test("the manual's examples of indexes print what their comments say", async () 
   const page = readFileSync("../../docs/clients/typescript-indexes.md", "utf8");
   const program = [...page.matchAll(/```ts\n(.*?)```/gs)].map((block) => block[1]).join("\n");
   const local = program.replace(/connect\(.*\)/, `connect("${url}", { token: "${token}", timeoutMs: 60000 })`);
-  const { transpile } = (await import("typescript")).default;
-  const script = transpile(local, { target: 99, module: 99 });
-  const { stdout } = await run(process.execPath, ["--input-type=module", "--eval", script]);
+  const { stdout } = await run(process.execPath, ["--input-type=module-typescript", "--eval", local]);
   const expected = [...program.matchAll(/console\.log\(.*\); \/\/ (.*)/g)].map((line) => line[1]);
   assert.deepEqual(stdout.trimEnd().split("\n"), expected);
 });
