@@ -8,7 +8,6 @@
 """
 
 from dataclasses import dataclass, field
-from typing import TypeAlias
 
 from github_markdown import links, parse, plain_text
 from repository import Repository, resolve
@@ -17,16 +16,16 @@ HOME = "README.md"
 CONTENTS = "docs/README.md"
 
 # An element of MkDocs's `nav` setting. A page without a label is shown with its title.
-NavItem: TypeAlias = "str | dict[str, str | list[NavItem]]"
+type NavItem = str | dict[str, str | list[NavItem]]
 
 
 @dataclass
 class Entry:
     label: str | None
     page: str | None = None
-    children: list["Entry"] = field(default_factory=list)
+    children: list[Entry] = field(default_factory=list)
 
-    def descendants(self) -> list["Entry"]:
+    def descendants(self) -> list[Entry]:
         return [entry for child in self.children for entry in (child, *child.descendants())]
 
     def pages(self) -> list[str]:
