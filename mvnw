@@ -5,7 +5,7 @@
 # fetched once: from MVNW_REPOURL (the base URL of a Maven repository) when that is set, otherwise by
 # the `mvn` on the PATH, so that its mirrors, proxies and credentials apply.
 set -eu
-version=3.9.16
+version=3.10.3
 cache="${MAVEN_USER_HOME:-$HOME/.m2}/wrapper/capstan"
 home="$cache/apache-maven-$version"
 

@@ -43,36 +43,35 @@
 
     <!-- The only place where a version of a library or plugin is written. -->
     <archunit.version>1.5.1</archunit.version>
-    <awssdk.version>2.59.7</awssdk.version>
+    <awssdk.version>2.61.10</awssdk.version>
     <bouncycastle.version>1.87</bouncycastle.version>
     <caffeine.version>3.3.1</caffeine.version>
-    <errorprone.version>2.42.0</errorprone.version>
-    <googlejavaformat.version>1.28.0</googlejavaformat.version>
-    <grpc.version>1.85.1</grpc.version>
-    <jackson.version>2.23.0</jackson.version>
-    <jackson3.version>3.3.0</jackson3.version>
+    <errorprone.version>2.54.0</errorprone.version>
+    <googlejavaformat.version>2.0.0</googlejavaformat.version>
+    <grpc.version>1.86.0</grpc.version>
+    <jackson.version>2.23.1</jackson.version>
+    <jackson3.version>3.3.1</jackson3.version>
     <jackson.annotations.version>2.23</jackson.annotations.version>
-    <japicmp.version>0.27.0</japicmp.version>
-    <jline.version>4.7.0</jline.version>
+    <japicmp.version>1.1.0</japicmp.version>
+    <jline.version>4.7.1</jline.version>
     <jspecify.version>1.0.1</jspecify.version>
     <junit.version>5.14.5</junit.version>
-    <logback.version>1.6.8</logback.version>
+    <logback.version>1.6.10</logback.version>
     <concurrency-limits.version>0.5.4</concurrency-limits.version>
     <hdrhistogram.version>2.2.2</hdrhistogram.version>
     <ycsb.version>0.17.0</ycsb.version>
-    <micrometer.version>1.18.0</micrometer.version>
+    <micrometer.version>1.18.1</micrometer.version>
     <nullaway.version>0.14.4</nullaway.version>
-    <opentelemetry.version>1.69.0</opentelemetry.version>
+    <opentelemetry.version>1.69.1</opentelemetry.version>
     <opentelemetry.proto.version>1.11.0-alpha</opentelemetry.proto.version>
     <picocli.version>4.7.7</picocli.version>
-    <protobuf.version>4.36.2</protobuf.version>
-    <protoc.version>4.36.1</protoc.version>
+    <protobuf.version>4.37.1</protobuf.version>
     <ratis.version>3.3.0</ratis.version>
-    <reactor.version>3.8.0</reactor.version>
-    <rocksdb.version>11.8.1</rocksdb.version>
+    <reactor.version>3.9.1</reactor.version>
+    <rocksdb.version>11.14.0</rocksdb.version>
     <slf4j.version>2.0.20</slf4j.version>
     <uplot.version>1.6.30</uplot.version> <!-- also in the resource path in ConsoleFiles -->
-    <spring-boot.version>4.2.0</spring-boot.version>
+    <spring-boot.version>4.2.1</spring-boot.version>
     <spring-boot-3.version>3.5.16</spring-boot-3.version>
     <spring-session-3.version>3.5.7</spring-session-3.version>
     <testcontainers.version>2.0.5</testcontainers.version>
@@ -83,10 +82,10 @@
     <plugin.cyclonedx.version>2.9.3</plugin.cyclonedx.version>
     <plugin.dependency.version>3.11.0</plugin.dependency.version>
     <plugin.enforcer.version>3.8.0</plugin.enforcer.version>
-    <plugin.exec.version>3.8.0</plugin.exec.version>
+    <plugin.exec.version>3.8.1</plugin.exec.version>
     <plugin.jar.version>3.5.1</plugin.jar.version>
     <plugin.javadoc.version>3.12.0</plugin.javadoc.version>
-    <plugin.protobuf.version>3.10.3</plugin.protobuf.version>
+    <plugin.protobuf.version>5.1.14</plugin.protobuf.version>
     <plugin.resources.version>3.5.0</plugin.resources.version>
     <plugin.shade.version>3.6.2</plugin.shade.version>
     <plugin.source.version>3.5.0</plugin.source.version>
@@ -224,7 +223,7 @@
       <dependency>
         <groupId>io.etcd</groupId>
         <artifactId>jetcd-grpc</artifactId>
-        <version>0.8.6</version>
+        <version>0.8.7</version>
         <exclusions>
           <exclusion>
             <groupId>*</groupId>
@@ -442,7 +441,7 @@
             <configuration>
               <rules>
                 <requireMavenVersion>
-                  <version>[3.9.6,)</version>
+                  <version>[3.10,)</version>
                   <message>Build with ./mvnw, which brings the right Maven.</message>
                 </requireMavenVersion>
                 <requireJavaVersion>

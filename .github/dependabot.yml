@@ -11,8 +11,9 @@ updates:
         exclude-patterns: ["org.apache.ratis:*", "org.rocksdb:*"]
     ignore:
       - dependency-name: "io.capstan:*"
-      # Later versions do not run on JDK 17.
-      - dependency-name: com.google.errorprone:error_prone_core
+      # A replica's close can hang; see docs/internals/ratis.md.
+      - dependency-name: "org.apache.ratis:*"
+        versions: ["3.3.1"]
 
   - package-ecosystem: github-actions
     directory: /
@@ -33,6 +34,3 @@ updates:
       # MkDocs 2 cannot run the site's theme or hooks.
       - dependency-name: mkdocs
         versions: [">=2"]
-      # Later versions do not run on Debian 12's Python.
-      - dependency-name: pymdown-extensions
-        versions: [">=13"]

@@ -23,8 +23,16 @@ jobs:
       - uses: actions/setup-java@v6
         with:
           distribution: temurin
-          java-version: 17
+          java-version: |
+            17
+            25
           cache: maven
+      - uses: actions/setup-python@v6
+        with:
+          python-version-file: .python-version
+      - uses: actions/setup-node@v6
+        with:
+          node-version: 26
       - run: bash .ci/run
       - if: failure()
         uses: actions/upload-artifact@v7

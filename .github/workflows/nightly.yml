@@ -40,6 +40,12 @@ jobs:
           java-version: |
             25
             17
+      - uses: actions/setup-python@v6
+        with:
+          python-version-file: .python-version
+      - uses: actions/setup-node@v6
+        with:
+          node-version: 26
       - name: Cache the libraries and the builds of earlier releases
         uses: actions/cache@v5
         with:

@@ -18,7 +18,15 @@ jobs:
       - uses: actions/setup-java@v6
         with:
           distribution: temurin
-          java-version: 17
+          java-version: | # The last one is the default, and builds the release.
+            25
+            17
+      - uses: actions/setup-python@v6
+        with:
+          python-version-file: .python-version
+      - uses: actions/setup-node@v6
+        with:
+          node-version: 26
       - run: deploy/release/build "$RUNNER_TEMP/release"
       - run: .ci/scenarios/archive "$RUNNER_TEMP/release"
       - run: bash .ci/run

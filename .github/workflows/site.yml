@@ -25,6 +25,9 @@ jobs:
           distribution: temurin
           java-version: 17
           cache: maven
+      - uses: actions/setup-python@v6
+        with:
+          python-version-file: .python-version
       - run: deploy/site/build
       - uses: actions/upload-pages-artifact@v5
         with:

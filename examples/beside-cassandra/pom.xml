@@ -16,7 +16,7 @@
     <dependency>
       <groupId>org.apache.cassandra</groupId>
       <artifactId>java-driver-core</artifactId>
-      <version>4.19.1</version>
+      <version>4.19.4</version>
     </dependency>
   </dependencies>
 </project>

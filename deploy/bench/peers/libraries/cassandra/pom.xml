@@ -14,7 +14,7 @@
     <dependency>
       <groupId>org.apache.cassandra</groupId>
       <artifactId>java-driver-core</artifactId>
-      <version>4.19.3</version>
+      <version>4.19.4</version>
     </dependency>
     <dependency>
       <groupId>org.slf4j</groupId>

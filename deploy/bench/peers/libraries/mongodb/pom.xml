@@ -14,7 +14,7 @@
     <dependency>
       <groupId>org.mongodb</groupId>
       <artifactId>mongodb-driver-sync</artifactId>
-      <version>5.6.1</version>
+      <version>5.15.0</version>
     </dependency>
     <dependency>
       <groupId>org.slf4j</groupId>

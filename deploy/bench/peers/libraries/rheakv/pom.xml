@@ -14,7 +14,7 @@
     <dependency>
       <groupId>com.alipay.sofa</groupId>
       <artifactId>jraft-rheakv-core</artifactId>
-      <version>1.3.14</version>
+      <version>1.3.15.bugfix</version>
     </dependency>
     <dependency>
       <groupId>org.slf4j</groupId>
